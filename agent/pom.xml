@@ -21,11 +21,11 @@
     </dependency>
     <dependency>
       <groupId>com.github.docker-java</groupId>
-      <artifactId>docker-java-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.github.docker-java</groupId>
       <artifactId>docker-java-transport-zerodep</artifactId>
+      <exclusions>
+        <!-- Only for the pipes of Windows, and for Unix sockets before Java 16. -->
+        <exclusion><groupId>net.java.dev.jna</groupId><artifactId>jna</artifactId></exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

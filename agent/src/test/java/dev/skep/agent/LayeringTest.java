@@ -14,13 +14,13 @@ class LayeringTest {
           .importPackages("dev.skep.agent");
 
   @Test
-  void docker_java_and_its_jackson_appear_only_in_the_docker_package() {
+  void one_class_knows_the_transport_to_the_engine() {
     noClasses()
         .that()
-        .resideOutsideOfPackage("dev.skep.agent.docker")
+        .doNotHaveFullyQualifiedName("dev.skep.agent.docker.DockerEngine")
         .should()
         .dependOnClassesThat()
-        .resideInAnyPackage("com.github.dockerjava..", "com.fasterxml.jackson..")
+        .resideInAPackage("com.github.dockerjava..")
         .check(AGENT);
   }
 

@@ -122,9 +122,8 @@ class LayeringTest {
         "dev.skep.agent",
         "dev.skep.api..",
         "dev.skep.net..",
-        "com.github.dockerjava..",
-        // The one of docker-java, in the package that uses it.
-        "com.fasterxml.jackson..",
+        "com.github.dockerjava.transport..",
+        "com.github.dockerjava.zerodep",
         "org.slf4j..");
   }
 

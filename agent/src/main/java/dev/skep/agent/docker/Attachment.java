@@ -1,14 +1,17 @@
 package dev.skep.agent.docker;
 
-import com.github.dockerjava.api.model.ExposedPort;
-import com.github.dockerjava.api.model.InternetProtocol;
-import com.github.dockerjava.api.model.Ports;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.session.AssignedTask;
 import dev.skep.api.session.AssignedTask.NetworkAddress;
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.RecordBuilder;
+import dev.skep.api.tree.Tree;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -18,7 +21,7 @@ import java.util.Set;
  *     the first of the cluster's networks
  * @param ports ports to open on the host
  */
-record Attachment(String mode, Ports ports) {
+record Attachment(String mode, List<PublishedPort> ports) {
   /**
    * The engine's own networks. Aliases have no meaning on them and are left out, as in swarm: stack
    * files give every attachment the service's name as one.
@@ -28,17 +31,17 @@ record Attachment(String mode, Ports ports) {
   /** The attachment a task asks for. */
   static Attachment of(AssignedTask task) throws RuntimeFailure.Refused {
     String mode = mode(task);
-    Ports ports = new Ports();
+    List<PublishedPort> ports = new ArrayList<>();
     for (PublishedPort port : task.hostPorts()) {
       switch (mode) {
         case "none" ->
             throw new RuntimeFailure.Refused(
                 "port " + port.target() + " cannot be published: the network is none");
         case "host" -> checkSame(port);
-        default -> ports.bind(exposed(port), binding(port));
+        default -> ports.add(port);
       }
     }
-    return new Attachment(mode, ports);
+    return new Attachment(mode, List.copyOf(ports));
   }
 
   private static String mode(AssignedTask task) throws RuntimeFailure.Refused {
@@ -85,17 +88,27 @@ record Attachment(String mode, Ports ports) {
     }
   }
 
-  private static ExposedPort exposed(PublishedPort port) {
-    return new ExposedPort(
-        port.target(),
-        switch (port.protocol()) {
-          case TCP -> InternetProtocol.TCP;
-          case UDP -> InternetProtocol.UDP;
-          case SCTP -> InternetProtocol.SCTP;
-        });
+  /** What the engine's API calls {@code ExposedPorts}. */
+  Mapping exposedPorts() {
+    return portBindings().withEach((_, _) -> Tree.ofPairs(Map.of()));
   }
 
-  private static Ports.Binding binding(PublishedPort port) {
-    return port.published() == 0 ? Ports.Binding.empty() : Ports.Binding.bindPort(port.published());
+  /** What the engine's API calls {@code PortBindings}. */
+  Mapping portBindings() {
+    Map<String, List<Tree>> byTarget = new LinkedHashMap<>();
+    for (PublishedPort port : ports) {
+      byTarget
+          .computeIfAbsent(port.target() + "/" + port.protocol().word(), _ -> new ArrayList<>())
+          .add(binding(port));
+    }
+    RecordBuilder bindings = new RecordBuilder();
+    byTarget.forEach((target, all) -> bindings.put(target, Tree.of(all)));
+    return bindings.build();
+  }
+
+  /** Without a number the engine chooses one. */
+  private static Mapping binding(PublishedPort port) {
+    return Tree.ofPairs(
+        Map.of("HostPort", port.published() == 0 ? "" : String.valueOf(port.published())));
   }
 }

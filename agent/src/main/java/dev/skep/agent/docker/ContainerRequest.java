@@ -1,23 +1,17 @@
 package dev.skep.agent.docker;
 
-import com.github.dockerjava.api.command.CreateContainerCmd;
-import com.github.dockerjava.api.model.Capability;
-import com.github.dockerjava.api.model.ExposedPort;
-import com.github.dockerjava.api.model.HealthCheck;
-import com.github.dockerjava.api.model.HostConfig;
-import com.github.dockerjava.api.model.LogConfig;
-import com.github.dockerjava.api.model.Mount;
-import com.github.dockerjava.api.model.MountType;
-import com.github.dockerjava.api.model.Ulimit;
 import dev.skep.agent.files.Placeholders;
 import dev.skep.agent.files.TaskFiles.TaskFile;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
+import dev.skep.api.engine.EngineWords;
 import dev.skep.api.model.ContainerSpec;
-import dev.skep.api.model.ContainerSpec.LogDriver;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.session.AssignedTask;
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.RecordBuilder;
+import dev.skep.api.tree.Tree;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Ipv4;
 import java.time.Duration;
@@ -44,7 +38,7 @@ final class ContainerRequest {
   private final List<TaskFile> files;
   private final Id node;
   private final String engineVersion;
-  private final HostConfig hostConfig;
+  private final Mapping hostConfig;
 
   /** The request for a task that is on none of the cluster's networks. */
   ContainerRequest(AssignedTask task, Id node, Node.Description host, List<TaskFile> files)
@@ -74,33 +68,35 @@ final class ContainerRequest {
     this.hostConfig = hostConfig();
   }
 
-  /** Puts it into a command of the engine's client. */
-  CreateContainerCmd applyTo(CreateContainerCmd command) {
-    command
-        .withName(task.name())
-        .withImage(ImageName.of(container.image()).complete())
-        .withLabels(Labels.of(task, node))
-        .withEnv(environment())
-        .withTty(container.tty())
-        .withStdinOpen(container.openStdin())
-        .withStopTimeout(wholeSeconds(container.effectiveStopGracePeriod()))
-        .withExposedPorts(attachment.ports().getBindings().keySet().toArray(new ExposedPort[0]))
-        .withHostConfig(hostConfig);
-    if (!container.command().isEmpty()) {
-      command.withEntrypoint(container.command());
-    }
-    if (!container.args().isEmpty()) {
-      command.withCmd(container.args());
-    }
-    setIfGiven(command::withUser, container.user());
-    setIfGiven(command::withHostName, container.hostname());
-    setIfGiven(command::withWorkingDir, container.workingDir());
-    setIfGiven(command::withStopSignal, container.stopSignal());
-    setIfGiven(command::withDomainName, container.engine().domainName());
+  /**
+   * The body of the engine's {@code POST /containers/create}.
+   *
+   * @param networks on how many of its endpoints the container is made; the others are connected
+   *     afterwards
+   */
+  Mapping body(int networks) {
+    RecordBuilder body =
+        new RecordBuilder()
+            .put("Image", Tree.of(ImageName.of(container.image()).complete()))
+            .put("Labels", Tree.ofPairs(Labels.of(task, node)))
+            .put("Env", Tree.ofTexts(environment()))
+            .put("Tty", Tree.of(container.tty()))
+            .put("OpenStdin", Tree.of(container.openStdin()))
+            .put("StopTimeout", Tree.of(wholeSeconds(container.effectiveStopGracePeriod())))
+            .put("ExposedPorts", attachment.exposedPorts())
+            .say("Entrypoint", Tree.ofTexts(container.command()))
+            .say("Cmd", Tree.ofTexts(container.args()))
+            .say("User", Tree.of(container.user()))
+            .say("Hostname", Tree.of(container.hostname()))
+            .say("WorkingDir", Tree.of(container.workingDir()))
+            .say("StopSignal", Tree.of(container.stopSignal()))
+            .say("Domainname", Tree.of(container.engine().domainName()))
+            .put("HostConfig", hostConfig)
+            .put("NetworkingConfig.EndpointsConfig", endpoints.config(networks));
     if (container.healthCheck() != null) {
-      command.withHealthcheck(healthCheck(container.healthCheck()));
+      body.put("Healthcheck", healthCheck(container.healthCheck()));
     }
-    return command;
+    return body.build();
   }
 
   /** The volumes that are to be as the task describes them, with everything filled in. */
@@ -118,30 +114,33 @@ final class ContainerRequest {
     return env;
   }
 
-  private HostConfig hostConfig() throws RuntimeFailure.Refused {
-    HostConfig host =
-        HostConfig.newHostConfig()
-            .withNetworkMode(endpoints.first().orElse(attachment.mode()))
-            .withPortBindings(attachment.ports())
-            .withMounts(mounts())
-            .withTmpFs(tmpfs())
-            .withReadonlyRootfs(container.readOnly())
-            .withInit(container.init())
-            .withGroupAdd(container.groups())
-            .withSysctls(container.sysctls())
-            .withCapAdd(capabilities(container.capabilitiesAdd()))
-            .withCapDrop(capabilities(container.capabilitiesDrop()))
-            .withUlimits(ulimits())
-            .withExtraHosts(extraHosts())
-            .withDns(nameservers())
-            .withDnsSearch(container.dns().search())
-            .withDnsOptions(resolverOptions());
+  private Mapping hostConfig() throws RuntimeFailure.Refused {
+    RecordBuilder host =
+        new RecordBuilder()
+            .put("NetworkMode", Tree.of(endpoints.first().orElse(attachment.mode())))
+            .put("PortBindings", attachment.portBindings())
+            .put("Mounts", Tree.of(mounts()))
+            .put("Tmpfs", Tree.ofPairs(tmpfs()))
+            .put("ReadonlyRootfs", Tree.of(container.readOnly()))
+            .put("GroupAdd", Tree.ofTexts(container.groups()))
+            .put("Sysctls", Tree.ofPairs(container.sysctls()))
+            .put("CapAdd", Tree.ofTexts(capabilities(container.capabilitiesAdd())))
+            .put("CapDrop", Tree.ofTexts(capabilities(container.capabilitiesDrop())))
+            .put("Ulimits", Tree.of(ulimits()))
+            .put("ExtraHosts", Tree.ofTexts(extraHosts()))
+            .put("Dns", Tree.ofTexts(nameservers()))
+            .put("DnsSearch", Tree.ofTexts(container.dns().search()))
+            .put("DnsOptions", Tree.ofTexts(resolverOptions()));
+    if (container.init() != null) {
+      host.put("Init", Tree.of(container.init()));
+    }
     limit(host, task.spec().resources().limits());
     if (container.log() != null) {
-      host.withLogConfig(logConfig(container.log()));
+      host.say("LogConfig.Type", Tree.of(container.log().name()))
+          .put("LogConfig.Config", Tree.ofPairs(container.log().options()));
     }
     EngineSettings.apply(container.engine(), host);
-    return host;
+    return host.build();
   }
 
   /** Names of services are known to this node alone, so it is asked first. */
@@ -161,39 +160,29 @@ final class ContainerRequest {
     return asked.isEmpty() && !endpoints.isEmpty() ? List.of("timeout:5") : asked;
   }
 
-  private static void limit(HostConfig host, TaskSpec.Amount limits) throws RuntimeFailure.Refused {
+  private static void limit(RecordBuilder host, TaskSpec.Amount limits)
+      throws RuntimeFailure.Refused {
     if (!limits.generic().isEmpty()) {
       throw new RuntimeFailure.Refused(
           "resources %s: only cpus, memory and pids can be limited"
               .formatted(String.join(", ", limits.generic().keySet())));
     }
-    if (limits.nanoCpus() > 0) {
-      host.withNanoCPUs(limits.nanoCpus());
-    }
-    if (limits.memoryBytes() > 0) {
-      host.withMemory(limits.memoryBytes());
-    }
-    if (limits.pids() > 0) {
-      host.withPidsLimit(limits.pids());
-    }
+    host.say("NanoCpus", EngineSettings.amount(limits.nanoCpus()))
+        .say("Memory", EngineSettings.amount(limits.memoryBytes()))
+        .say("PidsLimit", EngineSettings.amount(limits.pids()));
   }
 
-  private List<Mount> mounts() throws RuntimeFailure.Refused {
+  private List<Mapping> mounts() throws RuntimeFailure.Refused {
     Mounts.checkDistinct(container.mounts());
-    List<Mount> mounts = new ArrayList<>();
+    List<Mapping> mounts = new ArrayList<>();
     for (ContainerSpec.Mount mount : container.mounts()) {
-      Mount made = Mounts.of(mount, engineVersion);
+      Mapping made = Mounts.of(mount, engineVersion);
       if (Mounts.isStructured(mount)) {
         mounts.add(made);
       }
     }
     for (TaskFile file : files) {
-      mounts.add(
-          new Mount()
-              .withType(MountType.BIND)
-              .withSource(file.source().toString())
-              .withTarget(file.target())
-              .withReadOnly(true));
+      mounts.add(Mounts.of(file));
     }
     return mounts;
   }
@@ -204,28 +193,32 @@ final class ContainerRequest {
         .collect(Collectors.toMap(ContainerSpec.Mount::target, Mounts::tmpfsText));
   }
 
-  private static Capability[] capabilities(List<String> names) throws RuntimeFailure.Refused {
-    List<Capability> capabilities = new ArrayList<>();
+  private static List<String> capabilities(List<String> names) throws RuntimeFailure.Refused {
+    List<String> capabilities = new ArrayList<>();
     for (String name : names) {
-      String upper = name.toUpperCase(Locale.ROOT);
+      String upper = name.strip().toUpperCase(Locale.ROOT);
       String plain = upper.startsWith("CAP_") ? upper.substring("CAP_".length()) : upper;
-      try {
-        capabilities.add(Capability.valueOf(plain));
-      } catch (IllegalArgumentException e) {
-        throw new RuntimeFailure.Refused("capability " + name + " is unknown", e);
+      if (EngineWords.capability(name).isPresent()) {
+        throw new RuntimeFailure.Refused("capability " + name + " is unknown");
       }
+      capabilities.add(plain);
     }
-    return capabilities.toArray(new Capability[0]);
+    return capabilities;
   }
 
-  private List<Ulimit> ulimits() {
+  private List<Mapping> ulimits() {
     return container.ulimits().stream()
-        .map(limit -> new Ulimit(limit.name(), limit.soft(), limit.hard()))
+        .map(limit ->
+            new RecordBuilder()
+                .put("Name", Tree.of(limit.name()))
+                .put("Soft", Tree.of(limit.soft()))
+                .put("Hard", Tree.of(limit.hard()))
+                .build())
         .toList();
   }
 
   /** From {@code address name…} as in hosts(5) to the engine's {@code name:address}. */
-  private String[] extraHosts() throws RuntimeFailure.Refused {
+  private List<String> extraHosts() throws RuntimeFailure.Refused {
     List<String> hosts = new ArrayList<>();
     for (String line : container.extraHosts()) {
       String[] words = line.strip().split("\\s+");
@@ -237,46 +230,25 @@ final class ContainerRequest {
         hosts.add(words[word] + ":" + words[0]);
       }
     }
-    return hosts.toArray(new String[0]);
+    return hosts;
   }
 
-  private static LogConfig logConfig(LogDriver driver) throws RuntimeFailure.Refused {
-    if (driver.name().isEmpty()) {
-      return new LogConfig(null, driver.options());
-    }
-    for (LogConfig.LoggingType type : LogConfig.LoggingType.values()) {
-      if (type.getType().equals(driver.name())) {
-        return new LogConfig(type, driver.options());
-      }
-    }
-    throw new RuntimeFailure.Refused(
-        "log driver " + driver.name() + ": this agent knows only the engine's own drivers");
+  private static Mapping healthCheck(ContainerSpec.HealthCheck check) {
+    return new RecordBuilder()
+        .say("Test", Tree.ofTexts(check.test()))
+        .say("Interval", nanos(check.interval()))
+        .say("Timeout", nanos(check.timeout()))
+        .say("StartPeriod", nanos(check.startPeriod()))
+        .say("StartInterval", nanos(check.startInterval()))
+        .say("Retries", EngineSettings.amount(check.retries()))
+        .build();
   }
 
-  private static HealthCheck healthCheck(ContainerSpec.HealthCheck check) {
-    HealthCheck made =
-        new HealthCheck()
-            .withInterval(nanos(check.interval()))
-            .withTimeout(nanos(check.timeout()))
-            .withStartPeriod(nanos(check.startPeriod()))
-            .withStartInterval(nanos(check.startInterval()));
-    if (!check.test().isEmpty()) {
-      made.withTest(check.test());
-    }
-    return check.retries() > 0 ? made.withRetries(check.retries()) : made;
-  }
-
-  private static @Nullable Long nanos(@Nullable Duration duration) {
-    return duration == null ? null : duration.toNanos();
+  private static Tree nanos(@Nullable Duration duration) {
+    return Tree.of(duration == null ? 0 : duration.toNanos());
   }
 
   private static int wholeSeconds(Duration duration) {
     return Math.toIntExact(Math.min(Integer.MAX_VALUE, duration.plusMillis(999).toSeconds()));
-  }
-
-  private static void setIfGiven(java.util.function.Consumer<String> setter, String value) {
-    if (!value.isEmpty()) {
-      setter.accept(value);
-    }
   }
 }

@@ -1,63 +1,42 @@
 package dev.skep.agent.docker;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.github.dockerjava.api.DockerClient;
-import com.github.dockerjava.api.command.CreateContainerCmd;
-import com.github.dockerjava.api.exception.BadRequestException;
-import com.github.dockerjava.api.exception.ConflictException;
-import com.github.dockerjava.api.exception.DockerException;
-import com.github.dockerjava.api.exception.NotFoundException;
-import com.github.dockerjava.api.model.Version;
-import com.github.dockerjava.core.DefaultDockerClientConfig;
-import com.github.dockerjava.core.DockerClientConfig;
-import com.github.dockerjava.core.DockerClientImpl;
+import static java.net.HttpURLConnection.HTTP_MULT_CHOICE;
+import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
+
 import com.github.dockerjava.transport.DockerHttpClient;
 import com.github.dockerjava.zerodep.ZerodepDockerHttpClient;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.value.MountCredentials;
+import dev.skep.api.tree.Tree;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.net.HttpURLConnection;
+import java.net.ProtocolException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.time.Duration;
-import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.IntStream;
 
 /** The connection to a Docker Engine; its errors become {@link RuntimeFailure}s. */
 final class DockerEngine implements AutoCloseable {
   /** More than the agent's tasks and pulls at a time, so that no call waits for a connection. */
   private static final int MAX_CONNECTIONS = 32;
 
-  private static final int CLIENT_ERROR = 400;
-  private static final int SERVER_ERROR = 500;
-
-  /** Far more than an answer has that is read as a whole. */
-  private static final int MAX_ANSWER_BYTES = 1024 * 1024;
-
   /** A living engine answers a ping in a millisecond. */
   private static final Duration PING_LIMIT = Duration.ofSeconds(5);
 
   private static final String START = "start the Docker Engine";
-  private static final Pattern MESSAGE =
-      Pattern.compile("\\{\\s*\"message\"\\s*:\\s*\"((?:[^\"\\\\]|\\\\.)*)\"");
-
-  private static final Pattern ESCAPE = Pattern.compile("\\\\(u[0-9a-fA-F]{4}|.)");
 
   private final String host;
   private final Limits limits;
   private final DockerHttpClient http;
-  private final DockerClient client;
 
   /**
    * How long the engine may take.
@@ -72,16 +51,6 @@ final class DockerEngine implements AutoCloseable {
     }
   }
 
-  /** Tells the engine's version, and may have to ask for it. */
-  interface VersionSource {
-    Version get() throws RuntimeFailure;
-  }
-
-  /** A call of the engine's client. */
-  interface Call<T> {
-    T on(DockerClient client);
-  }
-
   /**
    * A connection that is made when it is first used.
    *
@@ -90,173 +59,195 @@ final class DockerEngine implements AutoCloseable {
   DockerEngine(String host, Limits limits) {
     this.host = host;
     this.limits = limits;
-    // The environment's TLS settings are for the docker CLI and another address.
-    DefaultDockerClientConfig config =
-        DefaultDockerClientConfig.createDefaultConfigBuilder()
-            .withDockerHost(host)
-            .withDockerTlsVerify(false)
-            .build();
     this.http =
         new ZerodepDockerHttpClient.Builder()
             .dockerHost(URI.create(host))
             .maxConnections(MAX_CONNECTIONS)
             .build();
-    this.client = DockerClientImpl.getInstance(config, http);
-  }
-
-  /** For what streams, and is silent for as long as nothing happens. */
-  DockerClient streams() {
-    return client;
   }
 
   /** Asks the engine what it knows. */
-  <T> T ask(Call<T> call) throws RuntimeFailure {
-    return call(limits.question(), call);
+  Tree ask(EngineRequest request) throws RuntimeFailure {
+    return call(limits.question(), () -> EngineAnswer.json(send(request)));
   }
 
-  /**
-   * Asks for what the client has no words for.
-   *
-   * @param path within the engine's API
-   * @return the answer's body
-   */
-  String get(String path, Map<String, String> headers) throws RuntimeFailure {
-    DockerHttpClient.Request request =
-        DockerHttpClient.Request.builder()
-            .method(DockerHttpClient.Request.Method.GET)
-            .path(path)
-            .putAllHeaders(headers)
-            .build();
-    return ask(ignored -> send(request));
-  }
-
-  /**
-   * Makes a container on networks that the client has no words for: it knows only one, and not its
-   * hardware address.
-   *
-   * @param command everything else
-   * @param endpoints what the API calls {@code EndpointsConfig}; empty if the command's network
-   *     mode says all
-   * @param version tells the engine's, which seldom matters
-   * @return the container's id
-   */
-  String create(CreateContainerCmd command, Map<String, Object> endpoints, VersionSource version)
-      throws RuntimeFailure {
-    ObjectMapper json = DockerClientConfig.getDefaultObjectMapper();
-    ObjectNode body = json.valueToTree(command);
-    body.set("NetworkingConfig", json.valueToTree(Map.of("EndpointsConfig", endpoints)));
-    if (InterfaceSysctls.areIn(body) && EngineInfo.takesInterfaceSysctls(version.get())) {
-      InterfaceSysctls.moveToNetworks(body);
-    }
-    DockerHttpClient.Request request =
-        DockerHttpClient.Request.builder()
-            .method(DockerHttpClient.Request.Method.POST)
-            .path("/containers/create?name=" + command.getName())
-            .putAllHeaders(Map.of("Content-Type", "application/json"))
-            .bodyBytes(body.toString().getBytes(StandardCharsets.UTF_8))
-            .build();
-    return id(call(limits.work(), ignored -> send(request)));
-  }
-
-  private static String id(String made) {
+  /** Asks the engine about one thing; empty if it has no such thing. */
+  Optional<Tree> find(EngineRequest request) throws RuntimeFailure {
     try {
-      return DockerClientConfig.getDefaultObjectMapper().readTree(made).path("Id").asText();
-    } catch (IOException e) {
-      throw new UncheckedIOException("the engine made a container and said: " + made, e);
-    }
-  }
-
-  private String send(DockerHttpClient.Request request) {
-    try (DockerHttpClient.Response response = http.execute(request);
-        InputStream body = response.getBody()) {
-      String text = new String(body.readNBytes(MAX_ANSWER_BYTES), StandardCharsets.UTF_8);
-      if (response.getStatusCode() >= CLIENT_ERROR) {
-        throw refusal(text, response.getStatusCode());
+      return Optional.of(ask(request));
+    } catch (RuntimeFailure.Refused e) {
+      if (EngineRefusal.statusOf(e) != HTTP_NOT_FOUND) {
+        throw e;
       }
-      return text;
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+      return Optional.empty();
     }
   }
 
-  /** As the client tells it. */
-  private static DockerException refusal(String text, int status) {
-    return switch (status) {
-      case HttpURLConnection.HTTP_BAD_REQUEST -> new BadRequestException(text);
-      case HttpURLConnection.HTTP_NOT_FOUND -> new NotFoundException(text);
-      case HttpURLConnection.HTTP_CONFLICT -> new ConflictException(text);
-      default -> new DockerException(text, status);
-    };
+  /** Lets the engine make something, and returns its id. */
+  String create(EngineRequest request) throws RuntimeFailure {
+    return call(limits.work(), () -> EngineAnswer.json(send(request))).at("Id").text();
   }
 
-  /** Lets the engine change something. */
-  void run(Consumer<DockerClient> call) throws RuntimeFailure {
-    this.<Boolean>call(
-        limits.work(),
-        used -> {
-          call.accept(used);
+  /**
+   * Lets the engine change something.
+   *
+   * @param harmless HTTP statuses which say that there was nothing to do
+   */
+  void run(EngineRequest request, int... harmless) throws RuntimeFailure {
+    try {
+      call(limits.work(), () -> send(request));
+    } catch (RuntimeFailure.Refused e) {
+      if (IntStream.of(harmless).noneMatch(status -> status == EngineRefusal.statusOf(e))) {
+        throw e;
+      }
+    }
+  }
+
+  /**
+   * Lets the engine work for as long as it tells of progress.
+   *
+   * @param silence how long there may be none
+   * @param progress called with each report, in another thread
+   * @return whether it ended; false if it stood still and was called off
+   */
+  boolean runWithProgress(EngineRequest request, Duration silence, Consumer<Tree> progress)
+      throws RuntimeFailure, InterruptedException {
+    AtomicLong deadline = new AtomicLong(System.nanoTime() + silence.toNanos());
+    Consumer<Tree> heard =
+        report -> {
+          deadline.set(System.nanoTime() + silence.toNanos());
+          progress.accept(report);
+        };
+    FutureTask<Boolean> ended =
+        begin(() -> {
+          follow(request, () -> {}, heard);
           return true;
         });
+    try {
+      for (long left = silence.toNanos(); left > 0; left = deadline.get() - System.nanoTime()) {
+        try {
+          return ended.get(left, TimeUnit.NANOSECONDS);
+        } catch (TimeoutException _) {
+          // Progress may have moved the deadline.
+        }
+      }
+      return false;
+    } catch (ExecutionException e) {
+      throw failure(e);
+    } finally {
+      ended.cancel(true);
+    }
   }
 
   /**
-   * Makes a call in a thread of its own, because the client's timeouts have no effect on Unix
-   * sockets, while an interrupt ends a read at once.
+   * Reads a stream of objects until it ends or the calling thread is interrupted. That has to be a
+   * virtual one: others go on reading from TCP.
+   *
+   * @param opened called when the engine has taken the request
+   * @throws IOException if the engine is away or refuses, or the stream breaks
    */
-  private <T> T call(Duration limit, Call<T> call) throws RuntimeFailure {
-    FutureTask<T> answer = new FutureTask<>(() -> call.on(client));
-    Thread.ofVirtual().name("engine-call").start(answer);
+  void follow(EngineRequest request, Runnable opened, Consumer<Tree> each) throws IOException {
+    try (DockerHttpClient.Response response = open(request)) {
+      opened.run();
+      EngineAnswer.objects(response.getBody(), each);
+    }
+  }
+
+  private String send(EngineRequest request) throws IOException {
+    try (DockerHttpClient.Response response = open(request)) {
+      return EngineAnswer.text(response.getBody());
+    }
+  }
+
+  /** Callers close the response and never its body, which would first be read to its end. */
+  private DockerHttpClient.Response open(EngineRequest request) throws IOException {
+    var sent = DockerHttpClient.Request.builder().method(request.method()).path(request.target());
+    if (!request.login().isEmpty()) {
+      sent.putHeader("X-Registry-Auth", request.login());
+    }
+    if (!request.body().isEmpty()) {
+      sent.putHeader("Content-Type", "application/json")
+          .bodyBytes(request.body().getBytes(StandardCharsets.UTF_8));
+    }
+    DockerHttpClient.Response response;
+    try {
+      response = http.execute(sent.build());
+    } catch (RuntimeException e) {
+      if (e.getCause() instanceof IOException wrapped) {
+        throw wrapped;
+      }
+      throw e;
+    }
+    if (response.getStatusCode() < HTTP_MULT_CHOICE) {
+      return response;
+    }
+    try (response) {
+      throw new EngineRefusal(response.getStatusCode(), EngineAnswer.text(response.getBody()));
+    }
+  }
+
+  private <T> T call(Duration limit, Callable<T> call) throws RuntimeFailure {
+    FutureTask<T> answer = begin(call);
     try {
       return answer.get(limit.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
-      if (e.getCause() instanceof RuntimeException failure) {
-        throw failure(failure);
-      }
-      throw new IllegalStateException("a call of the engine failed", e.getCause());
+      throw failure(e);
     } catch (TimeoutException e) {
-      answer.cancel(true);
       throw unavailable("no answer within " + limit.toSeconds() + " s; see its log", e);
     } catch (InterruptedException e) {
-      answer.cancel(true);
       Thread.currentThread().interrupt();
       throw unavailable("interrupted", e);
+    } finally {
+      answer.cancel(true);
     }
+  }
+
+  /**
+   * Makes a call in a thread of its own, because the transport's timeouts have no effect on Unix
+   * sockets, while an interrupt ends a read at once.
+   */
+  private static <T> FutureTask<T> begin(Callable<T> call) {
+    FutureTask<T> answer = new FutureTask<>(call);
+    Thread.ofVirtual().name("engine-call").start(answer);
+    return answer;
   }
 
   /**
    * What a failed call means. An engine that is going down fails requests with whatever broke
    * first, so an internal error counts only if the engine is there afterwards.
    *
-   * @throws RuntimeException the given one, if it is neither the engine's nor the connection's
+   * @throws RuntimeException if the fault is neither the engine's nor the connection's
    */
-  RuntimeFailure failure(RuntimeException e) {
-    if (e instanceof DockerException refusal) {
-      boolean internal = refusal.getHttpStatus() >= SERVER_ERROR;
-      return internal && !answers()
-          ? unavailable(START, e)
-          : new RuntimeFailure.Refused(message(refusal), e);
-    }
-    if (cause(e, IOException.class) == null) {
-      throw e;
-    }
-    return denied(e)
-        ? unavailable("permission denied; run skepd as root or in the socket's group", e)
-        : unavailable(START, e);
+  private RuntimeFailure failure(ExecutionException failed) {
+    return switch (failed.getCause()) {
+      case EngineRefusal e ->
+          e.isInternal() && !answers()
+              ? unavailable(START, e)
+              : new RuntimeFailure.Refused(String.valueOf(e.getMessage()), e);
+      case ProtocolException e ->
+          unavailable("its answer cannot be read (" + e.getMessage() + "); see its log", e);
+      case IOException e when isDenial(e) ->
+          unavailable("permission denied; run skepd as root or in the socket's group", e);
+      case IOException e -> unavailable(START, e);
+      case RuntimeException e -> throw e;
+      case null, default -> throw new IllegalStateException("a call of the engine failed", failed);
+    };
   }
 
   private boolean answers() {
     try {
-      return call(
-          PING_LIMIT,
-          pinged -> {
-            try {
-              pinged.pingCmd().exec();
-              return true;
-            } catch (RuntimeException e) {
-              return false;
-            }
-          });
+      return call(PING_LIMIT, this::ping);
     } catch (RuntimeFailure e) {
+      return false;
+    }
+  }
+
+  /** It throws nothing, or an internal error would lead to one ping after another. */
+  private boolean ping() {
+    try {
+      send(EngineRequest.get("/_ping"));
+      return true;
+    } catch (IOException | RuntimeException e) {
       return false;
     }
   }
@@ -265,51 +256,15 @@ final class DockerEngine implements AutoCloseable {
     return new RuntimeFailure.Unavailable("engine unavailable at " + host + ": " + why, cause);
   }
 
-  private static boolean denied(RuntimeException e) {
-    IOException io = cause(e, IOException.class);
-    return cause(e, AccessDeniedException.class) != null
-        || (io != null && String.valueOf(io.getMessage()).contains("Permission denied"));
-  }
-
-  /** The engine's own words, without the client's wrapping and without credentials. */
-  private static String message(DockerException e) {
-    String text = String.valueOf(e.getMessage());
-    Matcher json = MESSAGE.matcher(text);
-    return MountCredentials.hidden((json.find() ? unescape(json.group(1)) : text).strip());
-  }
-
-  /** Of a JSON string, see RFC 8259, section 7. */
-  private static String unescape(String json) {
-    return ESCAPE
-        .matcher(json)
-        .replaceAll(found -> {
-          String code = found.group(1);
-          String plain =
-              switch (code.charAt(0)) {
-                case 'u' -> String.valueOf((char) Integer.parseInt(code.substring(1), 16));
-                case 'n' -> "\n";
-                case 't' -> "\t";
-                case 'r' -> "\r";
-                case 'b', 'f' -> " ";
-                default -> code;
-              };
-          return Matcher.quoteReplacement(plain);
-        });
-  }
-
-  private static <T extends Throwable> @Nullable T cause(Throwable failure, Class<T> type) {
-    for (Throwable next = failure; next != null; next = next.getCause()) {
-      if (type.isInstance(next)) {
-        return type.cast(next);
-      }
-    }
-    return null;
+  private static boolean isDenial(IOException e) {
+    return e instanceof AccessDeniedException
+        || String.valueOf(e.getMessage()).contains("Permission denied");
   }
 
   @Override
   public void close() {
     try {
-      client.close();
+      http.close();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

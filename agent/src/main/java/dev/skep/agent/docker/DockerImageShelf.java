@@ -1,16 +1,12 @@
 package dev.skep.agent.docker;
 
-import com.github.dockerjava.api.exception.NotFoundException;
-import com.github.dockerjava.api.model.Container;
-import com.github.dockerjava.api.model.Image;
-import com.github.dockerjava.api.model.Info;
+import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
+
 import dev.skep.agent.runtime.ImageShelf;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.tree.Tree;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -36,38 +32,39 @@ record DockerImageShelf(DockerEngine engine, @Nullable Path folder) implements I
 
   @Override
   public Optional<Disk> disk() throws RuntimeFailure {
-    return Disk.of(folder != null ? folder : folder(engine.ask(client -> client.infoCmd().exec())));
+    return Disk.of(folder != null ? folder : folder(engine.ask(EngineRequest.get("/info"))));
   }
 
   /** Where the images are: with the engine's own store in its folder, else in containerd's. */
-  static Path folder(Info engine) {
-    Path root = Path.of(Objects.requireNonNullElse(engine.getDockerRootDir(), ""));
-    @Nullable List<List<String>> driver = engine.getDriverStatuses();
-    if (driver == null || driver.stream().noneMatch(status -> status.contains(CONTAINERD_STORE))) {
+  static Path folder(Tree info) {
+    Path root = Path.of(info.at("DockerRootDir").text());
+    if (info.at("DriverStatus").items().stream()
+        .noneMatch(status -> status.texts().contains(CONTAINERD_STORE))) {
       return root;
     }
-    boolean isOfSystem =
-        engine.getRawValues().get("Containerd") instanceof Map<?, ?> containerd
-            && containerd.get("Address") instanceof String address
-            && SYSTEM_SOCKETS.contains(address);
+    boolean isOfSystem = SYSTEM_SOCKETS.contains(info.at("Containerd").at("Address").text());
     return isOfSystem ? SYSTEM_CONTAINERD : root.resolve(OWN_CONTAINERD);
   }
 
   @Override
   public List<Stored> list() throws RuntimeFailure {
     Set<String> used =
-        engine.ask(client -> client.listContainersCmd().withShowAll(true).exec()).stream()
-            .map(Container::getImageId)
+        engine.ask(EngineRequest.get("/containers/json").with("all", "true")).items().stream()
+            .map(container -> container.at("ImageID").text())
             .collect(Collectors.toSet());
-    return engine.ask(client -> client.listImagesCmd().exec()).stream()
+    return engine.ask(EngineRequest.get("/images/json")).items().stream()
         .map(image ->
-            new Stored(image.getId(), names(image), image.getSize(), used.contains(image.getId())))
+            new Stored(
+                image.at("Id").text(),
+                names(image),
+                image.at("Size").number(),
+                used.contains(image.at("Id").text())))
         .toList();
   }
 
-  private static List<String> names(Image image) {
-    return Stream.of(image.getRepoTags(), image.getRepoDigests())
-        .flatMap(names -> names == null ? Stream.of() : Arrays.stream(names))
+  private static List<String> names(Tree image) {
+    return Stream.of(image.at("RepoTags"), image.at("RepoDigests"))
+        .flatMap(names -> names.texts().stream())
         .filter(name -> !name.contains(NONE))
         .toList();
   }
@@ -75,13 +72,8 @@ record DockerImageShelf(DockerEngine engine, @Nullable Path folder) implements I
   @Override
   public void remove(Stored image) throws RuntimeFailure {
     for (String name : image.names()) {
-      engine.run(client -> {
-        try {
-          client.removeImageCmd(name).exec();
-        } catch (NotFoundException e) {
-          // With the last tag its digests went as well.
-        }
-      });
+      // With the last tag its digests go as well.
+      engine.run(EngineRequest.delete("/images/" + name), HTTP_NOT_FOUND);
     }
   }
 }

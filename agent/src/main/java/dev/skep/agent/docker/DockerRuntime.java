@@ -1,14 +1,10 @@
 package dev.skep.agent.docker;
 
-import com.github.dockerjava.api.command.CreateContainerCmd;
-import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.api.exception.BadRequestException;
-import com.github.dockerjava.api.exception.ConflictException;
-import com.github.dockerjava.api.exception.NotFoundException;
-import com.github.dockerjava.api.exception.NotModifiedException;
-import com.github.dockerjava.api.model.Container;
-import com.github.dockerjava.api.model.Info;
-import com.github.dockerjava.api.model.Version;
+import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
+import static java.net.HttpURLConnection.HTTP_CONFLICT;
+import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
+import static java.net.HttpURLConnection.HTTP_NOT_MODIFIED;
+
 import dev.skep.agent.docker.Endpoints.Endpoint;
 import dev.skep.agent.files.TaskFiles;
 import dev.skep.agent.files.TaskFiles.TaskFile;
@@ -25,6 +21,8 @@ import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Node;
 import dev.skep.api.session.AssignedTask;
 import dev.skep.api.session.NodeNetworks.Overlay;
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.Tree;
 import dev.skep.api.value.ImageName;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -51,7 +49,7 @@ public final class DockerRuntime implements ContainerRuntime {
   private volatile Node.@Nullable Description host;
 
   /** Of the engine that answers now; null until it was asked. */
-  private volatile @Nullable Version version;
+  private volatile @Nullable Tree version;
 
   /** Where the images were when the engine was described last. */
   private volatile @Nullable Path images;
@@ -109,7 +107,7 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public Node.Description describe() throws RuntimeFailure {
-    Info info = engine.ask(client -> client.infoCmd().exec());
+    Tree info = engine.ask(EngineRequest.get("/info"));
     Node.Description found = EngineInfo.describe(info, settings.skepVersion());
     host = found;
     images = DockerImageShelf.folder(info);
@@ -133,20 +131,20 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public List<Sighting> list() throws RuntimeFailure {
-    List<Container> containers =
-        engine.ask(client ->
-            client
-                .listContainersCmd()
-                .withShowAll(true)
-                .withLabelFilter(Map.of(Labels.NODE, settings.node().toString()))
-                .exec());
+    List<Tree> containers =
+        engine
+            .ask(
+                EngineRequest.get("/containers/json")
+                    .with("all", "true")
+                    .withFilters(Map.of("label", Labels.filter(settings.node()))))
+            .items();
     List<Sighting> sightings = new ArrayList<>();
     Set<Id> tasks = new HashSet<>();
-    for (Container container : containers) {
+    for (Tree container : containers) {
       owner(container)
           .ifPresent(handle -> {
             tasks.add(handle.task());
-            sightings.add(new Sighting(handle, phase(container.getState())));
+            sightings.add(new Sighting(handle, phase(container.at("State").text())));
           });
     }
     for (Id task : withFiles()) {
@@ -172,14 +170,7 @@ public final class DockerRuntime implements ContainerRuntime {
   @Override
   public boolean hasImage(AssignedTask task) throws RuntimeFailure {
     String image = ImageName.of(task.spec().container().image()).complete();
-    return engine.ask(client -> {
-      try {
-        client.inspectImageCmd(image).exec();
-        return true;
-      } catch (NotFoundException e) {
-        return false;
-      }
-    });
+    return engine.find(EngineRequest.get("/images/" + image + "/json")).isPresent();
   }
 
   @Override
@@ -201,18 +192,21 @@ public final class DockerRuntime implements ContainerRuntime {
     ContainerRequest request =
         new ContainerRequest(task, settings.node(), host(), written, endpoints);
     int first = takesAllNetworks(endpoints) ? endpoints.all().size() : 1;
-    Observed made = make(task, request, endpoints.config(first));
+    Observed made = make(task, request.body(first));
     connect(task, endpoints.all().subList(first, endpoints.all().size()));
     return made;
   }
 
-  private Observed make(AssignedTask task, ContainerRequest request, Map<String, Object> endpoints)
-      throws RuntimeFailure {
-    CreateContainerCmd command = request.applyTo(engine.streams().createContainerCmd(task.name()));
+  private Observed make(AssignedTask task, Mapping body) throws RuntimeFailure {
     try {
-      return new Observed.Created(engine.create(command, endpoints, this::version), "");
+      boolean move = InterfaceSysctls.areIn(body) && EngineInfo.takesInterfaceSysctls(version());
+      EngineRequest request =
+          EngineRequest.post("/containers/create")
+              .with("name", task.name())
+              .withBody(move ? InterfaceSysctls.movedToNetworks(body) : body);
+      return new Observed.Created(engine.create(request), "");
     } catch (RuntimeFailure.Refused e) {
-      if (e.getCause() instanceof ConflictException) {
+      if (EngineRefusal.statusOf(e) == HTTP_CONFLICT) {
         return settleConflict(task, e);
       }
       throw isForMisconfiguration(e) ? e.forMisconfiguration() : e;
@@ -220,10 +214,10 @@ public final class DockerRuntime implements ContainerRuntime {
   }
 
   /** Asked once for each connection to its events: another engine comes with another one. */
-  private Version version() throws RuntimeFailure {
-    @Nullable Version known = version;
+  private Tree version() throws RuntimeFailure {
+    @Nullable Tree known = version;
     if (known == null) {
-      known = engine.ask(client -> client.versionCmd().exec());
+      known = engine.ask(EngineRequest.get("/version"));
       version = known;
     }
     return known;
@@ -245,13 +239,7 @@ public final class DockerRuntime implements ContainerRuntime {
   private void connect(AssignedTask task, List<Endpoint> endpoints) throws RuntimeFailure {
     for (Endpoint endpoint : endpoints) {
       try {
-        engine.run(client ->
-            client
-                .connectToNetworkCmd()
-                .withContainerId(task.name())
-                .withNetworkId(endpoint.name())
-                .withContainerNetwork(endpoint.connection())
-                .exec());
+        engine.run(endpoint.connection(task.name()));
       } catch (RuntimeFailure.Refused e) {
         if (!e.text().contains(CONNECTED)) {
           // It would start without this network.
@@ -277,8 +265,7 @@ public final class DockerRuntime implements ContainerRuntime {
     }
     for (ContainerSpec.Mount volume : volumes) {
       Optional<String> problem =
-          engine
-              .ask(client -> ExistingVolume.find(client, volume.source()))
+          ExistingVolume.find(engine, volume.source())
               .flatMap(existing -> existing.problem(volume, node.hostname()));
       if (problem.isPresent()) {
         throw new RuntimeFailure.Refused(problem.get()).forMisconfiguration();
@@ -288,14 +275,14 @@ public final class DockerRuntime implements ContainerRuntime {
 
   /** The engine calls a request that it does not understand a bad one. */
   private static boolean isForMisconfiguration(RuntimeFailure.Refused refused) {
-    return refused.getCause() instanceof BadRequestException
+    return EngineRefusal.statusOf(refused) == HTTP_BAD_REQUEST
         || Misconfiguration.isToldBy(refused.text());
   }
 
   /** The name is taken. Perhaps by the very container, when an earlier answer was lost. */
   private Observed settleConflict(AssignedTask task, RuntimeFailure.Refused conflict)
       throws RuntimeFailure {
-    Optional<InspectContainerResponse> found = find(task.name());
+    Optional<Tree> found = find(task.name());
     if (found.isEmpty()) {
       throw new RuntimeFailure.Unavailable("the engine is still making " + task.name());
     }
@@ -307,18 +294,13 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public void start(Handle handle) throws RuntimeFailure {
-    engine.run(client -> {
-      try {
-        client.startContainerCmd(handle.name()).exec();
-      } catch (NotModifiedException e) {
-        // It runs already.
-      }
-    });
+    // It may run already.
+    engine.run(EngineRequest.post("/containers/" + handle.name() + "/start"), HTTP_NOT_MODIFIED);
   }
 
   @Override
   public void signal(Handle handle) throws RuntimeFailure {
-    Optional<InspectContainerResponse> found = inspect(handle);
+    Optional<Tree> found = inspect(handle);
     if (found.isPresent()) {
       send(handle, Inspection.stopSignal(found.get()));
     }
@@ -332,13 +314,11 @@ public final class DockerRuntime implements ContainerRuntime {
   }
 
   private void send(Handle handle, String signal) throws RuntimeFailure {
-    engine.run(client -> {
-      try {
-        client.killContainerCmd(handle.name()).withSignal(signal).exec();
-      } catch (NotFoundException | ConflictException e) {
-        // It ended by itself meanwhile.
-      }
-    });
+    // It may have ended by itself meanwhile.
+    engine.run(
+        EngineRequest.post("/containers/" + handle.name() + "/kill").with("signal", signal),
+        HTTP_NOT_FOUND,
+        HTTP_CONFLICT);
   }
 
   @Override
@@ -346,13 +326,13 @@ public final class DockerRuntime implements ContainerRuntime {
     if (inspect(handle).isEmpty()) {
       return;
     }
-    engine.run(client -> {
-      try {
-        client.removeContainerCmd(handle.name()).withForce(true).withRemoveVolumes(true).exec();
-      } catch (NotFoundException | ConflictException e) {
-        // It is gone, or somebody else is removing it.
-      }
-    });
+    // It may be gone, or somebody else may be removing it.
+    engine.run(
+        EngineRequest.delete("/containers/" + handle.name())
+            .with("v", "true")
+            .with("force", "true"),
+        HTTP_NOT_FOUND,
+        HTTP_CONFLICT);
   }
 
   @Override
@@ -376,30 +356,25 @@ public final class DockerRuntime implements ContainerRuntime {
   }
 
   /** The task's container; others are not seen. */
-  private Optional<InspectContainerResponse> inspect(Handle handle) throws RuntimeFailure {
+  private Optional<Tree> inspect(Handle handle) throws RuntimeFailure {
     return find(handle.name()).filter(container -> isOf(container, handle.task()));
   }
 
-  private Optional<InspectContainerResponse> find(String name) throws RuntimeFailure {
-    return engine.ask(client -> {
-      try {
-        return Optional.of(client.inspectContainerCmd(name).exec());
-      } catch (NotFoundException e) {
-        return Optional.empty();
-      }
-    });
+  private Optional<Tree> find(String name) throws RuntimeFailure {
+    return engine.find(EngineRequest.get("/containers/" + name + "/json"));
   }
 
-  private boolean isOf(InspectContainerResponse container, Id task) {
-    String name = plain(container.getName());
-    return Labels.owner(name, container.getConfig().getLabels(), settings.node())
+  private boolean isOf(Tree container, Id task) {
+    String name = plain(container.at("Name").text());
+    return Labels.owner(name, container.at("Config").at("Labels").pairs(), settings.node())
         .filter(owner -> owner.task().equals(task))
         .isPresent();
   }
 
-  private Optional<Handle> owner(Container container) {
-    for (String name : container.getNames()) {
-      Optional<Handle> owner = Labels.owner(plain(name), container.getLabels(), settings.node());
+  private Optional<Handle> owner(Tree container) {
+    for (String name : container.at("Names").texts()) {
+      Optional<Handle> owner =
+          Labels.owner(plain(name), container.at("Labels").pairs(), settings.node());
       if (owner.isPresent()) {
         return owner;
       }

@@ -1,9 +1,11 @@
 package dev.skep.agent.docker;
 
-import com.github.dockerjava.api.model.ContainerNetwork;
 import dev.skep.api.model.Network;
 import dev.skep.api.session.AssignedTask;
 import dev.skep.api.session.NodeNetworks.Overlay;
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.RecordBuilder;
+import dev.skep.api.tree.Tree;
 import dev.skep.api.value.Ipv4;
 import dev.skep.net.netlink.HardwareAddress;
 import java.util.LinkedHashMap;
@@ -38,9 +40,13 @@ record Endpoints(List<Endpoint> all) {
     }
 
     /** A request to connect a container that was made without it. */
-    ContainerNetwork connection() {
-      return new ContainerNetwork()
-          .withIpamConfig(new ContainerNetwork.Ipam().withIpv4Address(address.toString()));
+    EngineRequest connection(String container) {
+      return EngineRequest.post("/networks/" + name + "/connect")
+          .withBody(
+              new RecordBuilder()
+                  .put("Container", Tree.of(container))
+                  .put("EndpointConfig.IPAMConfig.IPv4Address", Tree.of(address.toString()))
+                  .build());
     }
 
     private boolean isOfMesh() {
@@ -107,24 +113,21 @@ record Endpoints(List<Endpoint> all) {
    *
    * @param first how many of them
    */
-  Map<String, Object> config(int first) {
-    Map<String, Object> config = new LinkedHashMap<>();
+  Mapping config(int first) {
+    Map<String, Tree> config = new LinkedHashMap<>();
     for (int i = 0; i < first; i++) {
       Endpoint endpoint = all.get(i);
       config.put(
           endpoint.name(),
-          Map.of(
-              "IPAMConfig",
-              Map.of("IPv4Address", endpoint.address().toString()),
-              "MacAddress",
-              endpoint.hardwareAddress(),
+          new RecordBuilder()
+              .put("IPAMConfig.IPv4Address", Tree.of(endpoint.address().toString()))
+              .put("MacAddress", Tree.of(endpoint.hardwareAddress()))
               // Engine 28 deals the names of interfaces anew at each start.
-              "DriverOpts",
-              Map.of(DEVICE, "eth" + i),
+              .put("DriverOpts", Tree.ofPairs(Map.of(DEVICE, "eth" + i)))
               // Known since API 1.48; before, the network whose name sorts first leads out.
-              "GwPriority",
-              wayOut().filter(endpoint::equals).isPresent() ? 1 : 0));
+              .put("GwPriority", Tree.of(wayOut().filter(endpoint::equals).isPresent() ? 1 : 0))
+              .build());
     }
-    return config;
+    return Tree.of(config);
   }
 }

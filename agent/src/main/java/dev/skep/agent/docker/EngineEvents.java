@@ -1,22 +1,16 @@
 package dev.skep.agent.docker;
 
-import com.github.dockerjava.api.async.ResultCallback;
-import com.github.dockerjava.api.command.EventsCmd;
-import com.github.dockerjava.api.model.Event;
-import com.github.dockerjava.api.model.EventActor;
 import dev.skep.agent.runtime.ContainerRuntime.Watch;
 import dev.skep.agent.runtime.ContainerRuntime.Watcher;
 import dev.skep.api.Id;
-import java.io.Closeable;
+import dev.skep.api.tree.Tree;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,31 +30,34 @@ final class EngineEvents implements Watch {
   private static final String START = "start";
 
   /** Of a container's events those that change a task; health checks would flood it otherwise. */
-  private static final String[] ACTIONS = {START, "die", "destroy", "rename", "health_status"};
+  private static final List<String> ACTIONS =
+      List.of(START, "die", "destroy", "rename", "health_status");
 
   private final DockerEngine engine;
-  private final UnaryOperator<EventsCmd> wanted;
+  private final EngineRequest request;
   private final Runnable lookAgain;
   private final BiConsumer<String, Map<String, String>> happened;
   private final Thread thread;
   private volatile boolean closed;
-  private volatile @Nullable Subscription current;
+
+  /** Before the next connection; only the thread that follows uses it. */
+  private Duration delay = FIRST_RETRY;
 
   /**
    * Begins at once.
    *
-   * @param wanted says which events
+   * @param filters say which events, as the engine's API has them
    * @param lookAgain called after each connection
    * @param happened called with an event's action and its attributes, such as the labels of a
    *     container
    */
   EngineEvents(
       DockerEngine engine,
-      UnaryOperator<EventsCmd> wanted,
+      Map<String, List<String>> filters,
       Runnable lookAgain,
       BiConsumer<String, Map<String, String>> happened) {
     this.engine = engine;
-    this.wanted = wanted;
+    this.request = EngineRequest.get("/events").withFilters(filters);
     this.lookAgain = lookAgain;
     this.happened = happened;
     this.thread = Thread.ofVirtual().name("engine-events").start(this::follow);
@@ -74,11 +71,7 @@ final class EngineEvents implements Watch {
   static EngineEvents ofTasks(DockerEngine engine, Id node, Runnable connected, Watcher watcher) {
     return new EngineEvents(
         engine,
-        command ->
-            command
-                .withEventTypeFilter("container")
-                .withEventFilter(ACTIONS)
-                .withLabelFilter(Map.of(Labels.NODE, node.toString())),
+        Map.of("type", List.of("container"), "event", ACTIONS, "label", Labels.filter(node)),
         () -> {
           connected.run();
           watcher.lookAgain();
@@ -103,86 +96,43 @@ final class EngineEvents implements Watch {
   @Override
   public void close() {
     closed = true;
-    Subscription subscription = current;
-    if (subscription != null) {
-      subscription.close();
-    }
     thread.interrupt();
   }
 
   private void follow() {
-    Duration delay = FIRST_RETRY;
     while (!closed) {
-      Subscription subscription = new Subscription();
-      current = subscription;
+      delay = longer(delay);
       try {
-        wanted.apply(engine.streams().eventsCmd()).exec(subscription);
-        subscription.ended.await();
-      } catch (InterruptedException e) {
-        subscription.close();
-        return;
-      } catch (RuntimeException e) {
+        engine.follow(request, this::connected, this::heard);
+      } catch (IOException | RuntimeException e) {
         LOG.debug("no events from the engine", e);
       }
-      delay = subscription.connected ? FIRST_RETRY : longer(delay);
       LockSupport.parkNanos(delay.toNanos());
+    }
+  }
+
+  private void connected() {
+    delay = FIRST_RETRY;
+    whileOpen(lookAgain);
+  }
+
+  private void heard(Tree event) {
+    whileOpen(() ->
+        happened.accept(event.at("Action").text(), event.at("Actor").at("Attributes").pairs()));
+  }
+
+  private void whileOpen(Runnable listener) {
+    if (!closed) {
+      listener.run();
+    }
+    if (closed) {
+      // The listener may have used up the interrupt that ends the stream.
+      Thread.currentThread().interrupt();
     }
   }
 
   private static Duration longer(Duration delay) {
     Duration twice = delay.multipliedBy(2);
     return twice.compareTo(LAST_RETRY) < 0 ? twice : LAST_RETRY;
-  }
-
-  /** One connection. */
-  private final class Subscription implements ResultCallback<Event> {
-    private final CountDownLatch ended = new CountDownLatch(1);
-    private volatile boolean connected;
-    private volatile @Nullable Closeable stream;
-
-    @Override
-    public void onStart(Closeable opened) {
-      stream = opened;
-      connected = true;
-      if (closed) {
-        close();
-        return;
-      }
-      lookAgain.run();
-    }
-
-    @Override
-    public void onNext(Event event) {
-      EventActor actor = event.getActor();
-      Map<String, String> attributes = actor == null ? null : actor.getAttributes();
-      happened.accept(
-          Objects.requireNonNullElse(event.getAction(), ""),
-          attributes == null ? Map.of() : attributes);
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      LOG.debug("the engine's events ended", failure);
-      ended.countDown();
-    }
-
-    @Override
-    public void onComplete() {
-      ended.countDown();
-    }
-
-    @Override
-    public void close() {
-      Closeable opened = stream;
-      ended.countDown();
-      if (opened == null) {
-        return;
-      }
-      try {
-        opened.close();
-      } catch (IOException e) {
-        LOG.debug("closing the engine's events", e);
-      }
-    }
   }
 }

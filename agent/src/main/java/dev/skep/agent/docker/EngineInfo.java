@@ -1,18 +1,16 @@
 package dev.skep.agent.docker;
 
-import com.github.dockerjava.api.model.Info;
-import com.github.dockerjava.api.model.Version;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Node;
+import dev.skep.api.tree.Scalar;
+import dev.skep.api.tree.Tree;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
-/** Reads what the engine tells of itself and its host. */
+/** Reads what the engine tells of itself and its host in {@code /info} and {@code /version}. */
 final class EngineInfo {
   private static final long NANOS_PER_CPU = 1_000_000_000L;
 
@@ -31,15 +29,15 @@ final class EngineInfo {
   private EngineInfo() {}
 
   /** The node's description. */
-  static Node.Description describe(Info info, String skepVersion) {
+  static Node.Description describe(Tree info, String skepVersion) {
     return new Node.Description(
-        text(info.getName()),
-        text(info.getOsType()),
-        text(info.getArchitecture()),
-        Objects.requireNonNullElse(info.getNCPU(), 0) * NANOS_PER_CPU,
-        Objects.requireNonNullElse(info.getMemTotal(), 0L),
+        info.at("Name").text(),
+        info.at("OSType").text(),
+        info.at("Architecture").text(),
+        info.at("NCPU").number() * NANOS_PER_CPU,
+        info.at("MemTotal").number(),
         genericResources(info),
-        text(info.getServerVersion()),
+        info.at("ServerVersion").text(),
         labels(info),
         plugins(info),
         "docker",
@@ -49,7 +47,7 @@ final class EngineInfo {
   }
 
   /** Refuses what an older engine would leave out silently. */
-  static void check(ContainerSpec container, Version version) throws RuntimeFailure.Refused {
+  static void check(ContainerSpec container, Tree version) throws RuntimeFailure.Refused {
     if (container.healthCheck() != null && container.healthCheck().startInterval() != null) {
       atLeast(
           START_INTERVAL_MINOR,
@@ -69,32 +67,31 @@ final class EngineInfo {
   }
 
   /** Whether a container can be made on several networks at once, and not only on one. */
-  static boolean takesSeveralNetworks(Version version) {
+  static boolean takesSeveralNetworks(Tree version) {
     return isAtLeast(SEVERAL_NETWORKS_MINOR, version);
   }
 
   /** Whether kernel settings of an interface stand beside its network. */
-  static boolean takesInterfaceSysctls(Version version) {
+  static boolean takesInterfaceSysctls(Tree version) {
     return isAtLeast(INTERFACE_SYSCTLS_MINOR, version);
   }
 
-  private static boolean isAtLeast(int needed, Version version) {
-    String api = text(version.getApiVersion());
+  private static boolean isAtLeast(int needed, Tree version) {
+    String api = version.at("ApiVersion").text();
     String minor = api.substring(api.indexOf('.') + 1);
     return !api.startsWith("1.") || Integer.parseInt(minor) >= needed;
   }
 
-  private static void atLeast(int needed, Version version, String problem)
+  private static void atLeast(int needed, Tree version, String problem)
       throws RuntimeFailure.Refused {
     if (!isAtLeast(needed, version)) {
-      throw new RuntimeFailure.Refused(problem + ", this is " + text(version.getVersion()));
+      throw new RuntimeFailure.Refused(problem + ", this is " + version.at("Version").text());
     }
   }
 
-  private static Map<String, String> labels(Info info) {
+  private static Map<String, String> labels(Tree info) {
     Map<String, String> labels = new HashMap<>();
-    String[] pairs = info.getLabels() == null ? new String[0] : info.getLabels();
-    for (String pair : pairs) {
+    for (String pair : info.at("Labels").texts()) {
       int equals = pair.indexOf('=');
       labels.put(
           equals < 0 ? pair : pair.substring(0, equals),
@@ -103,16 +100,11 @@ final class EngineInfo {
     return labels;
   }
 
-  private static List<String> plugins(Info info) {
+  private static List<String> plugins(Tree info) {
     List<String> plugins = new ArrayList<>();
-    if (info.getPlugins() != null) {
-      info.getPlugins()
-          .forEach((type, names) -> {
-            if (names != null) {
-              names.forEach(name -> plugins.add(type + "/" + name));
-            }
-          });
-    }
+    info.at("Plugins")
+        .fields()
+        .forEach((type, names) -> names.texts().forEach(name -> plugins.add(type + "/" + name)));
     return plugins.stream().sorted().toList();
   }
 
@@ -121,26 +113,19 @@ final class EngineInfo {
    * {"DiscreteResourceSpec":{"Kind":"gpu","Value":2}}} and of {@code
    * {"NamedResourceSpec":{"Kind":"gpu","Value":"UUID1"}}}, which count one each.
    */
-  private static Map<String, Long> genericResources(Info info) {
+  private static Map<String, Long> genericResources(Tree info) {
     Map<String, Long> resources = new HashMap<>();
-    if (info.getRawValues().get("GenericResources") instanceof List<?> list) {
-      for (Object entry : list) {
-        if (entry instanceof Map<?, ?> spec) {
-          spec.values().forEach(value -> add(resources, value));
-        }
-      }
+    for (Tree entry : info.at("GenericResources").items()) {
+      entry.fields().values().forEach(spec -> add(resources, spec));
     }
     return resources;
   }
 
-  private static void add(Map<String, Long> resources, Object spec) {
-    if (spec instanceof Map<?, ?> fields && fields.get("Kind") instanceof String kind) {
-      long amount = fields.get("Value") instanceof Number number ? number.longValue() : 1;
-      resources.merge(kind, amount, Long::sum);
+  private static void add(Map<String, Long> resources, Tree spec) {
+    if (spec.at("Kind").isPresent()) {
+      long amount =
+          spec.at("Value") instanceof Scalar value && value.isNumber() ? value.number() : 1;
+      resources.merge(spec.at("Kind").text(), amount, Long::sum);
     }
-  }
-
-  private static String text(@Nullable String value) {
-    return value == null ? "" : value;
   }
 }

@@ -1,101 +1,81 @@
 package dev.skep.agent.docker;
 
-import com.github.dockerjava.api.model.Device;
-import com.github.dockerjava.api.model.DeviceRequest;
-import com.github.dockerjava.api.model.HostConfig;
 import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.EngineOptions.Namespaces;
 import dev.skep.api.model.EngineOptions.Tuning;
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.RecordBuilder;
+import dev.skep.api.tree.Tree;
 import java.util.List;
-import java.util.function.Consumer;
 
 /** Puts what a container asks of the engine itself into the request for it. */
 final class EngineSettings {
   private EngineSettings() {}
 
-  static void apply(EngineOptions options, HostConfig host) {
-    host.withPrivileged(options.privileged());
-    some(options.devices().stream().map(EngineSettings::device).toList(), host::withDevices);
-    some(
-        options.deviceRequests().stream().map(EngineSettings::request).toList(),
-        host::withDeviceRequests);
-    some(options.deviceRules(), host::withDeviceCgroupRules);
-    some(options.securityOptions(), host::withSecurityOpts);
-    if (!options.annotations().isEmpty()) {
-      host.withAnnotations(options.annotations());
-    }
-    if (!options.storageOptions().isEmpty()) {
-      host.withStorageOpt(options.storageOptions());
-    }
-    positive(options.shmBytes(), host::withShmSize);
-    some(options.runtime(), host::withRuntime);
+  /** Adds the options to what the engine's API calls {@code HostConfig}. */
+  static void apply(EngineOptions options, RecordBuilder host) {
+    host.put("Privileged", Tree.of(options.privileged()))
+        .say("Devices", Tree.of(options.devices().stream().map(EngineSettings::device).toList()))
+        .say(
+            "DeviceRequests",
+            Tree.of(options.deviceRequests().stream().map(EngineSettings::request).toList()))
+        .say("DeviceCgroupRules", Tree.ofTexts(options.deviceRules()))
+        .say("SecurityOpt", Tree.ofTexts(options.securityOptions()))
+        .say("Annotations", Tree.ofPairs(options.annotations()))
+        .say("StorageOpt", Tree.ofPairs(options.storageOptions()))
+        .say("ShmSize", amount(options.shmBytes()))
+        .say("Runtime", Tree.of(options.runtime()));
     namespaces(options.namespaces(), host);
     tuning(options.tuning(), host);
   }
 
-  private static void namespaces(Namespaces namespaces, HostConfig host) {
-    some(namespaces.ipc(), host::withIpcMode);
-    some(namespaces.pid(), host::withPidMode);
-    some(namespaces.uts(), host::withUtSMode);
-    some(namespaces.user(), host::withUsernsMode);
-    some(namespaces.cgroup(), host::withCgroupnsMode);
-    some(namespaces.cgroupParent(), host::withCgroupParent);
+  /** A number that counts only if it is positive; 0 leaves the choice to the engine. */
+  static Tree amount(long value) {
+    return Tree.of(Math.max(0, value));
   }
 
-  private static void tuning(Tuning tuning, HostConfig host) {
-    positive(tuning.cpuShares(), shares -> host.withCpuShares(Math.toIntExact(shares)));
-    positive(tuning.cpuPeriod(), host::withCpuPeriod);
-    positive(tuning.cpuQuota(), host::withCpuQuota);
-    positive(tuning.cpuRealtimePeriod(), host::withCpuRealtimePeriod);
-    positive(tuning.cpuRealtimeRuntime(), host::withCpuRealtimeRuntime);
-    some(tuning.cpuset(), host::withCpusetCpus);
-    if (tuning.memorySwapBytes() != 0) {
-      host.withMemorySwap(tuning.memorySwapBytes());
-    }
+  private static void namespaces(Namespaces namespaces, RecordBuilder host) {
+    host.say("IpcMode", Tree.of(namespaces.ipc()))
+        .say("PidMode", Tree.of(namespaces.pid()))
+        .say("UTSMode", Tree.of(namespaces.uts()))
+        .say("UsernsMode", Tree.of(namespaces.user()))
+        .say("CgroupnsMode", Tree.of(namespaces.cgroup()))
+        .say("CgroupParent", Tree.of(namespaces.cgroupParent()));
+  }
+
+  private static void tuning(Tuning tuning, RecordBuilder host) {
+    host.say("CpuShares", amount(tuning.cpuShares()))
+        .say("CpuPeriod", amount(tuning.cpuPeriod()))
+        .say("CpuQuota", amount(tuning.cpuQuota()))
+        .say("CpuRealtimePeriod", amount(tuning.cpuRealtimePeriod()))
+        .say("CpuRealtimeRuntime", amount(tuning.cpuRealtimeRuntime()))
+        .say("CpusetCpus", Tree.of(tuning.cpuset()))
+        .say("MemorySwap", Tree.of(tuning.memorySwapBytes()))
+        .say("OomKillDisable", Tree.of(tuning.oomKillDisable()))
+        .say("OomScoreAdj", Tree.of(tuning.oomScoreAdj()))
+        .say("BlkioWeight", amount(tuning.blockIoWeight()));
     if (tuning.memorySwappiness() != null) {
-      host.withMemorySwappiness(tuning.memorySwappiness().longValue());
-    }
-    if (tuning.oomKillDisable()) {
-      host.withOomKillDisable(true);
-    }
-    if (tuning.oomScoreAdj() != 0) {
-      host.withOomScoreAdj(tuning.oomScoreAdj());
-    }
-    positive(tuning.blockIoWeight(), weight -> host.withBlkioWeight(Math.toIntExact(weight)));
-  }
-
-  private static Device device(EngineOptions.Device device) {
-    return new Device(device.permissions(), device.container(), device.host());
-  }
-
-  private static DeviceRequest request(EngineOptions.DeviceRequest request) {
-    DeviceRequest made =
-        new DeviceRequest()
-            .withDriver(request.driver())
-            // One set of capabilities that a device must have all of.
-            .withCapabilities(List.of(request.capabilities()))
-            .withOptions(request.options());
-    // The engine refuses a request with both.
-    return request.ids().isEmpty()
-        ? made.withCount(request.count())
-        : made.withDeviceIds(request.ids());
-  }
-
-  private static void some(String value, Consumer<String> setter) {
-    if (!value.isEmpty()) {
-      setter.accept(value);
+      host.put("MemorySwappiness", Tree.of(tuning.memorySwappiness()));
     }
   }
 
-  private static <T> void some(List<T> values, Consumer<List<T>> setter) {
-    if (!values.isEmpty()) {
-      setter.accept(values);
-    }
+  private static Mapping device(EngineOptions.Device device) {
+    return new RecordBuilder()
+        .put("PathOnHost", Tree.of(device.host()))
+        .put("PathInContainer", Tree.of(device.container()))
+        .put("CgroupPermissions", Tree.of(device.permissions()))
+        .build();
   }
 
-  private static void positive(long value, Consumer<Long> setter) {
-    if (value > 0) {
-      setter.accept(value);
-    }
+  private static Mapping request(EngineOptions.DeviceRequest request) {
+    return new RecordBuilder()
+        .put("Driver", Tree.of(request.driver()))
+        // One set of capabilities that a device must have all of.
+        .put("Capabilities", Tree.of(List.of(Tree.ofTexts(request.capabilities()))))
+        .put("Options", Tree.ofPairs(request.options()))
+        .say("DeviceIDs", Tree.ofTexts(request.ids()))
+        // The engine refuses a request with both ids and a count.
+        .say("Count", Tree.of(request.ids().isEmpty() ? request.count() : 0))
+        .build();
   }
 }

@@ -1,52 +1,39 @@
 package dev.skep.agent.docker;
 
-import com.github.dockerjava.api.model.LocalNodeState;
-import com.github.dockerjava.api.model.PeerNode;
-import com.github.dockerjava.api.model.SwarmInfo;
-import com.github.dockerjava.api.model.SwarmNode;
-import com.github.dockerjava.api.model.SwarmNodeStatus;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.tree.Tree;
 import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * The swarm of its own that an engine is in.
  *
- * @param info empty if it is in none
+ * @param info what its {@code /info} has under {@code Swarm}
  */
-record EngineSwarm(Optional<SwarmInfo> info) {
+record EngineSwarm(Tree info) {
   /** As the engine tells it now. */
   static EngineSwarm of(DockerEngine engine) throws RuntimeFailure {
-    return new EngineSwarm(
-        Optional.ofNullable(engine.ask(client -> client.infoCmd().exec()).getSwarm())
-            .filter(swarm ->
-                swarm.getLocalNodeState() != null
-                    && swarm.getLocalNodeState() != LocalNodeState.INACTIVE));
+    return new EngineSwarm(engine.ask(EngineRequest.get("/info")).at("Swarm"));
   }
 
   boolean isThere() {
-    return info.isPresent();
+    String state = info.at("LocalNodeState").text();
+    return !state.isEmpty() && !state.equals("inactive");
   }
 
   /** Of its nodes; a worker knows only the managers. */
   List<String> addresses(DockerEngine engine) throws RuntimeFailure {
-    if (info.isEmpty()) {
+    if (!isThere()) {
       return List.of();
     }
-    if (Boolean.TRUE.equals(info.get().getControlAvailable())) {
-      return engine.ask(client -> client.listSwarmNodesCmd().exec()).stream()
-          .map(SwarmNode::getStatus)
-          .filter(Objects::nonNull)
-          .map(SwarmNodeStatus::getAddress)
-          .filter(Objects::nonNull)
+    if (info.at("ControlAvailable").isTrue()) {
+      return engine.ask(EngineRequest.get("/nodes")).items().stream()
+          .map(node -> node.at("Status").at("Addr").text())
+          .filter(address -> !address.isEmpty())
           .toList();
     }
-    return Stream.ofNullable(info.get().getRemoteManagers())
-        .flatMap(List::stream)
-        .map(PeerNode::getAddr)
-        .filter(Objects::nonNull)
+    return info.at("RemoteManagers").items().stream()
+        .map(manager -> manager.at("Addr").text())
+        .filter(address -> !address.isEmpty())
         .map(address -> address.replaceAll(":\\d+$", ""))
         .toList();
   }

@@ -1,15 +1,12 @@
 package dev.skep.agent.docker;
 
-import com.github.dockerjava.api.DockerClient;
-import com.github.dockerjava.api.command.InspectVolumeResponse;
-import com.github.dockerjava.api.exception.NotFoundException;
+import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.model.ContainerSpec.Mount;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
 
@@ -30,17 +27,14 @@ record ExistingVolume(String name, String driver, Map<String, String> options) {
   private static final String MOUNT_OPTIONS = "o";
 
   /** The volume of a name, if the node has it. */
-  static Optional<ExistingVolume> find(DockerClient client, String name) {
-    try {
-      InspectVolumeResponse found = client.inspectVolumeCmd(name).exec();
-      return Optional.of(
-          new ExistingVolume(
-              name,
-              Objects.requireNonNullElse(found.getDriver(), VolumeOptions.LOCAL),
-              Objects.requireNonNullElse(found.getOptions(), Map.of())));
-    } catch (NotFoundException e) {
-      return Optional.empty();
-    }
+  static Optional<ExistingVolume> find(DockerEngine engine, String name) throws RuntimeFailure {
+    return engine
+        .find(EngineRequest.get("/volumes/" + name))
+        .map(found ->
+            new ExistingVolume(
+                name,
+                found.at("Driver").isNull() ? VolumeOptions.LOCAL : found.at("Driver").text(),
+                found.at("Options").pairs()));
   }
 
   /** Whether a mount says what its volume is to be like, instead of taking what there is. */

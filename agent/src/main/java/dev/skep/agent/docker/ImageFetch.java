@@ -1,17 +1,27 @@
 package dev.skep.agent.docker;
 
-import com.github.dockerjava.api.command.PullImageCmd;
-import com.github.dockerjava.api.model.AuthConfig;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
+import dev.skep.api.tree.Tree;
 import dev.skep.api.value.ImageName;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/** Has an engine pull images, with the cluster's login or with what its host has. */
-record ImageFetch(DockerEngine engine) {
+/**
+ * Has an engine pull images, with the cluster's login or with what its host has.
+ *
+ * @param silence how long a pull may make no progress
+ */
+record ImageFetch(DockerEngine engine, HostLogins logins, Duration silence) {
   /** A pull tells its progress; one that does not move for so long will not. */
   private static final Duration PULL_SILENCE = Duration.ofMinutes(2);
+
+  ImageFetch(DockerEngine engine) {
+    this(engine, HostLogins.ofUser(), PULL_SILENCE);
+  }
 
   /**
    * Pulls one.
@@ -23,16 +33,15 @@ record ImageFetch(DockerEngine engine) {
   void fetch(ImageName name, Optional<Bytes> login) throws RuntimeFailure, InterruptedException {
     String image = name.complete();
     if (login.isEmpty()) {
-      pull(engine.streams().pullImageCmd(image), image);
+      pull(image, logins.of(name));
       return;
     }
     try {
-      AuthConfig given = RegistryCredentials.read(login.get(), name);
-      pull(engine.streams().pullImageCmd(image).withAuthConfig(given), image);
+      pull(image, RegistryCredentials.given(login.get(), name));
     } catch (RuntimeFailure.Refused refused) {
       // This host may have a better login of its own, or the image may need none.
       try {
-        pull(engine.streams().pullImageCmd(image), image);
+        pull(image, logins.of(name));
       } catch (RuntimeFailure again) {
         refused.addSuppressed(again);
         throw refused;
@@ -40,23 +49,27 @@ record ImageFetch(DockerEngine engine) {
     }
   }
 
-  private void pull(PullImageCmd command, String image)
-      throws RuntimeFailure, InterruptedException {
-    try (ImagePull pull = new ImagePull()) {
-      command.exec(pull);
-      if (!pull.awaitEnd(PULL_SILENCE)) {
-        throw pullFailed(image, "no progress for " + PULL_SILENCE.toSeconds() + " s");
-      }
-      Optional<RuntimeFailure> failure = pull.failure().map(engine::failure);
-      if (failure.isPresent()) {
-        switch (failure.get()) {
-          case RuntimeFailure.Unavailable away -> throw away;
-          case RuntimeFailure.Refused refused -> throw pullFailed(image, refused.text());
-        }
-      }
-      if (!pull.error().isEmpty()) {
-        throw pullFailed(image, pull.error());
-      }
+  /** The engine may refuse at once, or tell of an error in the middle of its progress. */
+  private void pull(String image, String login) throws RuntimeFailure, InterruptedException {
+    EngineRequest request =
+        EngineRequest.post("/images/create").with("fromImage", image).withLogin(login);
+    AtomicReference<String> error = new AtomicReference<>();
+    Consumer<Tree> progress =
+        report -> {
+          Tree message = report.at("errorDetail").at("message");
+          if (message.isPresent()) {
+            error.set(message.text());
+          }
+        };
+    boolean ended;
+    try {
+      ended = engine.runWithProgress(request, silence, progress);
+    } catch (RuntimeFailure.Refused refused) {
+      throw pullFailed(image, refused.text());
+    }
+    @Nullable String why = ended ? error.get() : "no progress for " + silence.toSeconds() + " s";
+    if (why != null) {
+      throw pullFailed(image, why);
     }
   }
 

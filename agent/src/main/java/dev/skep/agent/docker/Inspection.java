@@ -1,15 +1,9 @@
 package dev.skep.agent.docker;
 
-import com.github.dockerjava.api.command.HealthState;
-import com.github.dockerjava.api.command.InspectContainerResponse;
-import com.github.dockerjava.api.command.InspectContainerResponse.ContainerState;
-import com.github.dockerjava.api.model.ExposedPort;
-import com.github.dockerjava.api.model.InternetProtocol;
-import com.github.dockerjava.api.model.NetworkSettings;
-import com.github.dockerjava.api.model.Ports;
 import dev.skep.agent.task.Observed;
 import dev.skep.agent.task.Observed.Health;
 import dev.skep.api.model.Task.HostPort;
+import dev.skep.api.tree.Tree;
 import dev.skep.api.value.MountCredentials;
 import dev.skep.api.value.Protocol;
 import java.time.Duration;
@@ -19,8 +13,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Reads what the engine tells of one container. */
@@ -33,37 +25,33 @@ final class Inspection {
   private Inspection() {}
 
   /** The state of a container. */
-  static Observed observed(InspectContainerResponse found) {
-    ContainerState state = found.getState();
-    String id = found.getId();
-    return switch (Objects.requireNonNullElse(state.getStatus(), "")) {
+  static Observed observed(Tree found) {
+    Tree state = found.at("State");
+    String id = found.at("Id").text();
+    return switch (state.at("Status").text()) {
       case "created" -> new Observed.Created(id, error(state));
       // The engine is at it, and nobody can stop it.
       case "removing" -> new Observed.Absent();
       case "exited", "dead" ->
           new Observed.Ended(
               id,
-              Objects.requireNonNullElse(state.getExitCodeLong(), 0L).intValue(),
-              health(state.getHealth()),
+              (int) state.at("ExitCode").number(),
+              health(state.at("Health")),
               cause(state),
               ranFor(state));
       default ->
           new Observed.Running(
               id,
-              Objects.requireNonNullElse(state.getPidLong(), 0L).intValue(),
-              health(state.getHealth()),
-              ports(found.getNetworkSettings()));
+              (int) state.at("Pid").number(),
+              health(state.at("Health")),
+              ports(found.at("NetworkSettings")));
     };
   }
 
   /** The signal that asks this container to stop. */
-  static String stopSignal(InspectContainerResponse found) {
-    // docker-java has no accessor for it, but keeps the whole answer.
-    return found.getRawValues().get("Config") instanceof Map<?, ?> config
-            && config.get("StopSignal") instanceof String signal
-            && !signal.isEmpty()
-        ? signal
-        : DEFAULT_STOP_SIGNAL;
+  static String stopSignal(Tree found) {
+    String signal = found.at("Config").at("StopSignal").text();
+    return signal.isEmpty() ? DEFAULT_STOP_SIGNAL : signal;
   }
 
   /**
@@ -71,12 +59,12 @@ final class Inspection {
    * before it started. A clock that was set meanwhile may have gone back by more; then nobody
    * knows.
    */
-  private static @Nullable Duration ranFor(ContainerState state) {
+  private static @Nullable Duration ranFor(Tree state) {
     try {
       Duration ran =
           Duration.between(
-              Instant.parse(text(state.getStartedAt())),
-              Instant.parse(text(state.getFinishedAt())));
+              Instant.parse(state.at("StartedAt").text()),
+              Instant.parse(state.at("FinishedAt").text()));
       if (ran.isNegative()) {
         return ran.plus(LATE_START).isNegative() ? null : Duration.ZERO;
       }
@@ -86,19 +74,19 @@ final class Inspection {
     }
   }
 
-  private static String cause(ContainerState state) {
-    if (Boolean.TRUE.equals(state.getOOMKilled())) {
+  private static String cause(Tree state) {
+    if (state.at("OOMKilled").isTrue()) {
       return "out of memory";
     }
     return error(state);
   }
 
-  private static String error(ContainerState state) {
-    return MountCredentials.hidden(text(state.getError()));
+  private static String error(Tree state) {
+    return MountCredentials.hidden(state.at("Error").text());
   }
 
-  private static Health health(@Nullable HealthState state) {
-    String status = state == null ? "" : text(state.getStatus());
+  private static Health health(Tree state) {
+    String status = state.at("Status").text();
     return switch (status) {
       case "starting" -> Health.STARTING;
       case "healthy" -> Health.HEALTHY;
@@ -107,42 +95,33 @@ final class Inspection {
     };
   }
 
-  private static List<HostPort> ports(@Nullable NetworkSettings settings) {
-    if (settings == null || settings.getPorts() == null) {
-      return List.of();
-    }
+  private static List<HostPort> ports(Tree settings) {
     List<HostPort> ports = new ArrayList<>();
-    for (Map.Entry<ExposedPort, Ports.Binding[]> entry :
-        settings.getPorts().getBindings().entrySet()) {
-      if (entry.getValue() != null) {
-        ports.addAll(ports(entry.getKey(), List.of(entry.getValue())));
-      }
-    }
+    settings
+        .at("Ports")
+        .fields()
+        .forEach((exposed, bindings) -> ports.addAll(ports(exposed, bindings.items())));
     ports.sort(Comparator.comparing(HostPort::target).thenComparing(HostPort::published));
     return ports;
   }
 
   /** An engine that chooses a port may choose another one for IPv6; the first family counts. */
-  private static List<HostPort> ports(ExposedPort exposed, List<Ports.Binding> bindings) {
-    List<Ports.Binding> ipv4 =
-        bindings.stream().filter(binding -> !text(binding.getHostIp()).contains(":")).toList();
+  private static List<HostPort> ports(String exposed, List<Tree> bindings) {
+    List<Tree> ipv4 =
+        bindings.stream().filter(binding -> !binding.at("HostIp").text().contains(":")).toList();
     return (ipv4.isEmpty() ? bindings : ipv4)
         .stream()
-            .map(binding -> Integer.parseInt(binding.getHostPortSpec()))
+            .map(binding -> Integer.parseInt(binding.at("HostPort").text()))
             .distinct()
-            .map(published -> new HostPort(protocol(exposed), published, exposed.getPort()))
+            .map(published ->
+                new HostPort(protocol(exposed), published, Integer.parseInt(exposed.split("/")[0])))
             .toList();
   }
 
-  private static Protocol protocol(ExposedPort exposed) {
-    InternetProtocol protocol = exposed.getProtocol();
+  private static Protocol protocol(String exposed) {
     return Arrays.stream(Protocol.values())
-        .filter(known -> known.word().equals(protocol.toString()))
+        .filter(known -> exposed.endsWith("/" + known.word()))
         .findFirst()
         .orElse(Protocol.TCP);
-  }
-
-  private static String text(@Nullable String value) {
-    return value == null ? "" : value;
   }
 }

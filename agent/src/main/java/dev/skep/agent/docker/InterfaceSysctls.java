@@ -1,7 +1,8 @@
 package dev.skep.agent.docker;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.Tree;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -19,49 +20,54 @@ final class InterfaceSysctls {
   private InterfaceSysctls() {}
 
   /** Whether any stand among the container's. */
-  static boolean areIn(ObjectNode request) {
+  static boolean areIn(Mapping request) {
     return !names(sysctls(request)).isEmpty();
   }
 
   /**
-   * Moves them to their networks. Those of an interface that the container will not have stay, for
-   * the engine to refuse.
+   * A request with them beside their networks. Those of an interface that the container will not
+   * have stay, for the engine to refuse.
    */
-  static void moveToNetworks(ObjectNode request) {
-    ObjectNode endpoints = request.withObject("/NetworkingConfig/EndpointsConfig");
-    if (endpoints.isEmpty()) {
-      String only = request.path("HostConfig").path("NetworkMode").asText();
-      endpoints.putObject(only).putObject("DriverOpts").put(Endpoints.DEVICE, "eth0");
-    }
-    for (JsonNode endpoint : endpoints) {
-      ObjectNode options = (ObjectNode) endpoint.path("DriverOpts");
-      List<String> taken = take(sysctls(request), options.path(Endpoints.DEVICE).asText());
+  static Mapping movedToNetworks(Mapping request) {
+    Mapping host = request.within("HostConfig");
+    Mapping staying = sysctls(request);
+    Mapping endpoints = endpoints(request);
+    for (String network : endpoints.names()) {
+      Mapping endpoint = endpoints.within(network);
+      Mapping options = endpoint.within("DriverOpts");
+      List<String> taken = new ArrayList<>();
+      for (Matcher name : names(staying)) {
+        if (name.group("device").equals(options.text(Endpoints.DEVICE))) {
+          String value = staying.text(name.group());
+          taken.add(name.group("before") + "IFNAME" + name.group("after") + "=" + value);
+          staying = staying.without(name.group());
+        }
+      }
       if (!taken.isEmpty()) {
-        options.put("com.docker.network.endpoint.sysctls", String.join(",", taken));
+        options =
+            options.with("com.docker.network.endpoint.sysctls", Tree.of(String.join(",", taken)));
+        endpoints = endpoints.with(network, endpoint.with("DriverOpts", options));
       }
     }
+    return request
+        .with("HostConfig", host.with("Sysctls", staying))
+        .with("NetworkingConfig", Tree.of(Map.of("EndpointsConfig", endpoints)));
   }
 
-  private static List<String> take(JsonNode sysctls, String device) {
-    return names(sysctls).stream()
-        .filter(name -> name.group("device").equals(device))
-        .map(name -> {
-          String value = ((ObjectNode) sysctls).remove(name.group()).asText();
-          return name.group("before") + "IFNAME" + name.group("after") + "=" + value;
-        })
-        .toList();
+  /** A container that names none has one, on the network of its mode. */
+  private static Mapping endpoints(Mapping request) {
+    Mapping named = request.within("NetworkingConfig").within("EndpointsConfig");
+    Mapping only = Tree.of(Map.of("DriverOpts", Tree.ofPairs(Map.of(Endpoints.DEVICE, "eth0"))));
+    return named.isPresent()
+        ? named
+        : named.with(request.within("HostConfig").text("NetworkMode"), only);
   }
 
-  private static JsonNode sysctls(ObjectNode request) {
-    return request.path("HostConfig").path("Sysctls");
+  private static Mapping sysctls(Mapping request) {
+    return request.within("HostConfig").within("Sysctls");
   }
 
-  private static List<Matcher> names(JsonNode sysctls) {
-    return sysctls.properties().stream()
-        .map(Map.Entry::getKey)
-        .sorted()
-        .map(NAME::matcher)
-        .filter(Matcher::matches)
-        .toList();
+  private static List<Matcher> names(Mapping sysctls) {
+    return sysctls.names().stream().map(NAME::matcher).filter(Matcher::matches).toList();
   }
 }

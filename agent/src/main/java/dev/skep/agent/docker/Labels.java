@@ -6,6 +6,7 @@ import dev.skep.api.session.AssignedTask;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -40,6 +41,11 @@ final class Labels {
     labels.put(NODE, node.toString());
     labels.put(STOP_GRACE, task.spec().container().effectiveStopGracePeriod().toString());
     return labels;
+  }
+
+  /** The values of the engine's filter {@code label} that finds what belongs to a node. */
+  static List<String> filter(Id node) {
+    return List.of(NODE + "=" + node);
   }
 
   /**

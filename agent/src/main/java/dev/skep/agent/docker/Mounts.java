@@ -1,15 +1,11 @@
 package dev.skep.agent.docker;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
-import com.github.dockerjava.api.model.BindOptions;
-import com.github.dockerjava.api.model.BindPropagation;
-import com.github.dockerjava.api.model.Driver;
-import com.github.dockerjava.api.model.MountType;
-import com.github.dockerjava.api.model.TmpfsOptions;
-import com.github.dockerjava.api.model.VolumeOptions;
+import dev.skep.agent.files.TaskFiles.TaskFile;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.RecordBuilder;
+import dev.skep.api.tree.Tree;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -19,6 +15,9 @@ import java.util.Set;
 final class Mounts {
   /** Engines before take the option and mount the whole volume. */
   private static final int FIRST_WITH_SUBPATHS = 26;
+
+  private static final Set<String> PROPAGATIONS =
+      Set.of("private", "rprivate", "shared", "rshared", "slave", "rslave");
 
   private Mounts() {}
 
@@ -48,8 +47,7 @@ final class Mounts {
    *
    * @param engineVersion for example {@code 28.5.2}; older engines ignore some options
    */
-  static com.github.dockerjava.api.model.Mount of(Mount mount, String engineVersion)
-      throws RuntimeFailure.Refused {
+  static Mapping of(Mount mount, String engineVersion) throws RuntimeFailure.Refused {
     if (!mount.subpath().isEmpty() && isBefore(engineVersion, FIRST_WITH_SUBPATHS)) {
       throw unsupported(
           mount,
@@ -60,17 +58,18 @@ final class Mounts {
       throw new RuntimeFailure.Refused(
           "invalid mount target, must be an absolute path: " + mount.target());
     }
-    com.github.dockerjava.api.model.Mount made =
-        new com.github.dockerjava.api.model.Mount()
-            .withTarget(mount.target())
-            .withReadOnly(mount.readOnly());
     return switch (mount.type()) {
-      case BIND -> bind(mount, made);
-      case VOLUME -> volume(mount, made);
-      case TMPFS -> tmpfs(mount, made);
+      case BIND -> bind(mount);
+      case VOLUME -> volume(mount);
+      case TMPFS -> tmpfs(mount);
       case NPIPE -> throw unsupported(mount, "named pipes exist only on Windows");
       case CLUSTER -> throw unsupported(mount, "this agent has no cluster volumes");
     };
+  }
+
+  /** The engine's form of the mount that shows a secret or a config to its container. */
+  static Mapping of(TaskFile file) throws RuntimeFailure.Refused {
+    return bind(Mount.of(Mount.Type.BIND, file.source().toString(), file.target(), true));
   }
 
   /** Refuses two mounts at one place, in swarm's words. */
@@ -83,33 +82,20 @@ final class Mounts {
     }
   }
 
-  private static com.github.dockerjava.api.model.Mount bind(
-      Mount mount, com.github.dockerjava.api.model.Mount made) throws RuntimeFailure.Refused {
+  private static Mapping bind(Mount mount) throws RuntimeFailure.Refused {
     if (!mount.source().startsWith("/")) {
       throw new RuntimeFailure.Refused(
           "invalid bind mount source, must be an absolute path: " + mount.source());
     }
-    made.withType(MountType.BIND).withSource(mount.source());
-    if (!mount.propagation().isEmpty()) {
-      made.withBindOptions(new BindOptions().withPropagation(propagation(mount)));
+    if (!mount.propagation().isEmpty() && !PROPAGATIONS.contains(mount.propagation())) {
+      throw unsupported(mount, "propagation \"" + mount.propagation() + "\" is unknown");
     }
-    return made;
+    return common("bind", mount)
+        .say("BindOptions.Propagation", Tree.of(mount.propagation()))
+        .build();
   }
 
-  private static BindPropagation propagation(Mount mount) throws RuntimeFailure.Refused {
-    return switch (mount.propagation()) {
-      case "private" -> BindPropagation.PRIVATE;
-      case "rprivate" -> BindPropagation.R_PRIVATE;
-      case "shared" -> BindPropagation.SHARED;
-      case "rshared" -> BindPropagation.R_SHARED;
-      case "slave" -> BindPropagation.SLAVE;
-      case "rslave" -> BindPropagation.R_SLAVE;
-      default -> throw unsupported(mount, "propagation \"" + mount.propagation() + "\" is unknown");
-    };
-  }
-
-  private static com.github.dockerjava.api.model.Mount volume(
-      Mount mount, com.github.dockerjava.api.model.Mount made) throws RuntimeFailure.Refused {
+  private static Mapping volume(Mount mount) throws RuntimeFailure.Refused {
     if (mount.source().startsWith("/")) {
       throw new RuntimeFailure.Refused(
           "invalid volume mount source, must not be an absolute path: " + mount.source());
@@ -117,32 +103,37 @@ final class Mounts {
     if (!mount.propagation().isEmpty()) {
       throw unsupported(mount, "only bind mounts have a propagation");
     }
-    VolumeOptions options =
-        new PartOfVolume(mount.subpath())
-            .withNoCopy(mount.noCopy())
-            .withLabels(mount.volumeLabels());
+    RecordBuilder options =
+        new RecordBuilder()
+            .put("NoCopy", Tree.of(mount.noCopy()))
+            .put("Labels", Tree.ofPairs(mount.volumeLabels()))
+            .say("Subpath", Tree.of(mount.subpath()));
     if (!mount.volumeDriver().isEmpty() || !mount.volumeOptions().isEmpty()) {
       String driver = mount.volumeDriver().isEmpty() ? "local" : mount.volumeDriver();
-      options.withDriverConfig(new Driver().withName(driver).withOptions(mount.volumeOptions()));
+      options
+          .put("DriverConfig.Name", Tree.of(driver))
+          .put("DriverConfig.Options", Tree.ofPairs(mount.volumeOptions()));
     }
-    made.withType(MountType.VOLUME).withVolumeOptions(options);
-    // Without a source the engine makes an anonymous volume, which goes with the container.
-    return mount.source().isEmpty() ? made : made.withSource(mount.source());
+    return common("volume", mount).put("VolumeOptions", options.build()).build();
   }
 
-  private static com.github.dockerjava.api.model.Mount tmpfs(
-      Mount mount, com.github.dockerjava.api.model.Mount made) throws RuntimeFailure.Refused {
+  private static Mapping tmpfs(Mount mount) throws RuntimeFailure.Refused {
     if (!mount.source().isEmpty()) {
       throw new RuntimeFailure.Refused("invalid tmpfs source, source must be empty");
     }
-    TmpfsOptions options = new TmpfsOptions();
-    if (mount.tmpfsSizeBytes() > 0) {
-      options.withSizeBytes(mount.tmpfsSizeBytes());
-    }
-    if (mount.tmpfsMode() != 0) {
-      options.withMode(mount.tmpfsMode());
-    }
-    return made.withType(MountType.TMPFS).withTmpfsOptions(options);
+    return common("tmpfs", mount)
+        .say("TmpfsOptions.SizeBytes", EngineSettings.amount(mount.tmpfsSizeBytes()))
+        .say("TmpfsOptions.Mode", Tree.of(mount.tmpfsMode()))
+        .build();
+  }
+
+  private static RecordBuilder common(String type, Mount mount) {
+    return new RecordBuilder()
+        .put("Type", Tree.of(type))
+        // A volume without a source is an anonymous one, which goes with the container.
+        .say("Source", Tree.of(mount.source()))
+        .put("Target", Tree.of(mount.target()))
+        .put("ReadOnly", Tree.of(mount.readOnly()));
   }
 
   private static boolean isBefore(String version, int major) {
@@ -151,17 +142,6 @@ final class Mounts {
       return end > 0 && Integer.parseInt(version.substring(0, end)) < major;
     } catch (NumberFormatException e) {
       return false;
-    }
-  }
-
-  /** The engine's client has no word for it. */
-  private static final class PartOfVolume extends VolumeOptions {
-    @JsonProperty("Subpath")
-    @JsonInclude(JsonInclude.Include.NON_EMPTY)
-    private final String subpath;
-
-    PartOfVolume(String subpath) {
-      this.subpath = subpath;
     }
   }
 

@@ -1,8 +1,8 @@
 package dev.skep.agent.docker;
 
-import com.github.dockerjava.api.model.Network;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.session.NodeNetworks.Overlay;
+import dev.skep.api.tree.Tree;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -18,9 +18,9 @@ final class NetworkNames {
   private final Map<String, String> names = new ConcurrentHashMap<>();
 
   /** Takes note of what the engine has, by the ids in the cluster. */
-  void learn(Map<String, Network> existing) {
+  void learn(Map<String, Tree> existing) {
     names.keySet().retainAll(existing.keySet());
-    existing.forEach((id, network) -> names.put(id, network.getName()));
+    existing.forEach((id, network) -> names.put(id, network.at("Name").text()));
   }
 
   /** Takes note of a new one. */
@@ -39,8 +39,8 @@ final class NetworkNames {
   }
 
   /** Whether a network of the engine has a name that another one may need. */
-  static boolean isInTheWay(Network former, Overlay wanted) {
-    return former.getName().equals(wanted.name())
-        || former.getName().equals(PREFIX + wanted.name());
+  static boolean isInTheWay(Tree former, Overlay wanted) {
+    return former.at("Name").text().equals(wanted.name())
+        || former.at("Name").text().equals(PREFIX + wanted.name());
   }
 }

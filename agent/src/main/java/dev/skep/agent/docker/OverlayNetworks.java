@@ -1,9 +1,7 @@
 package dev.skep.agent.docker;
 
-import com.github.dockerjava.api.command.CreateNetworkCmd;
-import com.github.dockerjava.api.exception.NotFoundException;
-import com.github.dockerjava.api.model.Network;
-import com.github.dockerjava.api.model.Network.Ipam;
+import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
+
 import dev.skep.agent.runtime.ContainerRuntime.Provided;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
@@ -11,6 +9,9 @@ import dev.skep.api.engine.OverlayOptions;
 import dev.skep.api.session.AssignedTask;
 import dev.skep.api.session.AssignedTask.NetworkAddress;
 import dev.skep.api.session.NodeNetworks.Overlay;
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.RecordBuilder;
+import dev.skep.api.tree.Tree;
 import dev.skep.api.value.Cidr;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -69,8 +70,8 @@ final class OverlayNetworks implements AutoCloseable {
   synchronized Provided provide(List<Overlay> wanted) throws RuntimeFailure {
     known = wanted.stream().collect(Collectors.toMap(Overlay::id, Function.identity()));
     refusals.keySet().retainAll(known.keySet());
-    Map<String, Network> existing = existing();
-    for (Map.Entry<String, Network> entry : List.copyOf(existing.entrySet())) {
+    Map<String, Tree> existing = existing();
+    for (Map.Entry<String, Tree> entry : List.copyOf(existing.entrySet())) {
       if (wanted.stream().noneMatch(overlay -> isAsWanted(overlay, entry.getValue()))
           && removeUnused(entry.getValue())) {
         existing.remove(entry.getKey());
@@ -108,7 +109,7 @@ final class OverlayNetworks implements AutoCloseable {
     if (task.addresses().isEmpty()) {
       return List.of();
     }
-    Map<String, Network> existing = existing();
+    Map<String, Tree> existing = existing();
     List<Overlay> overlays = new ArrayList<>();
     for (NetworkAddress address : task.addresses()) {
       @Nullable Overlay overlay = known.get(address.network());
@@ -129,49 +130,50 @@ final class OverlayNetworks implements AutoCloseable {
   }
 
   /** This node's networks, by their ids in the cluster. */
-  private Map<String, Network> existing() throws RuntimeFailure {
-    List<Network> found =
-        engine.ask(client ->
-            client.listNetworksCmd().withFilter("label", List.of(Labels.NODE + "=" + node)).exec());
-    Map<String, Network> existing = new HashMap<>();
-    found.forEach(network -> existing.put(network.getLabels().getOrDefault(NETWORK, ""), network));
+  private Map<String, Tree> existing() throws RuntimeFailure {
+    List<Tree> found =
+        engine
+            .ask(EngineRequest.get("/networks").withFilters(Map.of("label", Labels.filter(node))))
+            .items();
+    Map<String, Tree> existing = new HashMap<>();
+    found.forEach(network -> existing.put(network.at("Labels").at(NETWORK).text(), network));
     names.learn(existing);
     return existing;
   }
 
-  private static boolean isPartOf(Overlay overlay, Network network) {
-    return overlay.id().toString().equals(network.getLabels().get(NETWORK));
+  private static boolean isPartOf(Overlay overlay, Tree network) {
+    return overlay.id().toString().equals(network.at("Labels").at(NETWORK).text());
   }
 
   /**
    * What this node still has of a former network may have the same name, number or addresses as a
    * new one, and the engine takes only one such. It goes with its last container.
    */
-  private Optional<String> obstacle(Overlay wanted, Collection<Network> existing) {
+  private Optional<String> obstacle(Overlay wanted, Collection<Tree> existing) {
     return existing.stream()
         .filter(network -> known.values().stream().noneMatch(one -> isPartOf(one, network)))
         .filter(network -> isInTheWay(network, wanted))
         .map(network ->
             "a container of this node is still on the former network "
-                + network.getName()
+                + network.at("Name").text()
                 + ", which is in its way; remove the container (see docker network inspect "
-                + network.getName()
+                + network.at("Name").text()
                 + ")")
         .findFirst();
   }
 
-  private static boolean isInTheWay(Network former, Overlay wanted) {
+  private static boolean isInTheWay(Tree former, Overlay wanted) {
     return NetworkNames.isInTheWay(former, wanted)
-        || OverlayBridge.name(wanted).equals(former.getOptions().get(BRIDGE))
-        || former.getIpam().getConfig().stream()
-            .flatMap(config -> Cidr.read(config.getSubnet()).stream())
+        || OverlayBridge.name(wanted).equals(former.at("Options").at(BRIDGE).text())
+        || former.at("IPAM").at("Config").items().stream()
+            .flatMap(config -> Cidr.read(config.at("Subnet").text()).stream())
             .anyMatch(wanted.subnets().getFirst().range()::overlaps);
   }
 
-  private static boolean isAsWanted(Overlay overlay, Network network) {
+  private static boolean isAsWanted(Overlay overlay, Tree network) {
     return isPartOf(overlay, network)
-        && network.getIpam().getConfig().stream()
-            .anyMatch(config -> range(overlay).equals(config.getIpRange()));
+        && network.at("IPAM").at("Config").items().stream()
+            .anyMatch(config -> range(overlay).equals(config.at("IPRange").text()));
   }
 
   /**
@@ -185,7 +187,7 @@ final class OverlayNetworks implements AutoCloseable {
         : plain.toString();
   }
 
-  private void ensure(Overlay overlay, @Nullable Network existing) throws RuntimeFailure {
+  private void ensure(Overlay overlay, @Nullable Tree existing) throws RuntimeFailure {
     if (existing != null && isPartOf(overlay, existing)) {
       return;
     }
@@ -210,7 +212,7 @@ final class OverlayNetworks implements AutoCloseable {
 
   private void make(Overlay overlay) throws RuntimeFailure {
     String name = NetworkNames.choose(engine, overlay);
-    engine.run(client -> request(client.createNetworkCmd(), overlay).withName(name).exec());
+    engine.run(EngineRequest.post("/networks/create").withBody(request(name, overlay)));
     names.made(overlay, name);
   }
 
@@ -219,26 +221,30 @@ final class OverlayNetworks implements AutoCloseable {
         "network " + overlay.name() + " cannot be made on this node: " + why + "; " + wayOut);
   }
 
-  private CreateNetworkCmd request(CreateNetworkCmd command, Overlay overlay) {
+  private Mapping request(String name, Overlay overlay) {
     var subnet = overlay.subnets().getFirst();
-    return command
-        .withCheckDuplicate(true)
-        .withDriver("bridge")
-        .withInternal(overlay.internal())
-        .withIpam(
-            new Ipam()
-                .withConfig(
-                    new Ipam.Config()
-                        .withSubnet(subnet.range().toString())
-                        .withIpRange(range(overlay))
-                        .withGateway(subnet.gateway().toString())))
-        .withOptions(
-            Map.of(
-                BRIDGE,
-                OverlayBridge.name(overlay),
-                OverlayOptions.MTU,
-                String.valueOf(mtu.applyAsInt(overlay))))
-        .withLabels(Map.of(Labels.NODE, node.toString(), NETWORK, overlay.id().toString()));
+    Mapping addresses =
+        new RecordBuilder()
+            .put("Subnet", Tree.of(subnet.range().toString()))
+            .put("IPRange", Tree.of(range(overlay)))
+            .put("Gateway", Tree.of(subnet.gateway().toString()))
+            .build();
+    var options =
+        Map.of(
+            BRIDGE,
+            OverlayBridge.name(overlay),
+            OverlayOptions.MTU,
+            String.valueOf(mtu.applyAsInt(overlay)));
+    var labels = Map.of(Labels.NODE, node.toString(), NETWORK, overlay.id().toString());
+    return new RecordBuilder()
+        .put("Name", Tree.of(name))
+        .put("CheckDuplicate", Tree.of(true))
+        .put("Driver", Tree.of("bridge"))
+        .put("Internal", Tree.of(overlay.internal()))
+        .put("IPAM.Config", Tree.of(List.of(addresses)))
+        .put("Options", Tree.ofPairs(options))
+        .put("Labels", Tree.ofPairs(labels))
+        .build();
   }
 
   private static String wayOut(Overlay overlay, String refusal) {
@@ -255,18 +261,13 @@ final class OverlayNetworks implements AutoCloseable {
   }
 
   /** Whether it has gone; one that is in use is looked at again the next time. */
-  private boolean removeUnused(Network network) throws RuntimeFailure {
+  private boolean removeUnused(Tree network) throws RuntimeFailure {
     try {
-      engine.run(client -> {
-        try {
-          client.removeNetworkCmd(network.getId()).exec();
-        } catch (NotFoundException e) {
-          // Somebody else removed it.
-        }
-      });
+      // Somebody else may have removed it.
+      engine.run(EngineRequest.delete("/networks/" + network.at("Id").text()), HTTP_NOT_FOUND);
       return true;
     } catch (RuntimeFailure.Refused e) {
-      LOG.debug("network {} stays for now: {}", network.getName(), e.text());
+      LOG.debug("network {} stays for now: {}", network.at("Name").text(), e.text());
       return false;
     }
   }

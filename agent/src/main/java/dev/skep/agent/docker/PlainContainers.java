@@ -1,9 +1,8 @@
 package dev.skep.agent.docker;
 
-import com.github.dockerjava.api.exception.NotFoundException;
-import com.github.dockerjava.api.model.Network.ContainerNetworkConfig;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.session.NodeNetworks.Overlay;
+import dev.skep.api.tree.Tree;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import dev.skep.net.netlink.HardwareAddress;
@@ -64,10 +63,7 @@ final class PlainContainers implements AutoCloseable {
       events =
           new EngineEvents(
               engine,
-              command ->
-                  command
-                      .withEventTypeFilter("container", "network")
-                      .withEventFilter("start", "connect"),
+              Map.of("type", List.of("container", "network"), "event", List.of("start", "connect")),
               this::look,
               (action, attributes) -> look());
     }
@@ -87,24 +83,16 @@ final class PlainContainers implements AutoCloseable {
     }
   }
 
-  private Map<String, ContainerNetworkConfig> members(Overlay overlay) throws RuntimeFailure {
-    return engine.ask(client -> {
-      try {
-        return client
-            .inspectNetworkCmd()
-            .withNetworkId(open.getOrDefault(overlay, overlay.name()))
-            .exec()
-            .getContainers();
-      } catch (NotFoundException e) {
-        return Map.of();
-      }
-    });
+  private Map<String, Tree> members(Overlay overlay) throws RuntimeFailure {
+    return engine
+        .find(EngineRequest.get("/networks/" + open.getOrDefault(overlay, overlay.name())))
+        .map(network -> network.at("Containers").fields())
+        .orElse(Map.of());
   }
 
-  private void look(String container, ContainerNetworkConfig member, Cidr plain)
-      throws RuntimeFailure {
+  private void look(String container, Tree member, Cidr plain) throws RuntimeFailure {
     Optional<Ipv4> address =
-        Ipv4.read(member.getIpv4Address().replaceAll("/.*", "")).filter(plain::contains);
+        Ipv4.read(member.at("IPv4Address").text().replaceAll("/.*", "")).filter(plain::contains);
     if (address.isEmpty()) {
       return;
     }
@@ -128,15 +116,10 @@ final class PlainContainers implements AutoCloseable {
   }
 
   private long process(String container) throws RuntimeFailure {
-    return engine.ask(client -> {
-      try {
-        @Nullable Long process =
-            client.inspectContainerCmd(container).exec().getState().getPidLong();
-        return process == null ? 0 : process;
-      } catch (NotFoundException e) {
-        return 0L;
-      }
-    });
+    return engine
+        .find(EngineRequest.get("/containers/" + container + "/json"))
+        .map(found -> found.at("State").at("Pid").number())
+        .orElse(0L);
   }
 
   /** In the container's own namespace. */

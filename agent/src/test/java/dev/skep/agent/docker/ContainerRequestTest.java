@@ -14,8 +14,12 @@ import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.session.AssignedTask;
+import dev.skep.api.tree.JsonReader;
+import dev.skep.api.tree.JsonWriter;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Protocol;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
@@ -93,9 +97,6 @@ class ContainerRequestTest {
         refused(
             "extra host \"10.0.0.1\": an address and a name are needed",
             container -> container.extraHosts(List.of("10.0.0.1"))),
-        refused(
-            "log driver pigeon: this agent knows only the engine's own drivers",
-            container -> container.log(new ContainerSpec.LogDriver("pigeon", Map.of()))),
         new Refusal(
             Tasks.task(
                 1,
@@ -120,9 +121,26 @@ class ContainerRequestTest {
     Attachment attachment = Attachment.of(task);
 
     assertThat(attachment.mode()).isEqualTo("bridge");
-    assertThat(attachment.ports().getBindings().values())
-        .singleElement()
-        .satisfies(bindings -> assertThat(bindings).hasSize(2));
+    assertThat(attachment.portBindings().at("80/tcp").items()).hasSize(2);
+  }
+
+  @Test
+  void a_log_driver_may_be_a_plugin() throws Exception {
+    AssignedTask task =
+        Tasks.task(
+            1, container -> container.log(new ContainerSpec.LogDriver("acme/pigeon:2", Map.of())));
+
+    assertThat(request(task).body(0).at("HostConfig").at("LogConfig").at("Type").text())
+        .isEqualTo("acme/pigeon:2");
+  }
+
+  @Test
+  void every_field_is_spelt_as_the_engine_reads_it() throws Exception {
+    String written = JsonWriter.compact(FullContainer.request().body(2));
+
+    assertThat(JsonReader.read(written))
+        .isEqualTo(
+            JsonReader.read(Files.readString(Path.of("src/test/resources/full-container.json"))));
   }
 
   @Test
@@ -135,7 +153,7 @@ class ContainerRequestTest {
             List.of(hostPort(80)),
             TaskSpec.Resources.none());
 
-    assertThat(Attachment.of(task).ports().getBindings()).isEmpty();
+    assertThat(Attachment.of(task).ports()).isEmpty();
   }
 
   @ParameterizedTest

@@ -1,12 +1,17 @@
 package dev.skep.agent.docker;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.tree.Tree;
+import dev.skep.api.value.ImageName;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -17,6 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 class DockerEngineTest {
   private static final Duration SILENCE = Duration.ofMillis(300);
   private static final DockerEngine.Limits IMPATIENT = new DockerEngine.Limits(SILENCE, SILENCE);
+  private static final String STREAM =
+      "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n16\r\n{\"status\":\"Pulling x\"}\r\n";
 
   @TempDir Path directory;
   private FakeEngine fake;
@@ -62,25 +69,11 @@ class DockerEngineTest {
         .hasMessage("engine unavailable at " + fake.address() + ": start the Docker Engine");
   }
 
-  /** These are for the docker CLI; the client takes them from properties as well. */
-  @Test
-  void tls_settings_of_the_environment_do_not_count() throws Exception {
-    System.setProperty("DOCKER_TLS_VERIFY", "1");
-    System.setProperty("DOCKER_CERT_PATH", directory.resolve("nowhere").toString());
-    try (DockerEngine other = new DockerEngine(fake.address(), DockerEngine.Limits.generous())) {
-      fake.answer("/info", 200, "{\"Name\":\"node-1\"}");
-      assertThat(other.ask(client -> client.infoCmd().exec()).getName()).isEqualTo("node-1");
-    } finally {
-      System.clearProperty("DOCKER_TLS_VERIFY");
-      System.clearProperty("DOCKER_CERT_PATH");
-    }
-  }
-
   @Test
   void an_engine_that_is_not_there_is_named_with_the_way_out() throws IOException {
     String nowhere = "unix://" + directory.resolve("nowhere.sock");
     try (DockerEngine away = new DockerEngine(nowhere, DockerEngine.Limits.generous())) {
-      assertThatThrownBy(() -> away.ask(client -> client.infoCmd().exec()))
+      assertThatThrownBy(() -> away.ask(EngineRequest.get("/info")))
           .isInstanceOf(RuntimeFailure.Unavailable.class)
           .hasMessage("engine unavailable at " + nowhere + ": start the Docker Engine");
     }
@@ -91,40 +84,96 @@ class DockerEngineTest {
     fake.raw("/info", FakeEngine.SILENCE);
 
     try (DockerEngine silent = new DockerEngine(fake.address(), IMPATIENT)) {
-      assertThatThrownBy(() -> silent.ask(client -> client.infoCmd().exec()))
+      assertThatThrownBy(() -> silent.ask(EngineRequest.get("/info")))
           .isInstanceOf(RuntimeFailure.Unavailable.class)
           .hasMessageContaining("no answer within 0 s; see its log");
     }
   }
 
   @Test
-  void a_pull_without_progress_ends() throws Exception {
-    fake.raw(
-        "/images/create",
-        "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n"
-            + "16\r\n{\"status\":\"Pulling x\"}\r\n");
-    try (ImagePull pull = new ImagePull()) {
-      engine.streams().pullImageCmd("x:1").exec(pull);
+  void a_pull_without_progress_ends() {
+    fake.raw("/images/create", STREAM);
 
-      assertThat(pull.awaitEnd(SILENCE)).isFalse();
-    }
+    assertThatThrownBy(() -> pull(SILENCE))
+        .isInstanceOf(RuntimeFailure.Refused.class)
+        .hasMessage("pulling x:1 failed: no progress for 0 s");
   }
 
   @Test
-  void an_error_in_the_middle_of_a_pull_is_told() throws Exception {
+  void an_error_in_the_middle_of_a_pull_is_told() {
     fake.answer(
         "/images/create",
         200,
         "{\"status\":\"Pulling x\"}{\"errorDetail\":{\"message\":\"denied\"},\"error\":\"denied\"}");
-    try (ImagePull pull = new ImagePull()) {
-      engine.streams().pullImageCmd("x:1").exec(pull);
 
-      assertThat(pull.awaitEnd(Duration.ofSeconds(60))).isTrue();
-      assertThat(pull.error()).isEqualTo("denied");
+    assertThatThrownBy(() -> pull(Duration.ofMinutes(1)))
+        .isInstanceOf(RuntimeFailure.Refused.class)
+        .hasMessage("pulling x:1 failed: denied");
+  }
+
+  @Test
+  void interrupted_work_is_called_off() throws InterruptedException {
+    fake.raw("/images/create", STREAM);
+    Thread caller = Thread.currentThread();
+
+    assertThatThrownBy(() ->
+            engine.runWithProgress(
+                EngineRequest.post("/images/create"),
+                Duration.ofMinutes(1),
+                _ -> caller.interrupt()))
+        .isInstanceOf(InterruptedException.class);
+    fake.awaitHangUp();
+  }
+
+  @Test
+  void closed_events_give_their_connection_back() throws InterruptedException {
+    fake.raw("/events", STREAM);
+    Semaphore heard = new Semaphore(0);
+
+    // More often than there are connections.
+    for (int i = 0; i < 40; i++) {
+      try (var _ = new EngineEvents(engine, Map.of(), () -> {}, (_, _) -> heard.release())) {
+        heard.acquire();
+      }
+      fake.awaitHangUp();
     }
   }
 
+  @Test
+  void a_stream_that_its_reader_leaves_is_not_read_to_its_end() throws InterruptedException {
+    fake.raw("/events", STREAM);
+    Consumer<Tree> failing =
+        _ -> {
+          throw new IllegalStateException("enough");
+        };
+
+    assertThatThrownBy(() -> engine.follow(EngineRequest.get("/events"), () -> {}, failing))
+        .hasMessage("enough");
+    fake.awaitHangUp();
+  }
+
+  @Test
+  void a_refusal_without_json_is_told_with_its_status() {
+    fake.answer("/info", 403, "Forbidden\n");
+
+    assertThatThrownBy(this::info).hasMessage("Status 403: Forbidden");
+  }
+
+  @Test
+  void an_answer_without_json_is_not_taken_for_an_empty_one() {
+    fake.answer("/info", 200, "");
+
+    assertThatThrownBy(this::info)
+        .isInstanceOf(RuntimeFailure.Unavailable.class)
+        .hasMessageContaining("its answer cannot be read");
+  }
+
+  private void pull(Duration silence) throws RuntimeFailure, InterruptedException {
+    new ImageFetch(engine, new HostLogins(directory.resolve("config.json")), silence)
+        .fetch(ImageName.of("x:1"), Optional.empty());
+  }
+
   private void info() throws RuntimeFailure {
-    engine.ask(client -> client.infoCmd().exec());
+    engine.ask(EngineRequest.get("/info"));
   }
 }

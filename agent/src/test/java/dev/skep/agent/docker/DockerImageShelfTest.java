@@ -2,9 +2,7 @@ package dev.skep.agent.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.github.dockerjava.api.model.Info;
-import com.github.dockerjava.core.DockerClientConfig;
+import dev.skep.api.tree.JsonReader;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -16,16 +14,12 @@ class DockerImageShelfTest {
     "driver-type, io.containerd.snapshotter.v1, /data/run/containerd/containerd.sock, /data/docker/containerd/daemon"
   })
   void theDiskIsThatOfTheStoreThatHasTheImages(
-      String status, String value, String containerd, String folder)
-      throws JsonProcessingException {
+      String status, String value, String containerd, String folder) {
     String info =
         """
         {"DockerRootDir":"/data/docker","DriverStatus":[["%s","%s"]],"Containerd":{"Address":"%s"}}
         """
             .formatted(status, value, containerd);
-    assertThat(
-            DockerImageShelf.folder(
-                DockerClientConfig.getDefaultObjectMapper().readValue(info, Info.class)))
-        .hasToString(folder);
+    assertThat(DockerImageShelf.folder(JsonReader.read(info))).hasToString(folder);
   }
 }

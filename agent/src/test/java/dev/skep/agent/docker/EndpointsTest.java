@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.agent.Tasks;
 import dev.skep.api.session.NodeNetworks.Overlay;
+import dev.skep.api.tree.Tree;
 import dev.skep.api.value.Ipv4;
 import java.util.List;
 import java.util.Map;
@@ -42,8 +43,8 @@ class EndpointsTest {
     Endpoints endpoints = on(networks);
 
     String first =
-        endpoints.config(endpoints.all().size()).entrySet().stream()
-            .filter(entry -> entry.getValue().toString().contains("GwPriority=1"))
+        endpoints.config(endpoints.all().size()).fields().entrySet().stream()
+            .filter(entry -> entry.getValue().at("GwPriority").number() == 1)
             .map(Map.Entry::getKey)
             .findFirst()
             .orElse("");
@@ -53,16 +54,9 @@ class EndpointsTest {
 
   @Test
   void its_hardware_address_follows_from_its_address() {
-    assertThat(on("front").config(1).get("front"))
-        .isEqualTo(
-            Map.of(
-                "IPAMConfig",
-                Map.of("IPv4Address", "10.77.1.101"),
-                "MacAddress",
-                "02:42:0a:4d:01:65",
-                "DriverOpts",
-                Map.of("com.docker.network.endpoint.ifname", "eth0"),
-                "GwPriority",
-                1));
+    Tree endpoint = on("front").config(1).at("front");
+
+    assertThat(endpoint.at("IPAMConfig").at("IPv4Address").text()).isEqualTo("10.77.1.101");
+    assertThat(endpoint.at("MacAddress").text()).isEqualTo("02:42:0a:4d:01:65");
   }
 }

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Scanner;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 
 /** Answers on a Unix socket what it is told to, one request a connection. */
 final class FakeEngine implements AutoCloseable {
@@ -24,6 +25,7 @@ final class FakeEngine implements AutoCloseable {
   private final Path socket;
   private final ServerSocketChannel server;
   private final Map<String, String> answers = new ConcurrentHashMap<>();
+  private final Semaphore hungUp = new Semaphore(0);
 
   FakeEngine(Path socket) throws IOException {
     this.socket = socket;
@@ -52,6 +54,11 @@ final class FakeEngine implements AutoCloseable {
   FakeEngine raw(String word, String text) {
     answers.put(word, text);
     return this;
+  }
+
+  /** Waits until the client has closed one more of the connections that stayed open. */
+  void awaitHangUp() throws InterruptedException {
+    hungUp.acquire();
   }
 
   private void accept() {
@@ -84,9 +91,11 @@ final class FakeEngine implements AutoCloseable {
               .findFirst()
               .orElse("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nOK");
       connection.write(ByteBuffer.wrap(answer.getBytes(StandardCharsets.UTF_8)));
-      if (answer.contains("Connection: close")) {
-        connection.close();
+      if (!answer.contains("Connection: close")) {
+        lines.forEachRemaining(_ -> {});
+        hungUp.release();
       }
+      connection.close();
     } catch (IOException | RuntimeException e) {
       // The client went away.
     }

@@ -2,21 +2,18 @@ package dev.skep.agent.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.skep.api.tree.JsonReader;
+import dev.skep.api.tree.Mapping;
 import org.junit.jupiter.api.Test;
 
 class InterfaceSysctlsTest {
-  private static final ObjectMapper JSON = new ObjectMapper();
-
-  private static ObjectNode json(String text) throws JsonProcessingException {
-    return (ObjectNode) JSON.readTree(text.replace('\'', '"'));
+  private static Mapping json(String text) {
+    return (Mapping) JsonReader.read(text.replace('\'', '"'));
   }
 
   @Test
-  void each_stands_beside_the_network_of_its_interface_and_all_others_stay() throws Exception {
-    ObjectNode request =
+  void each_stands_beside_the_network_of_its_interface_and_all_others_stay() {
+    Mapping request =
         json(
             """
             {'HostConfig': {'NetworkMode': 'front', 'Sysctls': {
@@ -28,9 +25,9 @@ class InterfaceSysctlsTest {
             """);
 
     assertThat(InterfaceSysctls.areIn(request)).isTrue();
-    InterfaceSysctls.moveToNetworks(request);
+    Mapping moved = InterfaceSysctls.movedToNetworks(request);
 
-    assertThat(request)
+    assertThat(moved)
         .isEqualTo(
             json(
                 """
@@ -46,17 +43,17 @@ class InterfaceSysctlsTest {
   }
 
   @Test
-  void a_container_on_the_engines_bridge_has_one_interface() throws Exception {
-    ObjectNode request =
+  void a_container_on_the_engines_bridge_has_one_interface() {
+    Mapping request =
         json(
             """
             {'HostConfig': {'NetworkMode': 'bridge', 'Sysctls': {'net.ipv4.conf.eth0.rp_filter': '2'}},
              'NetworkingConfig': {'EndpointsConfig': {}}}\
             """);
 
-    InterfaceSysctls.moveToNetworks(request);
+    Mapping moved = InterfaceSysctls.movedToNetworks(request);
 
-    assertThat(request.at("/NetworkingConfig/EndpointsConfig/bridge/DriverOpts"))
+    assertThat(moved.at("NetworkingConfig").at("EndpointsConfig").at("bridge").at("DriverOpts"))
         .isEqualTo(
             json(
                 """
@@ -66,7 +63,7 @@ class InterfaceSysctlsTest {
   }
 
   @Test
-  void other_settings_and_none_are_left_alone() throws Exception {
+  void other_settings_and_none_are_left_alone() {
     assertThat(InterfaceSysctls.areIn(json("{'HostConfig': {}}"))).isFalse();
     assertThat(InterfaceSysctls.areIn(json("{'HostConfig': {'Sysctls': null}}"))).isFalse();
     String all = "{'HostConfig': {'Sysctls': {'net.ipv4.conf.all.rp_filter': '2'}}}";

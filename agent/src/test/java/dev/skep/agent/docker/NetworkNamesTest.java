@@ -2,11 +2,10 @@ package dev.skep.agent.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.github.dockerjava.api.model.Network;
-import com.github.dockerjava.core.DockerClientConfig;
 import dev.skep.agent.Tasks;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.session.NodeNetworks.Overlay;
+import dev.skep.api.tree.Tree;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -46,15 +45,13 @@ class NetworkNamesTest {
   }
 
   @Test
-  void aNetworkKeepsTheNameThatItWasMadeWith() throws IOException {
+  void aNetworkKeepsTheNameThatItWasMadeWith() {
     NetworkNames names = new NetworkNames();
     assertThat(names.of(PUBLIC)).isEqualTo("public");
     names.made(PUBLIC, "skep-public");
     assertThat(names.of(PUBLIC)).isEqualTo("skep-public");
 
-    Network older =
-        DockerClientConfig.getDefaultObjectMapper()
-            .readValue("{\"Name\":\"public\"}", Network.class);
+    Tree older = Tree.ofPairs(Map.of("Name", "public"));
     names.learn(Map.of(PUBLIC.id().toString(), older));
     assertThat(names.of(PUBLIC)).isEqualTo("public");
   }

@@ -1,17 +1,27 @@
 package dev.skep.agent.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.github.dockerjava.api.model.AuthConfig;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
+import dev.skep.api.tree.JsonReader;
 import dev.skep.api.value.ImageName;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Base64;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RegistryCredentialsTest {
+  @TempDir private Path directory;
+
   @ParameterizedTest
   @CsvSource({
     "reg:5000/team/app:1, reg:5000",
@@ -21,8 +31,65 @@ class RegistryCredentialsTest {
   void aLoginNamesTheRegistryOfItsImage(String image, String address) throws RuntimeFailure {
     byte[] json = "{\"username\":\"ann\",\"password\":\"p\"}".getBytes(StandardCharsets.UTF_8);
     Bytes header = Bytes.utf8(Base64.getUrlEncoder().encodeToString(json));
-    AuthConfig login = RegistryCredentials.read(header, ImageName.of(image));
-    assertThat(login.getUsername()).isEqualTo("ann");
-    assertThat(login.getRegistryAddress()).isEqualTo(address);
+    assertThat(fields(RegistryCredentials.given(header, ImageName.of(image))))
+        .isEqualTo(Map.of("username", "ann", "password", "p", "serveraddress", address));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"hunter2!", "aHVudGVyMg==", "bnVsbA=="})
+  void aBrokenLoginIsNotRepeated(String header) {
+    assertThatThrownBy(() -> RegistryCredentials.given(Bytes.utf8(header), ImageName.of("app")))
+        .hasMessage("the login for its registry cannot be read; give it again")
+        .hasNoCause();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "reg:5000/app, reg:5000",
+    "reg:5000/my__app, https://reg:5000/v2/",
+    "app, https://index.docker.io/v1/",
+    "index.docker.io/team/app, https://index.docker.io/v1/",
+    "docker.io/team/app, docker.io"
+  })
+  void theHostsLoginIsFoundHoweverItsRegistryIsWritten(String image, String server)
+      throws IOException {
+    assertThat(fields(ofHost("{'auths':{'" + server + "':{'auth':'YW5uOnA6cQ=='}}}", image)))
+        .containsEntry("username", "ann")
+        .containsEntry("password", "p:q")
+        .doesNotContainKey("auth");
+  }
+
+  @Test
+  void theTokenUnderTheRegistrysOwnNameComesFirst() throws IOException {
+    String config =
+        "{'auths':{'http://reg:1':{'auth':'!'},'reg:1':{'auth':'YW5uOg==','identitytoken':'t'}}}";
+
+    assertThat(fields(ofHost(config, "reg:1/app")))
+        .isEqualTo(Map.of("username", "ann", "identitytoken", "t", "serveraddress", "reg:1"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        "{'auths':",
+        "{'auths':null}",
+        "{'auths':{'reg:1':{}},'credsStore':'pass'}",
+        "{'auths':{'reg:1':{'auth':'YW5u'}}}",
+        "{'auths':{'reg:2':{'auth':'YW5uOnA='}}}"
+      })
+  void aFileThatIsBrokenOrForOtherRegistriesHasNoLogin(String config) throws IOException {
+    assertThat(ofHost(config, "reg:1/app")).isEmpty();
+  }
+
+  private String ofHost(String config, String image) throws IOException {
+    Path file = Files.writeString(directory.resolve("config.json"), config.replace('\'', '"'));
+    return new HostLogins(file).of(ImageName.of(image));
+  }
+
+  private static Map<String, String> fields(String header) {
+    return JsonReader.read(
+            new String(Base64.getUrlDecoder().decode(header), StandardCharsets.UTF_8))
+        .pairs();
   }
 }

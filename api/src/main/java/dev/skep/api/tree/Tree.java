@@ -50,6 +50,18 @@ public sealed interface Tree permits Mapping, Sequence, Scalar {
     return new Mapping(Position.NOWHERE, entries);
   }
 
+  /** A list of texts that stands nowhere. */
+  static Sequence ofTexts(List<String> texts) {
+    return Sequence.ofTexts(Position.NOWHERE, texts);
+  }
+
+  /** Texts by key that stand nowhere. */
+  static Mapping ofPairs(Map<String, String> texts) {
+    LinkedHashMap<String, Tree> values = new LinkedHashMap<>();
+    texts.forEach((key, text) -> values.put(key, of(text)));
+    return of(values);
+  }
+
   /**
    * A record that stands nowhere.
    *
