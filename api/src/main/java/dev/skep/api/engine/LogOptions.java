@@ -57,7 +57,7 @@ public final class LogOptions {
 
   private static final List<String> ALL = together(COMMON, ROTATION, FACTS, SYSLOG, GELF);
 
-  /** The engine's own on Linux, and the one plugin that the agent can ask it for. */
+  /** The engine's own on Linux, and the usual name of a widespread plugin. */
   private static final List<String> DRIVERS =
       List.of(
           NONE,
@@ -89,13 +89,18 @@ public final class LogOptions {
 
   private LogOptions() {}
 
-  /** Why no node can use a log driver, with the way out; empty when one may. */
+  /**
+   * Why the name of a log driver is taken for a misspelling, with the way out; empty when it is a
+   * known one or may be a plugin's.
+   */
   public static Optional<String> driver(String name) {
-    return name.isEmpty() || DRIVERS.contains(name)
-        ? Optional.empty()
-        : Optional.of(
-            "the log driver '%s' is not supported; known are %s%s"
-                .formatted(name, String.join(", ", DRIVERS), Spelling.suggestion(name, DRIVERS)));
+    if (name.isEmpty() || DRIVERS.contains(name) || name.contains(":") || name.contains("/")) {
+      return Optional.empty();
+    }
+    return Spelling.closest(name, DRIVERS)
+        .map(known ->
+            "the log driver '%s' is unknown; did you mean '%s'? For a plugin write '%s:latest'"
+                .formatted(name, known, name));
   }
 
   /**
