@@ -22,7 +22,11 @@ echo "exec /java/bin/java -cp ${class_path#:} $*" >"$directory/program/run.sh"
   find . | "$(command -v busybox)" cpio -o -H newc
 } >"$directory/booted"
 # The clock is a device that counts: on a busy machine the processor's own is measured wrongly.
-exec timeout --foreground --kill-after=5 "$seconds" qemu-system-x86_64 -accel kvm -accel tcg,thread=multi,tb-size=512 \
-  -cpu max -smp 2 -m 2048 -M q35 -nodefaults -no-reboot -nographic -serial stdio \
-  -kernel "$directory/kernel" -initrd "$directory/booted" \
-  -append "console=ttyS0 loglevel=2 panic=-1 mitigations=off no_timer_check clocksource=hpet" </dev/null
+set -- qemu-system-x86_64 -cpu max -smp 2 -m 2048 -M q35 -nodefaults -no-reboot -nographic -serial stdio \
+  -kernel "$directory/kernel" -append "console=ttyS0 loglevel=2 panic=-1 mitigations=off no_timer_check clocksource=hpet"
+# Some virtual machines offer a KVM that cannot run a kernel. Where it can, one without files ends at once.
+accelerator=tcg,thread=multi,tb-size=512
+if timeout --foreground --kill-after=1 8 "$@" -accel kvm </dev/null 2>&1 | grep -q 'Unable to mount root'; then
+  accelerator=kvm
+fi
+exec timeout --foreground --kill-after=5 "$seconds" "$@" -accel "$accelerator" -initrd "$directory/booted" </dev/null
