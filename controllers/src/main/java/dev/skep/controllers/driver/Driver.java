@@ -9,6 +9,7 @@ import dev.skep.api.store.Committed;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
+import dev.skep.api.value.Kind;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Observations.NodeObservation;
@@ -23,6 +24,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -131,6 +133,11 @@ public final class Driver {
     }
   }
 
+  /** Commits have happened that were not told: anything may have changed. */
+  public void missedCommits() {
+    nextLookAtEverything = Instant.MIN;
+  }
+
   /** What the sessions know now; replaces what was said before. */
   public void observed(Observations observations) {
     Observations before = seen;
@@ -167,6 +174,16 @@ public final class Driver {
    *     bring work
    */
   public Optional<Instant> run(Instant now) {
+    return run(now, () -> true);
+  }
+
+  /**
+   * Does what can be done now, as {@link #run(Instant)} does, for as long as the shell has time. A
+   * look takes a microsecond or a second, and a run that takes too long seems like sleep.
+   *
+   * @param hasTime asked after each look whether there may be another one
+   */
+  public Optional<Instant> run(Instant now, BooleanSupplier hasTime) {
     land(now);
     ClusterState state = store.state();
     if (!view.isSelf() || state.term() != view.term()) {
@@ -175,7 +192,7 @@ public final class Driver {
     listen(state, now);
     queue.wake(now);
     if (flight == null && !pausedUntil.isAfter(now)) {
-      launch(gather(state, now));
+      launch(gather(state, now, hasTime));
     } else if (flight != null && flight.repeatAt != null && !flight.repeatAt.isAfter(now)) {
       submit(flight);
     }
@@ -195,9 +212,13 @@ public final class Driver {
     boolean overslept =
         leadingSince != null
             && now.isAfter(lastRun.plus(settings.pulse()).plus(settings.overslept()));
+    if (leadingSince == null) {
+      // Not after a sleep: no commit is missed in it, and in a large cluster the look would seem
+      // like the next one.
+      nextLookAtEverything = now;
+    }
     if (leadingSince == null || overslept) {
       leadingSince = now;
-      nextLookAtEverything = now;
       seen = seen.withSince(now);
       quorum.begin();
     }
@@ -208,7 +229,7 @@ public final class Driver {
       seen = seen.withUntil(quorum.confirmed());
     }
     if (!nextLookAtEverything.isAfter(now)) {
-      nextLookAtEverything = now.plus(settings.lookAtEverythingEvery());
+      nextLookAtEverything = now.plus(settings.lookAtEverythingEvery(state.count(Kind.TASK)));
       controllers.forEach(controller -> controller.everything(state, seen).forEach(queue::add));
     }
   }
@@ -231,7 +252,8 @@ public final class Driver {
   }
 
   /** Plans until the transaction is full, the queue is empty, or it has taken long enough. */
-  private Batch gather(ClusterState state, Instant now) {
+  private Batch gather(ClusterState state, Instant now, BooleanSupplier hasTime) {
+    Optional<ErasedController<?, ?>> first = queue.turn();
     Batch batch = new Batch(planLimit, settings.maxTransactionBytes());
     for (int looks = 0; looks < settings.maxLooks() && !batch.isFull(); looks++) {
       @Nullable Work work = queue.next();
@@ -244,7 +266,11 @@ public final class Driver {
         queue.putBack(work);
         break;
       }
+      if (!hasTime.getAsBoolean()) {
+        break;
+      }
     }
+    first.ifPresent(queue::endTurn);
     return batch;
   }
 

@@ -6,7 +6,8 @@ import java.time.Duration;
 /**
  * Bounds of the driver.
  *
- * @param lookAtEverythingEvery how often everything is looked at without a reason
+ * @param lookAtEverythingEvery how often everything is looked at without a reason, in all but the
+ *     largest clusters
  * @param maxLooks keys examined in one run, so that no run takes long
  * @param maxPlans plans combined in one transaction
  * @param maxTransactionBytes estimated size at which a transaction is full; a single plan may be
@@ -31,6 +32,16 @@ public record DriverSettings(
    * A transaction of this size travels in two entries of the log, and others hardly wait for it.
    */
   private static final int BATCH_BYTES = 512 * 1024;
+
+  /** To look at so many tasks takes all controllers together about a second. */
+  private static final int TASKS_PER_PERIOD = 50_000;
+
+  /**
+   * How often everything is looked at among so many tasks: that takes a bounded share of the time.
+   */
+  Duration lookAtEverythingEvery(int tasks) {
+    return lookAtEverythingEvery.multipliedBy(1 + tasks / TASKS_PER_PERIOD);
+  }
 
   /** What a manager uses. */
   public static DriverSettings defaults() {

@@ -88,6 +88,11 @@ final class NodeSession {
     changed.clear();
   }
 
+  /** Whether there is something about tasks that the node was not told yet. */
+  synchronized boolean hasNews() {
+    return completeDue || !changed.isEmpty();
+  }
+
   private synchronized boolean takeComplete() {
     boolean due = completeDue;
     completeDue = false;

@@ -7,9 +7,11 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Revision;
 import dev.skep.api.value.PayloadVersion;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
@@ -21,10 +23,19 @@ import org.jspecify.annotations.Nullable;
  * mark; one thread opens, sends and closes.
  */
 final class OpenSessions {
+  /**
+   * Nodes that are told of tasks in one round. A message costs far more than a task in it, so when
+   * thousands of nodes get tasks they take turns, and each gets several at once.
+   */
+  static final int NODES_IN_A_ROUND = 100;
+
   private final Map<Id, SessionConnection> sessions = new ConcurrentHashMap<>();
   private final Set<SessionConnection> marked = ConcurrentHashMap.newKeySet();
 
   private final NetworkRounds networks = new NetworkRounds();
+
+  /** Those that wait to be told of tasks, in the order of their turns; of the thread that sends. */
+  private final SequencedSet<SessionConnection> line = new LinkedHashSet<>();
 
   /** Takes the place of an earlier session of the node, which is returned. */
   Optional<SessionConnection> open(SessionConnection connection) {
@@ -34,6 +45,7 @@ final class OpenSessions {
   /** Whether the connection was the node's session. */
   boolean close(SessionConnection connection) {
     marked.remove(connection);
+    line.remove(connection);
     return sessions.remove(connection.node(), connection);
   }
 
@@ -102,7 +114,12 @@ final class OpenSessions {
     List<SessionConnection> batch = List.copyOf(marked);
     batch.forEach(marked::remove);
     boolean anyWaits = sendNetworks(batch, state);
-    for (SessionConnection connection : batch) {
+    batch.stream().filter(OpenSessions::isBehind).forEach(line::add);
+    int told = 0;
+    while (told < NODES_IN_A_ROUND && !line.isEmpty()) {
+      SessionConnection connection = line.removeFirst();
+      // One that does not read is sent nothing, and takes nobody's turn.
+      told += connection.channel().isFull() ? 0 : 1;
       boolean waits =
           connection.session().map(session -> session.send(state, contents)).orElse(false);
       connection.waits(waits);
@@ -111,7 +128,14 @@ final class OpenSessions {
         anyWaits = true;
       }
     }
-    return anyWaits;
+    return anyWaits || !line.isEmpty();
+  }
+
+  /** One that was stuck gets a turn, too, which finds out whether it still is. */
+  private static boolean isBehind(SessionConnection connection) {
+    return connection.isStuck()
+        || connection.channel().isFull()
+        || connection.session().filter(NodeSession::hasNews).isPresent();
   }
 
   /** They come before the tasks, whose containers need them. */

@@ -111,6 +111,11 @@ public final class SessionConnection {
     }
   }
 
+  /** Whether the last attempt to send found the channel full. */
+  boolean isStuck() {
+    return stuckSinceNanos.isPresent();
+  }
+
   void check(Duration lease) {
     long now = System.nanoTime();
     long patience = lease.toNanos() * PATIENCE_LEASES;

@@ -53,6 +53,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -131,6 +132,28 @@ class DispatcherTest {
     assertThat(increments(channel)).allMatch(a -> a.put().size() <= 100);
     assertThat(increments(channel).stream().flatMap(a -> a.put().stream()).map(AssignedTask::id))
         .containsExactlyInAnyOrderElementsOf(tasks);
+  }
+
+  @Test
+  void moreNodesThanARoundHasRoomForAreToldInTurns() {
+    OpenSessions sessions = new OpenSessions();
+    List<FakeChannel> channels =
+        IntStream.rangeClosed(0, OpenSessions.NODES_IN_A_ROUND)
+            .mapToObj(number -> new FakeChannel(Samples.id("n" + number), Role.WORKER))
+            .toList();
+    for (FakeChannel channel : channels) {
+      SessionConnection connection = dispatcher.connected(channel);
+      connection.open();
+      sessions.open(connection);
+      sessions.mark(connection);
+    }
+    assertThat(sessions.sendMarked(store::state, this::open)).isTrue();
+    assertThat(channels).filteredOn(each -> each.sent(Assignments.class).isEmpty()).hasSize(1);
+
+    // Who has had a turn does not get another before the last one.
+    sessions.markAll(store.state().revision());
+    sessions.sendMarked(store::state, this::open);
+    assertThat(channels).noneMatch(each -> each.sent(Assignments.class).isEmpty());
   }
 
   private static List<Assignments> increments(FakeChannel channel) {

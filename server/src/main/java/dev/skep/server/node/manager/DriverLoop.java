@@ -34,6 +34,9 @@ final class DriverLoop implements AutoCloseable {
   /** Without any event; the driver looks at everything now and then. */
   private static final Duration LONGEST_SLEEP = Duration.ofSeconds(10);
 
+  /** Then the driver commits what it has planned, and hears what has happened meanwhile. */
+  private static final Duration LONGEST_RUN = Duration.ofMillis(100);
+
   private static final Logger LOG = LoggerFactory.getLogger(DriverLoop.class);
 
   private final InstantSource clock;
@@ -64,9 +67,7 @@ final class DriverLoop implements AutoCloseable {
             this::wake);
     this.thread = Thread.ofPlatform().name("skep-driver").daemon().unstarted(this::run);
     this.listening = store.leadership().listen(view -> enter(() -> driver.leadership(view)));
-    this.feed =
-        new ChangeFeed(
-            store, this::committed, () -> LOG.warn("the driver missed commits; it looks again"));
+    this.feed = new ChangeFeed(store, this::committed, this::missed);
   }
 
   void start() {
@@ -81,6 +82,11 @@ final class DriverLoop implements AutoCloseable {
 
   private void committed(Committed committed) {
     enter(() -> driver.committed(committed));
+  }
+
+  private void missed() {
+    LOG.warn("the driver missed commits; it looks again");
+    enter(driver::missedCommits);
   }
 
   private void enter(Runnable event) {
@@ -116,7 +122,8 @@ final class DriverLoop implements AutoCloseable {
         if (news != null) {
           driver.observed(news);
         }
-        sleep = sleepUntil(driver.run(clock.instant()));
+        long end = System.nanoTime() + LONGEST_RUN.toNanos();
+        sleep = sleepUntil(driver.run(clock.instant(), () -> System.nanoTime() - end < 0));
         metrics.tell(driver.tally());
       } catch (InterruptedException e) {
         return;
