@@ -23,6 +23,7 @@ import tools.jackson.core.StreamWriteFeature;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.SerializationFeature;
 
 /**
  * Log entries and snapshots as CBOR (RFC 8949) behind one byte that names the format's version.
@@ -36,7 +37,13 @@ public final class StoreCodec {
   private static final ObjectReader ENTRY_IN = Mappers.STRICT.readerFor(LogEntry.class);
   private static final ObjectWriter OUTCOME_OUT = Mappers.STRICT.writerFor(Outcome.class);
   private static final ObjectReader OUTCOME_IN = Mappers.STRICT.readerFor(Outcome.class);
-  private static final ObjectWriter RESOURCE_OUT = Mappers.STRICT.writerFor(Resource.class);
+
+  /** Jackson would flush after each resource: a call of the kernel for every task. */
+  private static final ObjectWriter RESOURCE_OUT =
+      Mappers.STRICT
+          .writerFor(Resource.class)
+          .without(SerializationFeature.FLUSH_AFTER_WRITE_VALUE);
+
   private static final ObjectReader RESOURCE_IN =
       Mappers.STRICT
           .readerFor(Resource.class)

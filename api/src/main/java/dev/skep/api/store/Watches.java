@@ -1,6 +1,8 @@
 package dev.skep.api.store;
 
 import dev.skep.api.state.Revision;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -28,6 +30,15 @@ public final class Watches {
    * whole stacks come to this first; the newest commit is kept however large it is.
    */
   public static final int HISTORY_CHANGES = 500_000;
+
+  /** Commits that are kept however old they are. */
+  static final int OLD_HISTORY = 1_000;
+
+  /**
+   * The rest of the history is for bursts. Without an end to it, a small cluster would in time keep
+   * several times as much of its past as of its present.
+   */
+  static final Duration OLD_AFTER = Duration.ofMinutes(10);
 
   private final Executor executor;
 
@@ -74,12 +85,17 @@ public final class Watches {
       }
       ring[place(newest)] = committed;
       changes += committed.changes().size();
-      while (changes > HISTORY_CHANGES && kept() > 1) {
+      while ((changes > HISTORY_CHANGES && kept() > 1) || hasTooManyOld(committed.at())) {
         forgetOldest();
       }
       awake = List.copyOf(watches);
     }
     return () -> awake.forEach(Watch::wake);
+  }
+
+  private boolean hasTooManyOld(Instant now) {
+    @Nullable Committed first = ring[place(oldest.next())];
+    return kept() > OLD_HISTORY && first != null && first.at().plus(OLD_AFTER).isBefore(now);
   }
 
   private long kept() {

@@ -25,6 +25,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.session.SessionMessage;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -38,6 +39,7 @@ import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.value.RegistryLogin;
 import dev.skep.api.value.TaskState;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -49,6 +51,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class StoreCodecTest {
@@ -356,5 +360,28 @@ class StoreCodecTest {
         .doesNotContain("wanted");
     assertThat(ApiCodec.decode(json, Task.class)).isEqualTo(Samples.task("web", 1));
     assertThat(ApiCodec.decode("\"" + Samples.id("x") + "\"", Id.class)).isEqualTo(Samples.id("x"));
+  }
+
+  @Test
+  void aSnapshotIsNotFlushedForEachOfItsResources() throws IOException {
+    List<Mutation> nodes =
+        IntStream.range(0, 100)
+            .<Mutation>mapToObj(i -> new Mutation.Put(Samples.node("n" + i)))
+            .toList();
+    ClusterState state =
+        ClusterState.EMPTY
+            .apply(new LogEntry(Transaction.of(Samples.id("nodes"), nodes), Instant.EPOCH))
+            .state();
+    AtomicInteger flushes = new AtomicInteger();
+    StoreCodec.writeSnapshot(
+        state,
+        new ByteArrayOutputStream() {
+          @Override
+          public void flush() {
+            flushes.incrementAndGet();
+          }
+        });
+    assertThat(state.nodes()).hasSize(100);
+    assertThat(flushes).hasValueLessThan(5);
   }
 }

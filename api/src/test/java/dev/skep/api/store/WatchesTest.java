@@ -107,4 +107,22 @@ class WatchesTest {
     runQueued();
     assertThat(seen).containsExactly(51L);
   }
+
+  @Test
+  void ofABurstThatIsLongOverOnlyTheLastCommitsStay() {
+    Watches many = new Watches(Revision.ZERO, Runnable::run);
+    int burst = Watches.OLD_HISTORY + 5;
+    for (int revision = 1; revision <= burst; revision++) {
+      many.publish(at(revision, Instant.EPOCH));
+    }
+    assertThat(many.watch(Revision.ZERO, _ -> {}).ended()).isNotDone();
+    many.publish(at(burst + 1, Instant.EPOCH.plus(Watches.OLD_AFTER).plusSeconds(1)));
+    assertThat(many.watch(new Revision(5), _ -> {}).ended()).isCompletedExceptionally();
+    assertThat(many.watch(new Revision(6), _ -> {}).ended()).isNotDone();
+  }
+
+  private static Committed at(long revision, Instant time) {
+    return new Committed(
+        new Revision(revision), Samples.id("t"), time, List.of(), ClusterState.EMPTY);
+  }
 }
