@@ -74,9 +74,14 @@ final class LeaderCalls {
 
   /** Begins to answer peers. */
   void serve() {
-    transport.handle(
-        PeerCall.COMMIT, (peer, body) -> commitForPeer(body).thenApply(Answer::encode));
-    transport.handle(PeerCall.BARRIER, (peer, body) -> barrierHere().thenApply(Answer::encode));
+    transport.handle(PeerCall.COMMIT, (peer, body) -> commitForPeer(body).thenApply(this::forPeer));
+    transport.handle(PeerCall.BARRIER, (peer, body) -> barrierHere().thenApply(this::forPeer));
+  }
+
+  /** The peer goes on when it has applied the entry, so it must hear that this is committed. */
+  private byte[] forPeer(Answer answer) {
+    raft.announce();
+    return answer.encode();
   }
 
   /**

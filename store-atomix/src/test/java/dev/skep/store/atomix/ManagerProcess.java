@@ -50,7 +50,7 @@ final class ManagerProcess implements AutoCloseable {
     this.command = new ArrayList<>(launcher);
     command.add(ProcessHandle.current().info().command().orElse("java"));
     ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-        .filter(a -> a.startsWith("--") || a.startsWith("-XX:"))
+        .filter(a -> a.startsWith("--") || a.startsWith("-XX:") || a.startsWith("-Dio.netty."))
         .forEach(command::add);
     command.addAll(jvm);
     command.add("-cp");

@@ -52,7 +52,7 @@ public record RaftSettings(
   public static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
   /** The usual interval. */
-  public static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(150);
+  public static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(250);
 
   /** The usual timing. */
   public static RaftSettings defaults(String nodeId, Path directory) {

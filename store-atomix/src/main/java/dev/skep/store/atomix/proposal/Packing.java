@@ -13,24 +13,18 @@ import java.util.zip.InflaterInputStream;
  * zlib's format (RFC 1950) leaves about a tenth of it to be flushed by every member.
  */
 public final class Packing {
+
   private Packing() {}
 
   /**
    * The proposal of a command, packed if that makes it smaller. Takes about 10 ms for each MiB of a
    * large one.
    */
-  public static Proposal.Command of(byte[] command) {
-    if (!isLarge(command)) {
-      return new Proposal.Command(command);
-    }
+  static Proposal.Command of(byte[] command) {
     byte[] packed = pack(command);
     return packed.length < command.length
         ? new Proposal.Command(packed, true)
         : new Proposal.Command(command);
-  }
-
-  public static boolean isLarge(byte[] command) {
-    return command.length > RaftCommand.MAX_BYTES;
   }
 
   private static byte[] pack(byte[] command) {

@@ -28,7 +28,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class Proposer {
   private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
-  private static final Duration KEEP_ALIVE = Duration.ofSeconds(1);
+
+  /** Each one is an entry of the log; Atomix keeps the results of commands until the next. */
+  private static final Duration KEEP_ALIVE = Duration.ofSeconds(5);
+
   private static final Duration SESSION_RETRY = Duration.ofMillis(20);
 
   private static final class Session {
@@ -65,11 +68,6 @@ public final class Proposer {
   private @Nullable Flight large;
   private boolean largeIsNext;
   private long keepAliveDue;
-  private boolean announcing;
-
-  /** Whether something was committed that an announcement on its way may not tell. */
-  private boolean announcesAgain;
-
   private volatile String obstacle = "the leader has just been elected";
   private Optional<String> otherLeader = Optional.empty();
 
@@ -287,42 +285,11 @@ public final class Proposer {
       sent.fail(incomplete());
     } else if (proposed != null && !more) {
       sent.complete(proposed);
-      announceIfIdle(current);
     } else if (error != null) {
       failed(current, sent, ProposalException.cause(error), more);
     }
     settle();
     proceed();
-  }
-
-  /** Tells the followers how far the log is committed, if nothing else will; on the executor. */
-  public void announce() {
-    Session current = session;
-    if (current != null && flight == null) {
-      announceIfIdle(current);
-    }
-  }
-
-  /** With more to send, the next entry tells. */
-  private void announceIfIdle(Session current) {
-    if (!line.isEmpty() || large != null || session != current) {
-      return;
-    }
-    announcesAgain = announcing;
-    if (!announcing) {
-      announcing = true;
-      leader
-          .announce(current.id, current.term)
-          .orTimeout(deadline.toMillis(), TimeUnit.MILLISECONDS)
-          .whenCompleteAsync((done, error) -> announced(), executor);
-    }
-  }
-
-  private void announced() {
-    announcing = false;
-    if (announcesAgain) {
-      announce();
-    }
   }
 
   private void failed(Session current, Flight sent, Throwable error, boolean more) {
@@ -361,7 +328,12 @@ public final class Proposer {
             + (reasons.isEmpty() ? "" : ": " + reasons));
   }
 
-  /** Looks at the clock; to be called often. */
+  /** Whether nothing waits here, neither a proposal nor a leader for its session. */
+  public boolean isIdle() {
+    return flight == null && (leadingTerm == 0 || session != null);
+  }
+
+  /** Looks at the clock; to be called often unless {@link #isIdle}, and every second even then. */
   public void tick() {
     long now = nanoTime.getAsLong();
     openSession();

@@ -10,8 +10,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposals that wait, bounded, and how they are put into entries. Commands that are too large for
- * one entry have a line of their own, so that others need not wait for all parts of them.
+ * Proposals that wait, bounded, and how they are put into entries. Commands that are packed or too
+ * large for one entry have a line of their own, so that others need not wait for all parts of them.
  */
 final class WaitingLine {
   private static final int MOST = 50_000;
@@ -36,7 +36,7 @@ final class WaitingLine {
     return !line.isEmpty();
   }
 
-  /** Says whether one waits that needs several entries. */
+  /** Says whether one waits that needs entries of its own. */
   boolean hasLarge() {
     return !largeLine.isEmpty();
   }
@@ -92,7 +92,7 @@ final class WaitingLine {
     return all;
   }
 
-  /** Takes a command that needs several entries; there must be one. */
+  /** Takes a command that needs entries of its own; there must be one. */
   Flight boardLarge() {
     PendingProposal large = take(largeLine);
     Deque<byte[]> entries = new ArrayDeque<>();

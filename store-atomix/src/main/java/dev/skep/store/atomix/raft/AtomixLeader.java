@@ -12,7 +12,6 @@ import io.atomix.protocols.raft.protocol.CommandRequest;
 import io.atomix.protocols.raft.protocol.CommandResponse;
 import io.atomix.protocols.raft.protocol.KeepAliveRequest;
 import io.atomix.protocols.raft.protocol.OpenSessionRequest;
-import io.atomix.protocols.raft.protocol.QueryRequest;
 import io.atomix.protocols.raft.protocol.RaftResponse.Status;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -129,23 +128,5 @@ record AtomixLeader(
           }
           return response.sessionIds().length > 0;
         });
-  }
-
-  /** A linearizable query makes Atomix send heartbeats, and these carry the commit index. */
-  @Override
-  public CompletableFuture<Void> announce(long session, long term) {
-    QueryRequest request =
-        QueryRequest.builder()
-            .withSession(session)
-            .withSequence(0)
-            .withIndex(0)
-            .withOperation(ReplicatedService.nothing())
-            .build();
-    return thread
-        .compose(() -> {
-          mustLead(term);
-          return raft.getRaftRole().onQuery(request);
-        })
-        .thenApply(response -> null);
   }
 }

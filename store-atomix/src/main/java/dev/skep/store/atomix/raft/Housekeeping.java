@@ -16,9 +16,6 @@ import org.slf4j.LoggerFactory;
 final class Housekeeping {
   private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);
 
-  /** A snapshot comes into force after ten seconds; one that takes this long never will. */
-  private static final long STUCK_SNAPSHOT_NANOS = TimeUnit.MINUTES.toNanos(2);
-
   /** After so many rounds it is written down on the disk up to where the log goes: in 5 s. */
   private static final int ROUNDS_UNSETTLED = 10;
 
@@ -29,9 +26,10 @@ final class Housekeeping {
   private final StrictLog log;
   private final MembershipKeeper keeper;
   private final Consumer<Throwable> failed;
+  private final SnapshotWatch snapshots = new SnapshotWatch();
   private LogPosition lastEnd = LogPosition.NONE;
   private int rounds;
-  private long snapshotSince = System.nanoTime();
+
   private long handedOverAt = System.nanoTime() - HAND_OVER_NANOS;
 
   /**
@@ -108,13 +106,9 @@ final class Housekeeping {
   }
 
   private void lookAtSnapshot() {
-    long now = System.nanoTime();
-    if (!log.compacting()) {
-      snapshotSince = now;
-    } else if (now - snapshotSince > STUCK_SNAPSHOT_NANOS) {
+    if (snapshots.isStuck(log.compaction(), System.nanoTime())) {
       LOG.error("A snapshot did not come into force; making another one");
       log.abandonCompaction();
-      snapshotSince = now;
     }
   }
 }

@@ -108,11 +108,6 @@ final class PeerGuard {
     return !log.isBroken();
   }
 
-  /** Whether this member leads, and more of its log is committed than up to an index. */
-  boolean hasCommittedMoreThan(long index) {
-    return raft.getRole() == RaftServer.Role.LEADER && raft.getCommitIndex() > index;
-  }
-
   private boolean isMember(MemberId id) {
     return raft.getCluster().getMember(id) != null;
   }

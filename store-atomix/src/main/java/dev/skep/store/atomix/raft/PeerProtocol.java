@@ -38,7 +38,7 @@ final class PeerProtocol {
   private final Complaints complaints;
   private final Acknowledgements acknowledgements;
   private final MemberTraffic traffic;
-  private final Runnable committedMore;
+  private final Supplier<Heartbeats> heartbeats;
   private volatile @Nullable PeerGuard guard;
   private volatile @Nullable RaftThread raftThread;
 
@@ -47,8 +47,7 @@ final class PeerProtocol {
    * @param complaints told how followers answer
    * @param acknowledgements told that they do
    * @param traffic told what a leader sends
-   * @param committedMore runs when the end of a request shows that a follower may not know of the
-   *     last commit
+   * @param heartbeats told what followers hear of commits; they are made after this
    * @param joined told how the leader answered when this member asked to join
    */
   PeerProtocol(
@@ -57,14 +56,14 @@ final class PeerProtocol {
       Complaints complaints,
       Acknowledgements acknowledgements,
       MemberTraffic traffic,
-      Runnable committedMore,
+      Supplier<Heartbeats> heartbeats,
       Consumer<JoinResponse> joined) {
     this.transport = transport;
     this.timeout = timeout;
     this.complaints = complaints;
     this.acknowledgements = acknowledgements;
     this.traffic = traffic;
-    this.committedMore = committedMore;
+    this.heartbeats = heartbeats;
     this.joined = joined;
   }
 
@@ -138,8 +137,10 @@ final class PeerProtocol {
     return switch (message) {
       case PollRequest request -> poll(member, request);
       case VoteRequest request -> vote(member, request);
-      case AppendRequest request ->
-          traffic.sent(member, append(member, request), () -> told(request.commitIndex()));
+      case AppendRequest request -> {
+        heartbeats.get().sent(member, request.commitIndex());
+        yield traffic.sent(member, append(member, request), () -> heartbeats.get().ended(member));
+      }
       case InstallRequest request -> traffic.sent(member, install(member, request));
       case JoinRequest request -> join(member, request);
       case ConfigureRequest request ->
@@ -190,14 +191,6 @@ final class PeerProtocol {
       }
       return answer;
     });
-  }
-
-  /** A follower was told how far the log is committed, as far as that was known then. */
-  private void told(long commitIndex) {
-    PeerGuard present = guard;
-    if (present != null && present.hasCommittedMoreThan(commitIndex)) {
-      committedMore.run();
-    }
   }
 
   private void resendSnapshot(MemberId follower) {

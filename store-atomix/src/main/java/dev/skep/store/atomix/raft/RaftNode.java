@@ -2,7 +2,7 @@ package dev.skep.store.atomix.raft;
 
 import dev.skep.store.atomix.image.FileExchange;
 import dev.skep.store.atomix.log.RaftSettings;
-import dev.skep.store.atomix.proposal.Packing;
+import dev.skep.store.atomix.proposal.Packer;
 import dev.skep.store.atomix.proposal.Proposal;
 import dev.skep.store.atomix.proposal.ProposalException;
 import dev.skep.store.atomix.proposal.Proposed;
@@ -41,19 +41,33 @@ import org.slf4j.LoggerFactory;
  */
 public final class RaftNode implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
+
+  /** How often the clock is looked at once a round has found that something waits. */
   private static final Duration TICK = Duration.ofMillis(50);
 
-  /** Every so many ticks the leader looks after members and files. */
-  private static final int TICKS_PER_ROUND = 10;
+  /** How often members and files are looked after. */
+  private static final Duration ROUND = Duration.ofMillis(500);
 
-  /** Every so many ticks it is looked what must be kept of the files; a multiple of the above. */
-  private static final int TICKS_PER_CHECK = 40;
+  /** Every so many rounds it is looked what must be kept of the files. */
+  private static final int ROUNDS_PER_CHECK = 4;
+
+  /**
+   * Followers at which nobody waits hear of a commit this much later: mostly the next entry tells
+   * them before, which would have had to wait for the announcement.
+   */
+  private static final Duration ANNOUNCEMENT_DELAY = Duration.ofMillis(10);
 
   /**
    * So many election timeouts without an acknowledgement make a follower lost. One that is only
    * slow would call an election after one or two.
    */
   private static final int LOST_AFTER = 3;
+
+  /**
+   * What Atomix takes for the interval of heartbeats. It leaves a member that keeps failing alone
+   * for 32 of these, and only then notices that it has lost its majority.
+   */
+  private static final Duration BACK_OFF_UNIT = Duration.ofMillis(150);
 
   private static final long CLOSE_SECONDS = 5;
   private static final int ATOMIX_THREADS = 2;
@@ -65,6 +79,7 @@ public final class RaftNode implements AutoCloseable {
   private final AppliedState state;
   private final RaftContext raft;
   private final RaftThread thread;
+  private final Heartbeats heartbeats;
   private final StrictLog log;
   private final PeerGuard guard;
   private final MemberHealth health;
@@ -78,9 +93,12 @@ public final class RaftNode implements AutoCloseable {
   private final Proposer proposer;
   private final ScheduledExecutorService executor;
   private final ExecutorService background;
+  private final Packer packer = new Packer(this::propose, Thread::startVirtualThread);
   private final AtomicBoolean stopping = new AtomicBoolean();
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
-  private int ticks;
+  private final AtomicBoolean announcementIsDue = new AtomicBoolean();
+  private boolean tickIsDue;
+  private int rounds;
 
   private RaftNode(
       RaftSettings settings,
@@ -127,7 +145,7 @@ public final class RaftNode implements AutoCloseable {
             complaints,
             acknowledgements,
             traffic,
-            this::announce,
+            this::heartbeats,
             this::joinAnswered);
     this.raft =
         new RaftContext(
@@ -140,8 +158,9 @@ public final class RaftNode implements AutoCloseable {
             ThreadModel.SHARED_THREAD_POOL.factory("raft-%d", ATOMIX_THREADS, LOG),
             true);
     raft.setElectionTimeout(settings.electionTimeout());
-    raft.setHeartbeatInterval(settings.heartbeatInterval());
+    raft.setHeartbeatInterval(BACK_OFF_UNIT);
     this.thread = new RaftThread(raft);
+    this.heartbeats = new Heartbeats(raft, settings.heartbeatInterval());
     this.log = new StrictLog(raft, files.older(), this::fail);
     this.guard =
         new PeerGuard(
@@ -207,7 +226,11 @@ public final class RaftNode implements AutoCloseable {
       long term = raft.getTerm();
       complaints.roleChanged(term);
       acknowledgements.roleChanged(term);
-      execute(() -> watch.roleChanged(role, term, proposer));
+      thread.execute(heartbeats::roleChanged);
+      execute(() -> {
+        watch.roleChanged(role, term, proposer);
+        tickSoon();
+      });
     });
     raft.addLeaderElectionListener(leader -> execute(() -> watch.look(proposer)));
     protocol.serve(guard, thread, this::barrier);
@@ -231,7 +254,7 @@ public final class RaftNode implements AutoCloseable {
       }
     });
     executor.scheduleWithFixedDelay(
-        this::tick, TICK.toMillis(), TICK.toMillis(), TimeUnit.MILLISECONDS);
+        this::round, TICK.toMillis(), ROUND.toMillis(), TimeUnit.MILLISECONDS);
     return here;
   }
 
@@ -253,13 +276,21 @@ public final class RaftNode implements AutoCloseable {
     return names.stream().map(MemberId::from).toList();
   }
 
+  private Heartbeats heartbeats() {
+    return heartbeats;
+  }
+
   private void onRaftThread(Runnable step) {
     thread.execute(step);
   }
 
   private void execute(Runnable step) {
+    later(Duration.ZERO, step);
+  }
+
+  private void later(Duration delay, Runnable step) {
     try {
-      executor.execute(step);
+      executor.schedule(step, delay.toNanos(), TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException e) {
       LOG.debug("Not told: the member has been closed");
     }
@@ -271,11 +302,7 @@ public final class RaftNode implements AutoCloseable {
    * @return completes when it is committed and applied here; fails with {@link ProposalException}
    */
   public CompletableFuture<Proposed> propose(byte[] command) {
-    return Packing.isLarge(command)
-        ? CompletableFuture.supplyAsync(
-                () -> Packing.of(command), task -> Thread.startVirtualThread(task))
-            .thenCompose(this::propose)
-        : propose(new Proposal.Command(command));
+    return packer.propose(command);
   }
 
   /**
@@ -308,7 +335,11 @@ public final class RaftNode implements AutoCloseable {
     if (stopping.get()) {
       return CompletableFuture.failedFuture(new ProposalException.NotLeader(Optional.empty()));
     }
-    return proposer.propose(proposal);
+    CompletableFuture<Proposed> result = proposer.propose(proposal);
+    if (!(proposal instanceof Proposal.Barrier)) {
+      result.thenRun(this::announceSoon);
+    }
+    return result;
   }
 
   /** Completes when a log entry has been applied here, on the thread that applied it. */
@@ -329,10 +360,27 @@ public final class RaftNode implements AutoCloseable {
     return health.trouble();
   }
 
-  /** A follower may not know what was committed last, and somebody may wait for it there. */
-  private void announce() {
-    if (proposer.isSettled()) {
-      execute(proposer::announce);
+  /**
+   * Tells the followers at once how far the log is committed, because somebody waits at one of
+   * them.
+   */
+  public void announce() {
+    execute(() -> {
+      // Otherwise the entry that is on its way tells.
+      if (proposer.isSettled()) {
+        thread.execute(heartbeats::announce);
+      }
+    });
+  }
+
+  private void announceSoon() {
+    if (!announcementIsDue.getAndSet(true)) {
+      later(
+          ANNOUNCEMENT_DELAY,
+          () -> {
+            announcementIsDue.set(false);
+            announce();
+          });
     }
   }
 
@@ -405,22 +453,46 @@ public final class RaftNode implements AutoCloseable {
   }
 
   private void tick() {
+    if (executor.isShutdown()) {
+      return;
+    }
     try {
       proposer.tick();
       watch.look(proposer);
       if (watch.view().leader().isPresent()) {
         health.led();
       }
-      if (++ticks % TICKS_PER_ROUND == 0) {
-        List<String> others = others();
-        complaints.keepOnly(others);
-        acknowledgements.keepOnly(others);
-        Set<String> wanted = state.members();
-        boolean ready = watch.view().ready();
-        thread.execute(() -> housekeeping.look(wanted, ready));
-        if (ticks % TICKS_PER_CHECK == 0) {
-          background.execute(files.older()::look);
-        }
+      if (watch.view().leader().isEmpty() || !proposer.isIdle()) {
+        tickSoon();
+      }
+    } catch (RuntimeException e) {
+      LOG.error("A fault in the care of proposals", e);
+    }
+  }
+
+  private void tickSoon() {
+    if (!tickIsDue) {
+      tickIsDue = true;
+      later(
+          TICK,
+          () -> {
+            tickIsDue = false;
+            tick();
+          });
+    }
+  }
+
+  private void round() {
+    tick();
+    try {
+      List<String> others = others();
+      complaints.keepOnly(others);
+      acknowledgements.keepOnly(others);
+      Set<String> wanted = state.members();
+      boolean ready = watch.view().ready();
+      thread.execute(() -> housekeeping.look(wanted, ready));
+      if (++rounds % ROUNDS_PER_CHECK == 0) {
+        background.execute(files.older()::look);
       }
     } catch (RuntimeException e) {
       LOG.error("A fault in the care of the Raft member", e);

@@ -7,7 +7,6 @@ import io.atomix.primitive.PrimitiveType;
 import io.atomix.primitive.PrimitiveTypeRegistry;
 import io.atomix.primitive.config.PrimitiveConfig;
 import io.atomix.primitive.operation.OperationId;
-import io.atomix.primitive.operation.OperationType;
 import io.atomix.primitive.operation.PrimitiveOperation;
 import io.atomix.primitive.service.BackupInput;
 import io.atomix.primitive.service.BackupOutput;
@@ -37,23 +36,15 @@ import java.util.function.Consumer;
 record ReplicatedService(Snapshots snapshots, Consumer<Throwable> failed)
     implements PrimitiveService {
   private static final OperationId APPLY = OperationId.command("apply");
-  private static final OperationId NOTHING = OperationId.query("nothing");
   private static final String NAME = "skep";
 
   static PrimitiveOperation operation(byte[] payload) {
     return new PrimitiveOperation(APPLY, payload);
   }
 
-  /** A query that reads nothing. */
-  static PrimitiveOperation nothing() {
-    return new PrimitiveOperation(NOTHING, new byte[0]);
-  }
-
   @Override
   public byte[] apply(Commit<byte[]> commit) {
-    if (commit.operation().type() == OperationType.QUERY) {
-      return new byte[0];
-    }
+
     try {
       return snapshots.apply(commit.index(), commit.value());
     } catch (Throwable e) {

@@ -22,8 +22,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes Atomix's log keep its promises, for the Raft thread. Only this class and {@link
- * SegmentWriter} reach into Atomix by reflection; the fields are those of 3.1.12.
+ * Makes Atomix's log keep its promises, for the Raft thread. Only this class, {@link Heartbeats}
+ * and {@link SegmentWriter} reach into Atomix by reflection; the fields are those of 3.1.12.
  *
  * <p>Atomix has a switch to flush what is committed, and loses it on the way to the journal. Its
  * readers do not notice when entries that they have read ahead are replaced. And when writing a
@@ -229,10 +229,12 @@ final class StrictLog {
     }
   }
 
-  /** Says whether a snapshot is being made or waits to come into force. */
-  boolean compacting() {
+  /**
+   * Stands for the snapshot that is being made or waits to come into force; null if there is none.
+   */
+  @Nullable Object compaction() {
     try {
-      return compaction.get(raft.getServiceManager()) != null;
+      return compaction.get(raft.getServiceManager());
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("this is not Atomix 3.1.12", e);
     }

@@ -40,6 +40,12 @@ public final class Snapshots {
   /** Entries that are kept in memory and in the snapshot itself. */
   public static final long TAIL_BYTES = 8 << 20;
 
+  /**
+   * An idle leader appends an entry of a few bytes each second, which takes ten times as many in
+   * memory. Counted as this much, those of some hours are kept instead of those of weeks.
+   */
+  private static final int LEAST_WEIGHT = 256;
+
   /** A new image is written when the deltas reach this part of the last one. */
   private static final long DELTA_SHARE = 2;
 
@@ -120,7 +126,11 @@ public final class Snapshots {
 
   private void remember(Entry entry) {
     tail.add(entry);
-    tailBytes += entry.payload().length;
+    tailBytes += weight(entry);
+  }
+
+  private static long weight(Entry entry) {
+    return Math.max(LEAST_WEIGHT, entry.payload().length);
   }
 
   private void writeFile() {
@@ -186,7 +196,7 @@ public final class Snapshots {
     if (finished.isPresent() && finished.get().index() > chain.end()) {
       chain = chain.with(finished.get());
       while (!tail.isEmpty() && tail.peek().index() <= chain.end()) {
-        tailBytes -= tail.remove().payload().length;
+        tailBytes -= weight(tail.remove());
       }
     }
   }

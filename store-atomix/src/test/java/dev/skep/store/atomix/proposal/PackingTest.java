@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class PackingTest {
@@ -18,9 +21,7 @@ class PackingTest {
   }
 
   @Test
-  void smallOnesAndThoseThatCannotBePackedStayAsTheyAre() {
-    byte[] small = new byte[RaftCommand.MAX_BYTES];
-    assertThat(Packing.of(small)).isEqualTo(new Proposal.Command(small));
+  void thoseThatCannotBePackedStayAsTheyAre() {
     byte[] noise = new byte[1 << 20];
     new Random(3).nextBytes(noise);
     assertThat(Packing.of(noise)).isEqualTo(new Proposal.Command(noise));
@@ -30,5 +31,25 @@ class PackingTest {
   void brokenOnesAreNotApplied() {
     assertThatThrownBy(() -> Packing.unpacked(new byte[] {1, 2, 3}))
         .hasMessageContaining("a packed command is broken");
+  }
+
+  @Test
+  void whatFitsAnEntryIsPackedUnlessItIsSmallOrWouldWaitForALongOne() {
+    List<Boolean> packed = new ArrayList<>();
+    CompletableFuture<Proposed> result = new CompletableFuture<>();
+    Packer packer =
+        new Packer(
+            proposal -> {
+              packed.add(((Proposal.Command) proposal).packed());
+              return result;
+            },
+            Runnable::run);
+    packer.propose(new byte[Packer.SMALL]);
+    packer.propose(new byte[Packer.SMALL + 1]);
+    packer.propose(new byte[Packer.LONG + 1]);
+    packer.propose(new byte[Packer.SMALL + 1]);
+    result.completeExceptionally(new ProposalException.NoQuorum("none"));
+    packer.propose(new byte[Packer.SMALL + 1]);
+    assertThat(packed).containsExactly(false, true, true, false, true);
   }
 }

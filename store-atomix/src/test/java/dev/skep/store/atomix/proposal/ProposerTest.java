@@ -29,8 +29,6 @@ class ProposerTest {
     final Deque<Sent> sent = new ArrayDeque<>();
     final List<Long> keptAlive = new ArrayList<>();
     boolean sessionExists = true;
-    int announced;
-    CompletableFuture<Void> announcement = CompletableFuture.completedFuture(null);
     long index;
 
     @Override
@@ -52,12 +50,6 @@ class ProposerTest {
     public CompletableFuture<Boolean> keepAlive(long session, long term, long answered) {
       keptAlive.add(answered);
       return CompletableFuture.completedFuture(sessionExists);
-    }
-
-    @Override
-    public CompletableFuture<Void> announce(long session, long term) {
-      announced++;
-      return announcement;
     }
 
     @Override
@@ -320,7 +312,7 @@ class ProposerTest {
     leader.sessions.remove().complete(100L);
     assertThat(ready).containsExactly(1L);
     leader.sessionExists = false;
-    pass(Duration.ofSeconds(1));
+    pass(Duration.ofSeconds(5));
     assertThat(leader.keptAlive).containsExactly(0L);
     leader.sessions.remove().complete(101L);
     propose("a");
@@ -343,14 +335,16 @@ class ProposerTest {
   }
 
   @Test
-  void lastCommitIsAnnouncedWhenNothingFollowsThatWouldTellIt() {
-    lead(1, 100);
+  void isIdleUnlessAnEntryOrASessionIsAwaited() {
+    assertThat(proposer.isIdle()).isTrue();
+    proposer.leading(1);
+    assertThat(proposer.isIdle()).isFalse();
+    leader.sessions.remove().complete(100L);
+    assertThat(proposer.isIdle()).isTrue();
     propose("a");
-    propose("b");
+    assertThat(proposer.isIdle()).isFalse();
     leader.commit();
-    assertThat(leader.announced).isZero();
-    leader.commit();
-    assertThat(leader.announced).isEqualTo(1);
+    assertThat(proposer.isIdle()).isTrue();
   }
 
   /** A decision is made at once then, on the state as it is here. */
@@ -365,23 +359,6 @@ class ProposerTest {
     assertThat(proposer.isSettled()).isTrue();
     proposer.following(Optional.of("b"));
     assertThat(proposer.isSettled()).isFalse();
-  }
-
-  /** Whoever waits at a follower would wait for the next heartbeat. */
-  @Test
-  void whatIsCommittedDuringAnAnnouncementIsAnnouncedAfterIt() {
-    lead(1, 100);
-    CompletableFuture<Void> slow = new CompletableFuture<>();
-    leader.announcement = slow;
-    propose("a");
-    leader.commit();
-    propose("b");
-    leader.commit();
-    assertThat(leader.announced).isEqualTo(1);
-
-    leader.announcement = new CompletableFuture<>();
-    slow.complete(null);
-    assertThat(leader.announced).isEqualTo(2);
   }
 
   @Test

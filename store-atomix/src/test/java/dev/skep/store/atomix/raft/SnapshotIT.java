@@ -22,8 +22,11 @@ import org.junit.jupiter.api.io.TempDir;
 /** Logs that were cut: members that lack their beginning get the state instead. */
 class SnapshotIT {
   private static final int SEGMENT = 1 << 20;
-  private static final int LINE = 100_000;
-  private static final int LINES = 150;
+
+  /** Longer ones would be packed, and fill no segment. */
+  private static final int LINE = 60_000;
+
+  private static final int LINES = 250;
 
   /** Atomix looks every ten seconds and waits as long before it cuts. */
   private static final long CUT_SECONDS = 180;

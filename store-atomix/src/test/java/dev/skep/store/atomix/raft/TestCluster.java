@@ -20,6 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /** Members in one process, on loopback, each with a {@link Journal}. */
@@ -31,6 +32,7 @@ final class TestCluster implements AutoCloseable {
   private final Map<String, InetSocketAddress> addresses = new ConcurrentHashMap<>();
   private final Map<String, Member> members = new ConcurrentHashMap<>();
   private int segmentBytes = 8 << 20;
+  private UnaryOperator<RaftSettings> timing = UnaryOperator.identity();
 
   TestCluster(Path directory) throws GeneralSecurityException, IOException {
     this.directory = directory;
@@ -38,6 +40,11 @@ final class TestCluster implements AutoCloseable {
 
   TestCluster withSegments(int bytes) {
     segmentBytes = bytes;
+    return this;
+  }
+
+  TestCluster withTiming(UnaryOperator<RaftSettings> changed) {
+    timing = changed;
     return this;
   }
 
@@ -66,7 +73,8 @@ final class TestCluster implements AutoCloseable {
   }
 
   RaftSettings settings(String id) {
-    return RaftSettings.defaults(id, directory.resolve(id))
+    return timing
+        .apply(RaftSettings.defaults(id, directory.resolve(id)))
         .withCommandDeadline(Duration.ofSeconds(3))
         .withSegmentBytes(segmentBytes);
   }

@@ -104,6 +104,15 @@ class SnapshotsTest {
   }
 
   @Test
+  void emptyEntriesDoNotPileUpInMemory() throws Exception {
+    Member a = new Member("a");
+    for (int second = 0; second < 100; second++) {
+      a.apply(new RaftCommand.Batch(List.of(), false));
+    }
+    assertThat(a.snapshots.chain().end()).isGreaterThan(50);
+  }
+
+  @Test
   void smallStateTravelsWithinTheSnapshot() throws Exception {
     Member a = new Member("a");
     a.apply(new RaftCommand.Members(Set.of("a", "b"), true));
