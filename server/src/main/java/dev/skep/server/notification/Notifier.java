@@ -33,8 +33,11 @@ import org.slf4j.LoggerFactory;
  * then, so a new leader repeats the last few rather than leaving any out.
  */
 public final class Notifier implements AutoCloseable {
-  /** Without notifications a look costs nothing. */
+  /** How soon an event is noticed. */
   private static final Duration INTERVAL = Duration.ofMillis(250);
+
+  /** How soon the first notification is noticed; it still gets all events since it was made. */
+  private static final Duration IDLE_INTERVAL = Duration.ofSeconds(2);
 
   /** Between two writes that only say how far notifications are. */
   private static final Duration REST = Duration.ofSeconds(5);
@@ -47,7 +50,7 @@ public final class Notifier implements AutoCloseable {
   private final InstantSource clock;
   private final ScheduledExecutorService executor =
       Executors.newSingleThreadScheduledExecutor(
-          Thread.ofVirtual().name("skep-notifier").factory());
+          Thread.ofPlatform().daemon().name("skep-notifier").factory());
   private final Map<Id, Delivery> deliveries = new HashMap<>();
   private final Set<Id> underWay = new HashSet<>();
   private Instant written = Instant.EPOCH;
@@ -66,8 +69,18 @@ public final class Notifier implements AutoCloseable {
 
   /** Begins to look. */
   public void start() {
-    executor.scheduleWithFixedDelay(
-        this::look, INTERVAL.toMillis(), INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+    lookAfter(INTERVAL);
+  }
+
+  /** Goes on until the executor is shut down. */
+  private void lookAfter(Duration pause) {
+    executor.schedule(
+        () -> {
+          look();
+          lookAfter(access.store().state().count(Kind.NOTIFICATION) > 0 ? INTERVAL : IDLE_INTERVAL);
+        },
+        pause.toMillis(),
+        TimeUnit.MILLISECONDS);
   }
 
   private void look() {

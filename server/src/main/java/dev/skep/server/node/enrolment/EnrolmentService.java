@@ -23,6 +23,7 @@ import dev.skep.server.node.LifecycleException.Reason;
 import dev.skep.server.node.MemberRecord.RaftPeer;
 import java.security.cert.X509Certificate;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -267,7 +268,8 @@ public final class EnrolmentService {
       ClusterState state, java.util.function.BiFunction<Id, Node.Manager, T> view) {
     return state
         .nodes()
-        .sorted(java.util.Comparator.comparing(Node::id))
+        .filter(node -> node.manager() != null)
+        .sorted(Comparator.comparing(Node::id))
         .flatMap(node ->
             Stream.ofNullable(node.manager()).map(manager -> view.apply(node.id(), manager)))
         .toList();

@@ -60,13 +60,19 @@ final class ClusterServer implements AutoCloseable {
   private final Refusals refusals;
   private final Strangers strangers;
   private final RateLimit enrolments = new RateLimit(ENROLMENT_BURST, ENROLMENTS_PER_SECOND);
+  private final RateLimit admissions = new RateLimit(ENROLMENT_BURST, ADMISSIONS_PER_SECOND);
   private final HttpServer server;
 
   /** A rack of new hosts may come at once. */
   private static final int ENROLMENT_BURST = 50;
 
-  /** Keeps guessing and mistakes from costing the manager more than a few signatures a second. */
+  /**
+   * Bounds guessing and mistakes. Nodes that are let in count only until they have their answer.
+   */
   private static final double ENROLMENTS_PER_SECOND = 10;
+
+  /** So many more are let in: whoever has a token must not keep the leader signing, either. */
+  private static final double ADMISSIONS_PER_SECOND = 40;
 
   /**
    * @param ready whether the store has the cluster's state; nobody is answered before
@@ -173,10 +179,18 @@ final class ClusterServer implements AutoCloseable {
 
   private void enrol(HttpServerRequest request) {
     if (enrolments.allows()) {
-      answer(request, enrolment::enrol);
+      answer(request, this::admit);
     } else {
       refuse(request, TOO_MANY_REQUESTS, Reason.TIMEOUT, "too many nodes enrol now; try again");
     }
+  }
+
+  private Enrolment.Answer admit(Enrolment.Request request) {
+    Enrolment.Answer answer = enrolment.enrol(request);
+    if (!answer.certificate().isEmpty() && admissions.allows()) {
+      enrolments.refund();
+    }
+    return answer;
   }
 
   private interface Service {

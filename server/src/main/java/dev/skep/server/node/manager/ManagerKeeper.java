@@ -3,6 +3,9 @@ package dev.skep.server.node.manager;
 import dev.skep.admission.Admission;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Revision;
+import dev.skep.api.store.Committed;
+import dev.skep.api.store.Leadership;
 import dev.skep.server.access.StoreAccess;
 import dev.skep.server.node.manager.ManagerChange.Leave;
 import dev.skep.server.node.manager.ManagerChange.LetIn;
@@ -18,9 +21,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,8 +37,11 @@ import org.slf4j.LoggerFactory;
  * next one does not finish.
  */
 final class ManagerKeeper implements AutoCloseable {
-  /** A look costs microseconds; who joins waits for one. */
-  private static final Duration INTERVAL = Duration.ofMillis(250);
+  /** For what no commit tells of: that the log reaches a manager, or does not any more. */
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+  /** While something is about to change; who joins waits for that. */
+  private static final Duration SOON = Duration.ofMillis(250);
 
   /** A change takes a moment to show; it is not asked for again before. */
   private static final Duration PATIENCE = Duration.ofSeconds(15);
@@ -43,8 +52,13 @@ final class ManagerKeeper implements AutoCloseable {
   private final StoreAccess access;
   private final ScheduledExecutorService executor =
       Executors.newSingleThreadScheduledExecutor(
-          Thread.ofVirtual().name("skep-managers").factory());
+          Thread.ofPlatform().daemon().name("skep-managers").factory());
   private final Map<ManagerChange, Long> dueNanos = new HashMap<>();
+  private final AtomicBoolean lookIsDue = new AtomicBoolean();
+  private @Nullable Knowledge peersChecked;
+
+  /** All that it depends on who may be a peer. */
+  private record Knowledge(Revision revision, Leadership.View view) {}
 
   ManagerKeeper(AtomixStore store, StoreAccess access) {
     this.store = store;
@@ -56,11 +70,39 @@ final class ManagerKeeper implements AutoCloseable {
         this::look, INTERVAL.toMillis(), INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
   }
 
+  /** Hears of each commit; quick, on any thread. */
+  void committed(Committed committed) {
+    if (ManagerPeers.changesManagers(committed)) {
+      lookSoon();
+    }
+  }
+
+  private void lookSoon() {
+    if (lookIsDue.getAndSet(true)) {
+      return;
+    }
+    try {
+      executor.schedule(
+          () -> {
+            lookIsDue.set(false);
+            look();
+          },
+          SOON.toMillis(),
+          TimeUnit.MILLISECONDS);
+    } catch (RejectedExecutionException e) {
+      LOG.debug("nobody looks after the managers any more");
+    }
+  }
+
   private void look() {
     try {
-      store.recheckPeers();
       ClusterState state = store.state();
-      boolean leads = store.leadership().view().isSelf() && state.cluster().isPresent();
+      Knowledge known = new Knowledge(state.revision(), store.leadership().view());
+      if (!known.equals(peersChecked)) {
+        peersChecked = known;
+        store.recheckPeers();
+      }
+      boolean leads = known.view().isSelf() && state.cluster().isPresent();
       if (leads && !store.troubles().hinder()) {
         Map<Id, Contact> members =
             store.managers().stream()
@@ -68,6 +110,9 @@ final class ManagerKeeper implements AutoCloseable {
         List<ManagerChange> wanted = ManagerChange.all(state, members);
         dueNanos.keySet().retainAll(wanted);
         wanted.forEach(this::begin);
+        if (!wanted.isEmpty()) {
+          lookSoon();
+        }
       }
     } catch (RuntimeException e) {
       // A scheduled task that throws once never runs again.

@@ -2,6 +2,7 @@ package dev.skep.server.node.manager;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Committed;
 import dev.skep.api.store.Leadership;
@@ -41,9 +42,26 @@ final class ManagerPeers implements AddressBook, PeerVerifier {
 
   /** Remembers addresses that a commit has changed. */
   void committed(Committed committed) {
-    if (committed.changes().stream().anyMatch(change -> change.resource() instanceof Node)) {
-      record.update(known -> known.withPeers(EnrolmentService.peers(committed.state())));
+    if (changesManagers(committed)) {
+      remember();
     }
+  }
+
+  /** Remembers the addresses that the newest state has; on any thread. */
+  void remember() {
+    record.update(
+        known -> state().map(EnrolmentService::peers).map(known::withPeers).orElse(known));
+  }
+
+  /** Whether a commit changes a node that is a manager, or was one. */
+  static boolean changesManagers(Committed committed) {
+    return committed.changes().stream()
+        .anyMatch(change ->
+            switch (change) {
+              case Change.Updated(Node before, Node after) ->
+                  before.manager() != null || after.manager() != null;
+              default -> change.resource() instanceof Node node && node.manager() != null;
+            });
   }
 
   @Override

@@ -130,9 +130,6 @@ public final class ManagerRole implements AutoCloseable {
     AtomixStore store =
         opening(AtomixStore.open(settings(identity, peers), steady, executor, new Listener()));
     peers.follow(store);
-    opening(
-        new ChangeFeed(
-            store, peers::committed, () -> LOG.debug("commits were missed; addresses may be old")));
     StoreClock clock = new StoreClock(store, steady);
     Store measured = opening(new StoreMetrics(environment.metrics(), store)).measured();
     StoreAccess access = new StoreAccess(measured, envelope, clock, environment.random());
@@ -148,6 +145,14 @@ public final class ManagerRole implements AutoCloseable {
                 clock,
                 environment.random()));
     ManagerKeeper keeper = opening(new ManagerKeeper(store, access));
+    opening(
+        new ChangeFeed(
+            store,
+            committed -> {
+              peers.committed(committed);
+              keeper.committed(committed);
+            },
+            peers::remember));
     Notifier notifier =
         opening(
             new Notifier(

@@ -25,4 +25,9 @@ final class RateLimit {
     left--;
     return true;
   }
+
+  /** Takes back one that was allowed: it turned out not to be of those that are limited. */
+  synchronized void refund() {
+    left = Math.min(burst, left + 1);
+  }
 }
