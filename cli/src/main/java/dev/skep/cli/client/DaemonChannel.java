@@ -23,6 +23,15 @@ abstract class DaemonChannel extends InputStream {
   /** From now on a read or a write waits for as long as it takes. */
   abstract void beUnhurried() throws IOException;
 
+  /** Closes it; a failure is a {@link DaemonException}. */
+  final void hangUp() {
+    try {
+      close();
+    } catch (IOException e) {
+      throw DaemonException.unreachable("the connection did not close: " + e.getMessage());
+    }
+  }
+
   /** The daemon was silent for too long. */
   static final class SilenceException extends IOException {
     private static final long serialVersionUID = 1L;

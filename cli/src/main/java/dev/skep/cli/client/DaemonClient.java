@@ -74,6 +74,18 @@ public final class DaemonClient {
     return new DaemonClient(socket, anyManager, pause);
   }
 
+  /**
+   * The same daemon, asked over one connection for as long as that lasts, or until {@link #hangUp}.
+   */
+  public DaemonClient overOneConnection() {
+    return new DaemonClient(socket, new KeptWay(way), pause);
+  }
+
+  /** Closes the connection that is kept for the next request, if there is one. */
+  public void hangUp() {
+    way.hangUp();
+  }
+
   private boolean serves() {
     try {
       return get("/info", DaemonInfo.class).controlAvailable();
@@ -175,7 +187,7 @@ public final class DaemonClient {
       channel.beUnhurried();
       return new Conversation(channel, channel);
     } catch (IOException e) {
-      close(channel);
+      channel.hangUp();
       throw broken(e);
     }
   }
@@ -252,27 +264,35 @@ public final class DaemonClient {
       }
       return reader.of(channel, answer);
     } catch (IOException e) {
-      close(channel);
+      channel.hangUp();
       throw broken(e);
     } catch (DaemonException e) {
-      close(channel);
+      channel.hangUp();
       throw e;
     }
   }
 
   private Tree ask(String method, String path, @Nullable Record body) {
-    try (DaemonChannel channel = way.connect()) {
+    DaemonChannel channel = way.connect();
+    boolean kept = false;
+    try {
       HttpAnswer answer =
-          HttpCall.ask(channel, method, PREFIX + path, body == null ? null : Records.write(body));
+          HttpCall.askAndStay(
+              channel, method, PREFIX + path, body == null ? null : Records.write(body));
       String text = answer.text();
       if (answer.status() >= FIRST_ERROR) {
         throw DaemonException.of(answer.status(), text);
       }
+      kept = answer.leavesConnectionOpen() && way.keeps(channel);
       return text.isBlank() ? Scalar.NOTHING : JsonReader.read(text);
     } catch (IOException e) {
       throw broken(e);
     } catch (IllegalArgumentException e) {
       throw DaemonException.unreachable(way.end() + " answered " + e.getMessage());
+    } finally {
+      if (!kept) {
+        channel.hangUp();
+      }
     }
   }
 
@@ -293,14 +313,6 @@ public final class DaemonClient {
     @Override
     public void close() throws IOException {
       channel.close();
-    }
-  }
-
-  private static void close(DaemonChannel channel) {
-    try {
-      channel.close();
-    } catch (IOException e) {
-      throw DaemonException.unreachable("the connection did not close: " + e.getMessage());
     }
   }
 }

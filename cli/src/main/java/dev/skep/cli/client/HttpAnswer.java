@@ -36,6 +36,9 @@ record HttpAnswer(int status, Map<String, String> headers, InputStream body) {
             line.substring(0, colon).toLowerCase(Locale.ROOT), line.substring(colon + 1).strip());
       }
     }
+    if (status[1].equals("204")) { // No content, which needs no length to say so.
+      headers.putIfAbsent("content-length", "0");
+    }
     return new HttpAnswer(Integer.parseInt(status[1]), Map.copyOf(headers), body(in, headers));
   }
 
@@ -49,6 +52,14 @@ record HttpAnswer(int status, Map<String, String> headers, InputStream body) {
     } catch (NumberFormatException e) {
       throw new IOException("it does not speak HTTP: Content-Length: " + length, e);
     }
+  }
+
+  /**
+   * Whether another request may follow on the connection once the body was read (RFC 9112, 9.3).
+   */
+  boolean leavesConnectionOpen() {
+    return headers.containsKey("content-length")
+        && !"close".equalsIgnoreCase(headers.get("connection"));
   }
 
   /** The whole body. */

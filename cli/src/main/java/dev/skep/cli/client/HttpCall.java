@@ -21,6 +21,12 @@ final class HttpCall {
     return ask(channel, method, path, LAST, body == null ? "" : JsonWriter.compact(body));
   }
 
+  /** Asks with a body, or without, and lets the daemon wait for another request afterwards. */
+  static HttpAnswer askAndStay(
+      DaemonChannel channel, String method, String path, @Nullable Tree body) throws IOException {
+    return ask(channel, method, path, "", body == null ? "" : JsonWriter.compact(body));
+  }
+
   /** Asks for a connection on which both sides speak after the answer. */
   static HttpAnswer upgrade(DaemonChannel channel, String path, Tree body) throws IOException {
     return ask(channel, "POST", path, UPGRADE, JsonWriter.compact(body));

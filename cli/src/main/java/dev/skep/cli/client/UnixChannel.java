@@ -82,6 +82,18 @@ final class UnixChannel extends DaemonChannel {
     return count;
   }
 
+  /**
+   * Whether the daemon has neither hung up nor said more than it was asked; otherwise this is of no
+   * use any more.
+   */
+  boolean isIdle() {
+    try {
+      return !buffer.hasRemaining() && channel.read(ByteBuffer.allocate(1)) == 0;
+    } catch (IOException reset) {
+      return false;
+    }
+  }
+
   private boolean fill() throws IOException {
     if (buffer.hasRemaining()) {
       return true;

@@ -1,5 +1,6 @@
 package dev.skep.cli.command;
 
+import dev.skep.cli.command.base.Connected;
 import dev.skep.cli.command.base.Failures;
 import dev.skep.cli.command.base.Group;
 import dev.skep.cli.command.base.Invocation;
@@ -85,6 +86,14 @@ public final class Commands extends Group {
     } finally {
       invocation.out().flush();
       invocation.err().flush();
+      hangUp(skep);
     }
+  }
+
+  private static void hangUp(CommandLine line) {
+    if (line.getCommand() instanceof Connected command) {
+      command.hangUp();
+    }
+    line.getSubcommands().values().forEach(Commands::hangUp);
   }
 }

@@ -187,4 +187,35 @@ class DaemonClientTest {
       assertThat(stream.next()).isEmpty();
     }
   }
+
+  @Test
+  void requestsShareAConnectionUntilOneSideEndsIt() {
+    script.json("GET /info", 200, "{}").raw("DELETE /a", "HTTP/1.1 204 x\r\n\r\n");
+    script.answersPerConnection = 3;
+    DaemonClient staying = daemon.overOneConnection();
+    staying.get("/info");
+    staying.delete("/a");
+    staying.get("/info");
+    assertThat(script.connections).hasValue(1);
+    staying.get("/info");
+    staying.hangUp();
+    staying.get("/info");
+    staying.hangUp();
+    assertThat(script.connections).hasValue(3);
+  }
+
+  @Test
+  void aKeptConnectionWhoseDaemonHasEndedIsNotUsed() throws IOException {
+    Path socket = files.resolve("restarting");
+    try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+      server.bind(UnixDomainSocketAddress.of(socket));
+      KeptWay way = new KeptWay(new SocketWay(socket, Duration.ofSeconds(1)));
+      DaemonChannel first = way.connect();
+      assertThat(way.keeps(first)).isTrue();
+      server.accept().close();
+      try (DaemonChannel second = way.connect()) {
+        assertThat(second).isNotSameAs(first);
+      }
+    }
+  }
 }

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** A server on a Unix socket that gives prepared answers, byte for byte. */
 public final class ScriptedDaemon implements AutoCloseable {
@@ -22,6 +23,8 @@ public final class ScriptedDaemon implements AutoCloseable {
   private final Path socket;
   private final Map<String, String> answers = new ConcurrentHashMap<>();
   private final List<String> requests = new CopyOnWriteArrayList<>();
+  final AtomicInteger connections = new AtomicInteger();
+  volatile int answersPerConnection = 1;
 
   public ScriptedDaemon(Path socket) throws IOException {
     this.socket = socket;
@@ -61,14 +64,17 @@ public final class ScriptedDaemon implements AutoCloseable {
   private void serve() {
     while (server.isOpen()) {
       try (SocketChannel client = server.accept()) {
-        answer(client);
+        connections.incrementAndGet();
+        for (int left = answersPerConnection - 1; left >= 0; left--) {
+          answer(client, left == 0);
+        }
       } catch (IOException | RuntimeException e) {
         // Closed, or a client that went away; the test says what it expected, and others may come.
       }
     }
   }
 
-  private void answer(SocketChannel client) throws IOException {
+  private void answer(SocketChannel client, boolean last) throws IOException {
     InputStream in = Channels.newInputStream(client);
     String[] first = line(in).split(" ");
     int length = 0;
@@ -85,7 +91,8 @@ public final class ScriptedDaemon implements AutoCloseable {
             request,
             answers.getOrDefault(
                 request.replaceFirst("\\?.*", ""), "HTTP/1.1 404 x\r\nContent-Length: 0\r\n\r\n"));
-    Channels.newOutputStream(client).write(answer.getBytes(StandardCharsets.UTF_8));
+    String sent = last ? answer.replaceFirst("\r\n", "\r\nConnection: close\r\n") : answer;
+    Channels.newOutputStream(client).write(sent.getBytes(StandardCharsets.UTF_8));
   }
 
   private static String line(InputStream in) throws IOException {

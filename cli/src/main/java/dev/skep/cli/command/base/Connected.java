@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** What every command that talks to a daemon has. */
@@ -22,8 +23,21 @@ public abstract class Connected extends Subcommand implements Callable<Integer> 
       description = "Show how this command is called")
   private boolean help;
 
-  public DaemonClient daemon() {
-    return invocation().daemon(socket);
+  private @Nullable DaemonClient daemon;
+
+  /** The daemon of this host; requests that follow each other share a connection. */
+  public synchronized DaemonClient daemon() {
+    if (daemon == null) {
+      daemon = invocation().daemon(socket).overOneConnection();
+    }
+    return daemon;
+  }
+
+  /** The command has ended: closes its connection. */
+  public synchronized void hangUp() {
+    if (daemon != null) {
+      daemon.hangUp();
+    }
   }
 
   /**
