@@ -222,6 +222,8 @@
             <showWarnings>true</showWarnings>
             <compilerArgs>
               <arg>-Xlint:all,-processing,-serial,-requires-automatic,-exports,-classfile,-this-escape</arg>
+              <!-- Otherwise the JVM makes classes for each + of strings when it first comes to it. -->
+              <arg>-XDstringConcat=inline</arg>
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-XDaddTypeAnnotationsToSymbol=true</arg>

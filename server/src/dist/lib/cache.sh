@@ -3,7 +3,8 @@
 #
 # The JVM tells a jar by its time and size (some builds of JDK 25 do not even look at those), and
 # copying may lose times. So all jars of a release have one time that is drawn from their contents:
-# no two releases share it, and if it is lost it can be found again. lib/jars lists them.
+# no two releases share it, and if it is lost it can be found again. lib/skepd.jars lists them all,
+# lib/skep.jars the few that the command line has to look at.
 
 list() { # time, size and name of each jar, a line each
   stat -L -c '%Y %s %n' "$@" 2>&1
@@ -24,17 +25,17 @@ restore_time() { # time and jars, in the working directory; prints why it cannot
   fi
 }
 
-choose_cache() { # program, lib; sets $cache to one JVM option: the cache, or why there is none
-  cache=-XX:AOTCache=$2/$1.aot
+choose_cache() { # program, lib, the JVM option for its cache; sets $cache to that, or to why not
+  cache=$3
   names='' expected='' drawn=''
   while read -r time size jar; do
     drawn=$time names="$names $jar"
     expected="$expected$time $size $jar
 "
-  done < "$2/jars"
-  # shellcheck disable=SC2086  # names are words
+  done < "$2/$1.jars"
+  # shellcheck disable=SC2086,SC2046  # names are words
   if [ "$(cd "$2" && list $names)" != "${expected%?}" ]; then
-    reason=$(cd "$2" && restore_time "$drawn" $names)
+    reason=$(cd "$2" && restore_time "$drawn" $(cut -d' ' -f3 skepd.jars))
     [ -z "$reason" ] || cache=-Dskep.uncached=$reason
   fi
 }

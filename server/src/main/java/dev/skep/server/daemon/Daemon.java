@@ -47,6 +47,12 @@ final class Daemon implements AutoCloseable {
   private static final int EVENT_LOOPS = 2;
   private static final int WORKERS = 4;
   private static final long PATIENCE_SECONDS = 10;
+
+  /**
+   * A thread of Vert.x that hangs is named in the log this much later; each look wakes a thread.
+   */
+  private static final long BLOCKED_CHECK_MILLIS = 10_000;
+
   private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
 
   private final Router router;
@@ -156,6 +162,8 @@ final class Daemon implements AutoCloseable {
         new VertxOptions()
             .setEventLoopPoolSize(EVENT_LOOPS)
             .setWorkerPoolSize(WORKERS)
+            .setInternalBlockingPoolSize(WORKERS)
+            .setBlockedThreadCheckInterval(BLOCKED_CHECK_MILLIS)
             // Nothing is served from the class path, so nothing need be copied to /tmp.
             .setFileSystemOptions(
                 new FileSystemOptions()

@@ -4,6 +4,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -53,7 +54,11 @@ public final class Skepd {
     if (uncached != null) {
       LOG.warn("skepd starts slowly, without the cache of its classes. {}", uncached);
     }
-    Daemon daemon = new Daemon(settings);
+    serve(new Daemon(settings));
+  }
+
+  /** Returns when a signal has ended the daemon. */
+  static void serve(Daemon daemon) {
     CountDownLatch ended = new CountDownLatch(1);
     Runtime.getRuntime()
         .addShutdownHook(
@@ -63,8 +68,11 @@ public final class Skepd {
                   daemon.close();
                   ended.countDown();
                 }));
+    HeapTrimmer heap = HeapTrimmer.ofThisProcess();
     try {
-      ended.await();
+      while (!ended.await(HeapTrimmer.PERIOD.toMillis(), TimeUnit.MILLISECONDS)) {
+        heap.look();
+      }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * names; unpacked, copied about and run.
  */
 class DistributionIT {
-  /** Assembling takes half a minute, on a busy machine many. */
+  /** Assembling takes a minute, on a busy machine many. */
   private static final int PATIENCE_SECONDS = 1200;
 
   private static final double NEARLY_ALL = 0.9;
@@ -47,6 +47,37 @@ class DistributionIT {
   void bothProgramsFindTheirClassesReady() throws Exception {
     assertThat(cachedByCommand(unpacked)).isGreaterThan(NEARLY_ALL);
     assertThat(cachedByDaemon(unpacked)).isGreaterThan(NEARLY_ALL);
+  }
+
+  @Test
+  void aWorkerLoadsNothingOfTheStoreOrTheControllersAndAManagerFindsThemReady() throws Exception {
+    Path ofManager = files.resolve("manager.classes");
+    Path ofWorker = files.resolve("worker.classes");
+    try (SkepdProcess manager = launch(unpacked, ofManager);
+        SkepdProcess worker = launch(unpacked, ofWorker)) {
+      await()
+          .atMost(PATIENCE_SECONDS, TimeUnit.SECONDS)
+          .until(() -> manager.serves() && worker.serves());
+      manager.init();
+      worker.join(manager, "worker");
+      manager.apply("all", "services: {web: {image: web, deploy: {mode: global}}}");
+      await().atMost(PATIENCE_SECONDS, TimeUnit.SECONDS).until(() -> manager.running() == 2);
+    }
+    assertThat(loaded(ofWorker, "io.atomix.")).isEmpty();
+    assertThat(loaded(ofWorker, "dev.skep.controllers.driver.")).isEmpty();
+    assertThat(loaded(ofManager, "com.fasterxml.jackson.core."))
+        .as("a second JSON library")
+        .isEmpty();
+    assertThat(cached(ofWorker)).isGreaterThan(NEARLY_ALL);
+    assertThat(cached(ofManager)).isGreaterThan(NEARLY_ALL);
+  }
+
+  @Test
+  void theParserOfTheCommandLineIsReadyAlthoughItWasBuiltForJava5() throws Exception {
+    assertThat(loaded(classesOfCommand(unpacked), "picocli.CommandLine "))
+        .singleElement()
+        .asString()
+        .contains("shared objects file");
   }
 
   @Test
@@ -115,24 +146,36 @@ class DistributionIT {
 
   /** Which part of the classes that {@code skep version} loads comes from its cache. */
   private static double cachedByCommand(Path home) throws Exception {
+    return cached(classesOfCommand(home));
+  }
+
+  private static Path classesOfCommand(Path home) throws Exception {
     Path log = Files.createTempFile(files, "command", ".classes");
     List<String> command = new ArrayList<>(List.of("env", "JAVA_TOOL_OPTIONS=" + logging(log)));
     command.addAll(version(home));
     run(command);
-    return cached(log);
+    return log;
   }
 
   /** Which part of the classes that skepd loads until it serves comes from its cache. */
   private static double cachedByDaemon(Path home) throws Exception {
     Path log = Files.createTempFile(files, "daemon", ".classes");
-    List<String> program =
-        List.of("env", "SKEPD_JAVA_OPTS=" + logging(log), home.resolve("bin/skepd").toString());
-    Path data = Files.createTempDirectory(files, "data");
-    try (SkepdProcess daemon = SkepdProcess.launch(program, data)) {
+    try (SkepdProcess daemon = launch(home, log)) {
       await().atMost(PATIENCE_SECONDS, TimeUnit.SECONDS).until(daemon::serves);
-      assertThat(daemon.log()).doesNotContain("ERROR").doesNotContain("[aot");
+      assertThat(daemon.log()).doesNotContain("ERROR").doesNotContain("[aot", "[cds");
     }
     return cached(log);
+  }
+
+  /** A daemon that writes down which classes it loads. */
+  private static SkepdProcess launch(Path home, Path log) throws IOException {
+    List<String> program =
+        List.of("env", "SKEPD_JAVA_OPTS=" + logging(log), home.resolve("bin/skepd").toString());
+    return SkepdProcess.launch(program, Files.createTempDirectory(files, "data"));
+  }
+
+  private static List<String> loaded(Path log, String prefix) throws IOException {
+    return Files.readAllLines(log).stream().filter(line -> line.contains("] " + prefix)).toList();
   }
 
   private static String logging(Path log) {

@@ -63,7 +63,7 @@ public record Invocation(
   }
 
   /** The daemon at the default socket or the one that the environment names. */
-  DaemonClient daemon(String socketOption) {
+  public DaemonClient daemon(String socketOption) {
     String named =
         socketOption.isEmpty()
             ? environment.getOrDefault(SOCKET_VARIABLE, DEFAULT_SOCKET)
