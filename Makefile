@@ -51,7 +51,7 @@ soak: ## The long forms: ROUNDS=1000 of kill -9, lost power, damaged files, old 
 	@$(MAKE) simulate SEEDS=20000
 	@$(MAKE) mutations SEEDS=2000
 
-bench: dist ## Run the benchmarks; their figures are kept in docs/benchmarks.md
+bench: dist ## Run the benchmarks and name what became slower than recorded; ONLY=store,scale for some, RECORD=1 keeps the figures
 	@$(JDK) && bench/run
 
 dist: ## One self-contained folder and tarball under target/dist, no Java needed where it runs

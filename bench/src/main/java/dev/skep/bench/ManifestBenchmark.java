@@ -8,6 +8,7 @@ import dev.skep.manifests.Reading;
 import dev.skep.manifests.Source;
 import dev.skep.manifests.support.Feature;
 import dev.skep.manifests.tree.Mode;
+import dev.skep.testbed.figures.FigureLog;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -74,6 +75,8 @@ public final class ManifestBenchmark {
   }
 
   private static void report(String text, String what, Duration time, Duration parsing) {
+    FigureLog.cost(
+        "manifests: " + what + " / parsing alone", (double) time.toNanos() / parsing.toNanos());
     System.out.printf(
         "%d lines, %s: %.2f ms, %.1f of parsing alone%n",
         text.lines().count(),

@@ -4,6 +4,7 @@ import dev.skep.admission.Admission;
 import dev.skep.admission.decision.Request;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.Transaction;
+import dev.skep.testbed.figures.FigureLog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,6 +39,7 @@ public final class ReconcileBenchmark {
       }
       long[] times = sorted(nanos);
       long[] own = sorted(computing);
+      FigureLog.time("reconciling: one of " + services + " services", own[own.length / 2]);
       System.out.printf(
           "%d services: %s, the slowest tenth %s; of the processor %s, the slowest tenth %s%n",
           services, at(times, 5), at(times, 9), at(own, 5), at(own, 9));

@@ -4,6 +4,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
+import dev.skep.testbed.figures.FigureLog;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -29,9 +30,11 @@ public final class ReportingBenchmark {
   public static void main(String[] arguments) {
     measure(REPLICAS[1]);
     for (int replicas : REPLICAS) {
+      double micros = measure(replicas);
+      FigureLog.time("reporting: a task of " + replicas, micros * 1e3);
       System.out.printf(
           "%d services of %d tasks: %.1f us of a processor for each report%n",
-          SERVICES, replicas, measure(replicas));
+          SERVICES, replicas, micros);
     }
   }
 

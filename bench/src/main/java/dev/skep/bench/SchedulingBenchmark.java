@@ -9,6 +9,7 @@ import dev.skep.api.state.Outcome;
 import dev.skep.api.state.Transaction;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.scheduling.Scheduling;
+import dev.skep.testbed.figures.FigureLog;
 import java.time.Duration;
 import java.util.List;
 
@@ -53,6 +54,14 @@ public final class SchedulingBenchmark {
       applying[run] = times.applying;
     }
     long planned = Medians.of(planning);
+    String name =
+        "scheduling: %d tasks%s, %s options"
+            .formatted(
+                tasks,
+                constrained ? " with constraints" : "",
+                System.getProperty("skep.options", "usual"));
+    FigureLog.time(name + ", planning", Medians.of(computing));
+    FigureLog.time(name + ", applying", Medians.of(applying));
     System.out.printf(
         "%d tasks on %d nodes%s: planning %s (%.0f placements/s; %s of the processor), applying %s%n",
         tasks,

@@ -3,6 +3,7 @@ package dev.skep.bench;
 import dev.skep.api.codec.StoreCodec;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.ClusterState;
+import dev.skep.testbed.figures.FigureLog;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -55,6 +56,7 @@ public final class StateMemoryBenchmark {
 
   private static void report(int tasks, String how, ClusterState state, long without) {
     long with = used();
+    FigureLog.cost("state: bytes of a task, " + how, (double) (with - without) / tasks);
     // The nodes and services beside the tasks are charged to them, too.
     System.out.printf(
         "%d running tasks on %d nodes, %s: %d bytes each (at revision %s)%n",

@@ -1,5 +1,6 @@
 package dev.skep.bench.swarm;
 
+import dev.skep.testbed.figures.FigureLog;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,6 +15,18 @@ final class Figures {
     all.computeIfAbsent(measured, ignored -> new LinkedHashMap<>())
         .computeIfAbsent(of, ignored -> new ArrayList<>())
         .add(figure);
+  }
+
+  /** Keeps the ratio of one to another for each round in which both were measured. */
+  void log(String own, String peer) {
+    all.forEach((measured, figures) -> {
+      List<Integer> ours = figures.getOrDefault(own, List.of());
+      List<Integer> theirs = figures.getOrDefault(peer, List.of());
+      for (int round = 0; round < Math.min(ours.size(), theirs.size()); round++) {
+        FigureLog.cost(
+            "containers: " + measured + " / " + peer, (double) ours.get(round) / theirs.get(round));
+      }
+    });
   }
 
   /** The median; -1 if there is none. */

@@ -3,6 +3,7 @@ package dev.skep.bench.swarm;
 import dev.skep.bench.swarm.Workload.Part;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.TestBed;
+import dev.skep.testbed.figures.FigureLog;
 import dev.skep.testbed.process.BedException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -115,14 +116,21 @@ public final class SwarmBenchmark {
       print(later, "medians of the other rounds");
     }
     print(processor, "medians of all rounds, processor time of all that runs");
+    for (Figures figures : List.of(first, later)) {
+      List.of(SWARM, FLOOR).forEach(peer -> figures.log(SKEP, peer));
+    }
+    if (options.parts().contains(Part.COMMANDS)) {
+      new CommandTimes(swarm, skep, options.distribution(), image).print();
+    }
     if (options.parts().contains(Part.IDLE)) {
       for (int run = 0; run < PROCESSOR_RUNS; run++) {
         int millis = daemons.processorMillis(() -> workload.createSome(skep));
         workload.removeSome(skep);
+        FigureLog.time("skepd: processor time of three for 30 tasks", millis * 1e6);
         System.out.printf(
             "skepd, processor time of all three for 30 tasks: %.2f s%n", millis / 1e3);
       }
-      daemons.idle(skep, System.out::println);
+      daemons.idle(skep, swarm);
     }
   }
 

@@ -23,6 +23,7 @@ record Workload(List<EngineSocket> engines, String image, Set<Part> parts) {
     REMOVE,
     NETWORK,
     FLOOR,
+    COMMANDS,
     IDLE
   }
 

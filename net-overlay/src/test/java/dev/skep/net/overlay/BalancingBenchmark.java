@@ -6,6 +6,7 @@ import dev.skep.api.session.NodeNetworks.MeshPort;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
 import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.testbed.figures.FigureLog;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -156,6 +157,11 @@ final class BalancingBenchmark {
           (double) target.connections / task.connections,
           target.bytes / turns / 1_000_000,
           (double) target.bytes / task.bytes);
+    }
+    for (Target target : List.of(virtual, published)) {
+      FigureLog.cost(
+          "balancing: a connection, " + target.name + " / " + task.name,
+          (double) task.connections / target.connections);
     }
     int before = Lan.repeatedAttempts(client);
     long made = virtual.connections(seconds * 1_000);

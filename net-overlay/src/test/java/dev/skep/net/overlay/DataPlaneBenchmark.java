@@ -6,6 +6,7 @@ import dev.skep.api.session.NodeNetworks.Endpoint;
 import dev.skep.api.session.NodeNetworks.Service;
 import dev.skep.api.value.Ipv4;
 import dev.skep.net.DataPlane.Drift;
+import dev.skep.testbed.figures.FigureLog;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -72,6 +73,7 @@ final class DataPlaneBenchmark {
       }
     }
     micros.sort(null);
+    FigureLog.time("network: " + what, micros.get(ROUNDS / 2) * 1e3);
     System.out.printf(
         "%-45s %8.1f ms   worst %8.1f ms   %s%n",
         what, micros.get(ROUNDS / 2) / 1e3, micros.getLast() / 1e3, drift);

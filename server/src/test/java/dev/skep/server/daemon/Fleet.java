@@ -35,7 +35,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * its own, and keeps a session of its own with the leader over mutual TLS.
  */
 final class Fleet implements AutoCloseable {
-  /** Managers let ten nodes in a second; more at once only wait. */
+  /** Their handshakes keep the processors busy; more at once only wait. */
   private static final int JOIN_AT_ONCE = 8;
 
   private static final long PAUSE_MILLIS = 200;

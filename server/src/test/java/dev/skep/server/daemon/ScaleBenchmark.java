@@ -1,5 +1,7 @@
 package dev.skep.server.daemon;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import dev.skep.api.http.SwarmInit;
 import dev.skep.api.http.SwarmJoin;
 import dev.skep.cli.client.DaemonException;
@@ -17,10 +19,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.slf4j.LoggerFactory;
 
 /**
  * The whole control plane under load: three managers as processes, and nodes without engines that
@@ -33,7 +38,10 @@ public final class ScaleBenchmark implements AutoCloseable {
   private static final int TASKS_OF_SERVICE = 1_000;
   private static final Duration PATIENCE = Duration.ofMinutes(30);
   private static final long PROBE_MILLIS = 250;
-  private static final double MIB = 1 << 20;
+  private static final Duration PROGRESS_EVERY = Duration.ofSeconds(20);
+
+  /** Lines of the managers' logs that are shown; in a good run there are none. */
+  private static final int COMPLAINTS = 20;
 
   /** Swarm's period; the nodes share their processors with the managers here. */
   private static final String SETTINGS =
@@ -55,24 +63,31 @@ public final class ScaleBenchmark implements AutoCloseable {
   }
 
   /**
-   * Prints a line for each size.
+   * Prints a line for each size, and how the figures grow from one to the next.
    *
    * @param arguments the program that starts a manager, then numbers of tasks, all of them
    *     multiples of 1,000
    */
   public static void main(String[] arguments) throws Exception {
+    // Or each node would say that it has a session.
+    if (LoggerFactory.getLogger("dev.skep") instanceof Logger logger) {
+      logger.setLevel(Level.WARN);
+    }
     Path all = Files.createTempDirectory("skep-scale");
     // Also when somebody loses patience.
     Runtime.getRuntime().addShutdownHook(new Thread(() -> leaveNothing(all)));
-    System.out.println(
-        "tasks | nodes | all run after | commits | written by the leader, for each task"
-            + " | leader's memory | processor time of leader, others, nodes"
-            + " | a small change beside it, longest");
+    System.out.println(ScaleFigures.HEAD);
+    List<ScaleFigures> found = new ArrayList<>();
     for (String size : Arrays.asList(arguments).subList(1, arguments.length)) {
       try (ScaleBenchmark run = new ScaleBenchmark(all.resolve(size), Integer.parseInt(size))) {
         run.begin(List.of(arguments[0]));
-        System.out.println(run.measure());
+        found.add(run.measure());
+        System.out.println(found.getLast().line());
       }
+      found.getLast().log();
+    }
+    for (int i = 1; i < found.size(); i++) {
+      System.out.println(found.get(i).growthFrom(found.get(i - 1)));
     }
   }
 
@@ -100,8 +115,11 @@ public final class ScaleBenchmark implements AutoCloseable {
     Path settings = Files.writeString(folder.resolve("cluster.yml"), SETTINGS);
     skep(first, "apply", "-f", settings.toString());
     int count = Math.max(1, tasks / TASKS_OF_NODE);
+    long begin = System.nanoTime();
     nodes.join(HostPort.parse(first.listen, 0), SwarmJoinToken.parse(first.token("worker")), count);
     await("the nodes are ready", () -> first.nodesIn("ready") == count + managers.size());
+    System.err.printf(
+        "%,d nodes are ready after %.0f s%n", count, (System.nanoTime() - begin) / 1e9);
   }
 
   private static void join(SkepdProcess other, SkepdProcess first) {
@@ -121,7 +139,7 @@ public final class ScaleBenchmark implements AutoCloseable {
         .orThrow();
   }
 
-  private String measure() throws Exception {
+  private ScaleFigures measure() throws Exception {
     SkepdProcess leader =
         managers.stream().filter(manager -> manager.info().leader()).findFirst().orElseThrow();
     List<ProcessFigures> before = figures(leader);
@@ -135,19 +153,24 @@ public final class ScaleBenchmark implements AutoCloseable {
     if (running != tasks) {
       throw new IllegalStateException(running + " of " + tasks + " tasks run by the state");
     }
-    ProcessFigures used = after.getFirst().since(before.getFirst());
-    return "%,d | %,d | %.1f s | %,d | %.0f MiB, %,d bytes | %.0f MiB | %s | %.0f ms, %.0f ms"
-        .formatted(
-            tasks,
-            tasks / TASKS_OF_NODE,
-            seconds,
-            revision(leader) - revision,
-            used.writtenBytes() / MIB,
-            used.writtenBytes() / tasks,
-            used.peakBytes() / MIB,
-            processors(before, after),
-            small[small.length / 2],
-            small[small.length - 1]);
+    managers.stream()
+        .flatMap(manager -> manager.log().lines())
+        .filter(line ->
+            line.contains(" ERROR ") || line.contains(" WARN ") || line.contains("leads no longer"))
+        .limit(COMPLAINTS)
+        .forEach(System.err::println);
+    List<ProcessFigures> used =
+        IntStream.range(0, after.size()).mapToObj(i -> after.get(i).since(before.get(i))).toList();
+    return new ScaleFigures(
+        tasks,
+        tasks / TASKS_OF_NODE,
+        seconds,
+        revision(leader) - revision,
+        used.getFirst(),
+        used.get(1).cpuSeconds() + used.get(2).cpuSeconds(),
+        used.getLast().cpuSeconds(),
+        small[small.length / 2],
+        small[small.length - 1]);
   }
 
   private static long revision(SkepdProcess manager) {
@@ -167,27 +190,18 @@ public final class ScaleBenchmark implements AutoCloseable {
     return found;
   }
 
-  private static String processors(List<ProcessFigures> before, List<ProcessFigures> after) {
-    double[] seconds = new double[after.size()];
-    Arrays.setAll(seconds, i -> after.get(i).since(before.get(i)).cpuSeconds());
-    return "%.0f s, %.0f s, %.0f s"
-        .formatted(seconds[0], seconds[1] + seconds[2], seconds[seconds.length - 1]);
-  }
-
-  private void createServices(SkepdProcess manager) throws InterruptedException {
+  private void createServices(SkepdProcess manager)
+      throws InterruptedException, ExecutionException {
     try (ExecutorService users = Executors.newFixedThreadPool(4)) {
+      List<Future<?>> created = new ArrayList<>();
       for (int i = 0; i < tasks / TASKS_OF_SERVICE; i++) {
-        create(users, manager, "s" + i, TASKS_OF_SERVICE);
+        String name = "s" + i;
+        created.add(users.submit(() -> create(manager, name, TASKS_OF_SERVICE)));
       }
-      users.shutdown();
-      if (!users.awaitTermination(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
-        throw new IllegalStateException("the services are not created");
+      for (Future<?> service : created) {
+        service.get();
       }
     }
-  }
-
-  private void create(ExecutorService users, SkepdProcess manager, String name, int replicas) {
-    users.execute(() -> create(manager, name, replicas));
   }
 
   private void create(SkepdProcess manager, String name, int replicas) {
@@ -200,16 +214,16 @@ public final class ScaleBenchmark implements AutoCloseable {
     List<Double> millis = new ArrayList<>();
     long end = System.nanoTime() + PATIENCE.toNanos();
     long told = System.nanoTime();
-    while (nodes.running() < tasks) {
+    while (millis.isEmpty() || nodes.running() < tasks) {
       if (System.nanoTime() > end) {
         throw new IllegalStateException(nodes.running() + " tasks run: " + manager.log());
       }
       long begin = System.nanoTime();
       create(manager, "small" + millis.size(), 0);
       millis.add((System.nanoTime() - begin) / 1e6);
-      if (System.nanoTime() - told > 5_000_000_000L) {
+      if (System.nanoTime() - told > PROGRESS_EVERY.toNanos()) {
         told = System.nanoTime();
-        System.err.println(nodes.running() + " run, last small change " + millis.getLast() + " ms");
+        System.err.printf("%,d tasks run%n", nodes.running());
       }
       Thread.sleep(PROBE_MILLIS);
     }

@@ -1,6 +1,7 @@
 package dev.skep.server.dashboard;
 
 import com.sun.management.OperatingSystemMXBean;
+import dev.skep.testbed.figures.FigureLog;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -40,6 +41,9 @@ public final class ViewersBenchmark {
       for (int round = 0; round < ROUNDS; round++) {
         Measured one = measure(bed, cluster, 1);
         Measured many = measure(bed, cluster, MANY);
+        FigureLog.cost(
+            "dashboard: processor time with " + MANY + " viewers / with one",
+            many.cores() / one.cores());
         more.add(many.cores() - one.cores());
         System.out.printf(
             "%.0f changes a second: a viewer gets %.1f MB a minute; the manager takes %.1f %% of a"

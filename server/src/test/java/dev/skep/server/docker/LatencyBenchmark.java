@@ -5,6 +5,7 @@ import dev.skep.server.cluster.RealCluster;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.TestBed;
+import dev.skep.testbed.figures.FigureLog;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientAgent;
@@ -110,11 +111,16 @@ public final class LatencyBenchmark {
       }
     }
     System.out.printf("%s: engine %s, skep %s%n", what, text(direct), text(through));
+    FigureLog.cost("latency: " + what + " / the engine", median(through) / median(direct));
+  }
+
+  private static double median(double[] millis) {
+    return Arrays.stream(millis).sorted().toArray()[millis.length / 2];
   }
 
   private static String text(double[] millis) {
     Arrays.sort(millis);
     return "%.2f ms (slowest tenth %.2f)"
-        .formatted(millis[millis.length / 2], millis[millis.length - 1 - millis.length / 10]);
+        .formatted(median(millis), millis[millis.length - 1 - millis.length / 10]);
   }
 }

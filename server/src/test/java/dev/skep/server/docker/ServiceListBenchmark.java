@@ -4,6 +4,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
 import dev.skep.server.node.InitRequest;
+import dev.skep.testbed.figures.FigureLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -98,6 +99,7 @@ public final class ServiceListBenchmark {
       nanos[round % ROUNDS] = System.nanoTime() - begin;
     }
     Arrays.sort(nanos);
+    FigureLog.time("listing: " + what, nanos[ROUNDS / 2]);
     System.out.printf(
         "%d services with %d tasks each, %s: median %.1f ms, slowest tenth %.1f ms (%d bytes)%n",
         SERVICES,

@@ -8,6 +8,7 @@ import dev.skep.api.state.Transaction;
 import dev.skep.api.store.Store;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
@@ -33,10 +34,25 @@ final class CommitLoad {
    * @param commitsPerSecond of all callers together
    */
   record Figures(double commitsPerSecond, double p50Millis, double p99Millis, int failed) {
+    /** Reads what {@link #toString} wrote in another process. */
+    static Figures parse(String text) {
+      String[] words = text.split(" ");
+      return new Figures(
+          Double.parseDouble(words[0]),
+          Double.parseDouble(words[3]),
+          Double.parseDouble(words[6]),
+          Integer.parseInt(words[9]));
+    }
+
     @Override
     public String toString() {
-      return "%.0f commits/s, p50 %.2f ms, p99 %.2f ms, failed %d"
-          .formatted(commitsPerSecond, p50Millis, p99Millis, failed);
+      return String.format(
+          Locale.ROOT,
+          "%.0f commits/s, p50 %.2f ms, p99 %.2f ms, failed %d",
+          commitsPerSecond,
+          p50Millis,
+          p99Millis,
+          failed);
     }
   }
 

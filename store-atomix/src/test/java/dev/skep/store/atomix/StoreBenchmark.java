@@ -1,5 +1,6 @@
 package dev.skep.store.atomix;
 
+import dev.skep.testbed.figures.FigureLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -27,17 +28,14 @@ final class StoreBenchmark {
       ManagerProcess leader = cluster.leader();
       ManagerProcess follower =
           cluster.all().stream().filter(m -> m != leader).findFirst().orElseThrow();
-      System.out.printf(
-          "the disk alone: %.0f flushed writes/s of 1024 bytes%n", flushes(directory));
       System.out.println("warm-up: " + leader.await("bench " + commits + " 64 100"));
       for (int bytes : List.of(100, 1024)) {
         for (int callers : List.of(1, 64)) {
           int share = callers == 1 ? commits / 10 : commits;
           String question = "bench " + share + " " + callers + " " + bytes;
-          System.out.printf(
-              "%d bytes, %d callers on the leader: %s%n", bytes, callers, leader.await(question));
-          System.out.printf(
-              "%d bytes, %d callers on a follower: %s%n", bytes, callers, follower.await(question));
+          String load = "%d bytes, %d callers on ".formatted(bytes, callers);
+          report(load + "the leader", leader.await(question), flushes(directory));
+          report(load + "a follower", follower.await(question), flushes(directory));
         }
       }
     } finally {
@@ -47,13 +45,25 @@ final class StoreBenchmark {
     }
   }
 
+  private static void report(String load, String answer, double flushes) {
+    double commits = CommitLoad.Figures.parse(answer).commitsPerSecond();
+    System.out.printf(
+        "%s: %s; %.2f of the disk's %.0f flushed writes/s%n",
+        load, answer, commits / flushes, flushes);
+    FigureLog.cost("store: a commit, " + load + " / a flush", flushes / commits);
+  }
+
   /** What the disk gives to one writer who waits for each write: the measure of everything else. */
   private static double flushes(Path directory) throws IOException {
     Path file = directory.resolve("flushes");
     ByteBuffer block = ByteBuffer.allocate(1024);
     long begin = System.nanoTime();
     try (FileChannel channel =
-        FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+        FileChannel.open(
+            file,
+            StandardOpenOption.CREATE,
+            StandardOpenOption.TRUNCATE_EXISTING,
+            StandardOpenOption.WRITE)) {
       for (int i = 0; i < FLUSHES; i++) {
         channel.write(block.clear());
         channel.force(false);
