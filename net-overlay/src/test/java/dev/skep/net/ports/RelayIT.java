@@ -105,10 +105,15 @@ class RelayIT {
   @Test
   void withoutATaskTheConnectionIsReset() throws IOException {
     leadToTheTask();
-    try (Relay relay = TcpRelay.open(node, PUBLISHED, new Semaphore(2));
-        Socket client = connect("::1")) {
+    try (Relay relay = TcpRelay.open(node, PUBLISHED, new Semaphore(2))) {
       assertThat(relay).isNotNull();
-      assertThatThrownBy(() -> client.getInputStream().read())
+      // The reset may be there before the client has seen that it is connected.
+      assertThatThrownBy(
+              () -> {
+                try (Socket client = connect("::1")) {
+                  client.getInputStream().read();
+                }
+              })
           .isInstanceOf(IOException.class)
           .hasMessageContaining("reset");
     }
