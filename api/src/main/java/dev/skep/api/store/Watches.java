@@ -31,8 +31,11 @@ public final class Watches {
    */
   public static final int HISTORY_CHANGES = 500_000;
 
-  /** Commits that are kept however old they are. */
+  /** Commits that are kept however old they are, if they have few changes. */
   static final int OLD_HISTORY = 1_000;
+
+  /** Changes that these may have together. */
+  static final int OLD_HISTORY_CHANGES = 20_000;
 
   /**
    * The rest of the history is for bursts. Without an end to it, a small cluster would in time keep
@@ -95,7 +98,9 @@ public final class Watches {
 
   private boolean hasTooManyOld(Instant now) {
     @Nullable Committed first = ring[place(oldest.next())];
-    return kept() > OLD_HISTORY && first != null && first.at().plus(OLD_AFTER).isBefore(now);
+    return (kept() > OLD_HISTORY || changes > OLD_HISTORY_CHANGES)
+        && first != null
+        && first.at().plus(OLD_AFTER).isBefore(now);
   }
 
   private long kept() {

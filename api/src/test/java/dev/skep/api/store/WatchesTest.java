@@ -121,6 +121,17 @@ class WatchesTest {
     assertThat(many.watch(new Revision(6), _ -> {}).ended()).isNotDone();
   }
 
+  @Test
+  void aLargeCommitGoesWhenItIsOldHoweverFewFollow() {
+    publish(1, Watches.OLD_HISTORY_CHANGES + 1);
+    watches.publish(at(2, Instant.EPOCH.plus(Watches.OLD_AFTER).plusSeconds(1)));
+    Subscription before = watches.watch(Revision.ZERO, _ -> {});
+    Subscription after = watches.watch(new Revision(1), _ -> {});
+    runQueued();
+    assertThat(before.ended()).isCompletedExceptionally();
+    assertThat(after.ended()).isNotDone();
+  }
+
   private static Committed at(long revision, Instant time) {
     return new Committed(
         new Revision(revision), Samples.id("t"), time, List.of(), ClusterState.EMPTY);
