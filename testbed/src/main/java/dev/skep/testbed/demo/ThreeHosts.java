@@ -70,7 +70,9 @@ record ThreeHosts(Path directory, Path distribution, Path stack) {
     say("Power on: the host comes back by itself and takes new work; nothing is moved back.");
     lost.boot();
     startDaemon(lost);
-    await(lost.name() + " to be back", () -> !first.read("node", "ls").contains("Down"));
+    await(
+        lost.name() + " to be back",
+        () -> !first.read("node", "ls").matches("(?s).*(Down|Unreachable).*"));
     first.show("node", "ls");
     await("both votes to count", () -> Poll.result(lost, "Cats 1, dogs 1"));
 
