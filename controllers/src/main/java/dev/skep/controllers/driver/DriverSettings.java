@@ -33,7 +33,7 @@ public record DriverSettings(
    */
   private static final int BATCH_BYTES = 512 * 1024;
 
-  /** To look at so many tasks takes all controllers together about a second. */
+  /** A look at everything costs in proportion to the tasks; each so many add a period. */
   private static final int TASKS_PER_PERIOD = 50_000;
 
   /**

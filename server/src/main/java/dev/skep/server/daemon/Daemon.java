@@ -48,9 +48,7 @@ final class Daemon implements AutoCloseable {
   private static final int WORKERS = 4;
   private static final long PATIENCE_SECONDS = 10;
 
-  /**
-   * A thread of Vert.x that hangs is named in the log this much later; each look wakes a thread.
-   */
+  /** A thread of Vert.x that hangs for less may go unnoticed; each look wakes a thread. */
   private static final long BLOCKED_CHECK_MILLIS = 10_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
