@@ -1,4 +1,4 @@
-# One entry for everything; `make` alone lists the targets.
+# Entry point for all development tasks. Run `make` without arguments to list the targets.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 
@@ -18,27 +18,27 @@ JDK = export JAVA_HOME="$$(.mvn/find-jdk)" && [ -n "$$JAVA_HOME" ]
 
 .PHONY: help build test simulate mutations soak bench dist demo demo-down format clean
 
-help: ## This list
+help: ## List the available targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## / { printf "  %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-build: ## Compile and package everything, without tests
+build: ## Compile and package all modules without running tests
 	@$(JDK) && $(MVN) $(MVN_FLAGS) -DskipTests package
 
-test: ## Check everything: format, nullness, layering, unit, simulation and integration tests
+test: ## Run all checks: formatting, nullness, layering, and unit, simulation, and integration tests
 	@$(JDK) && $(MVN) $(MVN_FLAGS) -Pit verify
 
-# Many seeds are worth the server compiler's 20 seconds, and a large nursery.
-simulate: ## Simulate the control plane, and managers on failing disks: SEEDS=200 FROM=0; one seed prints its traces
+# With 500 or more seeds, the C2 compiler (about 20 seconds of compilation) and a large young generation pay off.
+simulate: ## Run the control plane and disk failure simulations (SEEDS=200 FROM=0; SEEDS=1 prints traces)
 	@$(JDK) && $(MVN) $(MVN_FLAGS) -q --fail-at-end -pl store-atomix,controllers -am test \
 	  '-Dtest=DiskSimulationTest,SimulationTest' \
 	  $$([ $(SEEDS) -lt 500 ] || echo '-Dskep.test.effort=-Xmn200m') \
 	  -Dsurefire.failIfNoSpecifiedTests=false -Dskep.sim.seeds=$(SEEDS) -Dskep.sim.from=$(FROM)
 
-mutations: ## Plant bugs in the controllers; the simulation must find each within SEEDS=200; BUGS=a,b for some
+mutations: ## Check that the simulation detects each injected controller bug (SEEDS=200; BUGS=a,b selects bugs)
 	@$(JDK) && $(MVN) $(MVN_FLAGS) -q -pl controllers -am test -Dtest=PlantedBugsTest \
 	  -Dsurefire.failIfNoSpecifiedTests=false -Dskep.mutations.seeds=$(SEEDS) -Dskep.mutations.bugs=$(BUGS)
 
-soak: ## The long forms: ROUNDS=1000 of kill -9, lost power, damaged files, old and new Docker Engines, WordPress, IPVS, 20,000 seeds, planted bugs
+soak: ## Run the long tests: kill -9 (ROUNDS=1000), power loss, file corruption, old and new Docker Engines, WordPress, IPVS, 20,000 seeds, mutations
 	@$(JDK) && $(MVN) $(MVN_FLAGS) $(ONLY_IT) -pl store-atomix -am verify -Dit.test=KillRoundsIT \
 	  -Dskep.kill.rounds=$(ROUNDS)
 	@$(JDK) && $(MVN) $(MVN_FLAGS) $(ONLY_IT) -pl store-atomix -am verify -Dit.test=PowerLossIT,DamageIT \
@@ -51,20 +51,20 @@ soak: ## The long forms: ROUNDS=1000 of kill -9, lost power, damaged files, old 
 	@$(MAKE) simulate SEEDS=20000
 	@$(MAKE) mutations SEEDS=2000
 
-bench: dist ## Run the benchmarks and name what became slower than recorded; ONLY=store,scale for some, RECORD=1 keeps the figures
+bench: dist ## Run the benchmarks and report regressions (ONLY=store,scale selects suites; RECORD=1 updates the baseline)
 	@$(JDK) && bench/run
 
-dist: ## One self-contained folder and tarball under target/dist, no Java needed where it runs
+dist: ## Build the distribution in target/dist as a directory and a tarball, with a bundled Java runtime
 	@$(JDK) && $(MVN) $(MVN_FLAGS) -q -DskipTests package && server/src/dist/assemble
 
-demo: dist ## Three hosts on this machine, a stack, a killed host; leaves the cluster up
+demo: dist ## Start a local three-host cluster, deploy a stack, and kill a host; the cluster keeps running afterward
 	@$(JDK) && $(DEMO) up target/dist/skep
 
-demo-down: ## Remove every trace of the demo
+demo-down: ## Stop the demo cluster and remove its files
 	@$(JDK) && if [ -d testbed/target/classes ]; then $(DEMO) down; fi
 
-format: ## Format the sources
+format: ## Format the source code
 	@$(JDK) && $(MVN) $(MVN_FLAGS) -q spotless:apply
 
-clean: ## Remove what was built
+clean: ## Remove the build output
 	@$(JDK) && $(MVN) $(MVN_FLAGS) -q clean && rm -rf target

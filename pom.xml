@@ -7,7 +7,7 @@
   <version>0.1.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>skep</name>
-  <description>A container orchestrator for people who like Compose files.</description>
+  <description>A container orchestrator for Compose files, compatible with Docker Swarm.</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>
@@ -32,7 +32,7 @@
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- Makes the jars reproducible: every entry carries this time. -->
+    <!-- A fixed timestamp for all JAR entries makes the build reproducible. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <archunit.version>1.5.0</archunit.version>
@@ -62,14 +62,14 @@
     <vavr.version>0.10.6</vavr.version>
     <vertx.version>5.1.6</vertx.version>
 
-    <!-- Tests are short: the client compiler and the serial collector halve their CPU time. -->
+    <!-- Tests are short-lived, so using only the C1 compiler and the serial collector halves their CPU time. -->
     <skep.test.effort>-XX:TieredStopAtLevel=1</skep.test.effort>
     <skep.test.jvm>${skep.test.effort} -XX:+UseSerialGC -Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow --add-opens=java.base/java.util.concurrent.atomic=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED</skep.test.jvm>
   </properties>
 
   <dependencyManagement>
     <dependencies>
-      <!-- Netty's BOM stands first: Vert.x brings an older one. -->
+      <!-- The Netty BOM must come first to override the older version that Vert.x imports. -->
       <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>
@@ -142,7 +142,7 @@
       <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>${jmh.version}</version></dependency>
       <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-generator-annprocess</artifactId><version>${jmh.version}</version></dependency>
 
-      <!-- Pins that make the versions converge. -->
+      <!-- These versions are pinned to satisfy the dependency convergence rule. -->
       <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.8.0-jre</version></dependency>
       <dependency><groupId>commons-io</groupId><artifactId>commons-io</artifactId><version>2.21.0</version></dependency>
       <dependency><groupId>org.apache.commons</groupId><artifactId>commons-lang3</artifactId><version>3.20.0</version></dependency>
@@ -179,7 +179,7 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
-    <!-- Annotations that only the compiler reads. -->
+    <!-- These annotations are needed only at compile time. -->
     <dependency>
       <groupId>io.soabase.record-builder</groupId>
       <artifactId>record-builder-core</artifactId>
@@ -222,7 +222,7 @@
             <showWarnings>true</showWarnings>
             <compilerArgs>
               <arg>-Xlint:all,-processing,-serial,-requires-automatic,-exports,-classfile,-this-escape</arg>
-              <!-- Otherwise the JVM makes classes for each + of strings when it first comes to it. -->
+              <!-- Without this option, the JVM generates classes the first time each string concatenation runs. -->
               <arg>-XDstringConcat=inline</arg>
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
@@ -251,8 +251,8 @@
           <version>3.5.4</version>
           <configuration>
             <argLine>${skep.test.jvm}</argLine>
-            <!-- They mostly wait, and each class has hosts, ports and folders of its own. The order
-                 is that in which the longest happen to come first. -->
+            <!-- Integration tests can run in parallel: they mostly wait, and each class has its own
+                 hosts, ports, and directories. Alphabetical order happens to start the slowest first. -->
             <forkCount>2</forkCount>
             <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
@@ -282,7 +282,7 @@
               <rules>
                 <requireJavaVersion>
                   <version>[25,)</version>
-                  <message>skep is built with JDK 25 or newer; `make` finds it by itself or says what to install.</message>
+                  <message>Building skep requires JDK 25 or later. Run `make`, which locates a suitable JDK or prints installation instructions.</message>
                 </requireJavaVersion>
                 <requireMavenVersion><version>[3.8.0,)</version></requireMavenVersion>
                 <dependencyConvergence/>
@@ -322,7 +322,7 @@
 
   <profiles>
     <profile>
-      <!-- Integration tests (*IT): real processes, real Docker Engines. -->
+      <!-- Runs the integration tests (*IT), which start real processes and Docker Engines. -->
       <id>it</id>
       <build>
         <plugins>

@@ -8,7 +8,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>skep-agent</artifactId>
-  <description>Runs tasks on a node.</description>
+  <description>The node agent, which runs the tasks assigned to a node.</description>
 
   <dependencies>
     <dependency>
@@ -23,7 +23,7 @@
       <groupId>com.github.docker-java</groupId>
       <artifactId>docker-java-transport-zerodep</artifactId>
       <exclusions>
-        <!-- Only for the pipes of Windows, and for Unix sockets before Java 16. -->
+        <!-- JNA is needed only for Windows named pipes and for Unix sockets before Java 16. -->
         <exclusion><groupId>net.java.dev.jna</groupId><artifactId>jna</artifactId></exclusion>
       </exclusions>
     </dependency>
@@ -65,7 +65,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <environmentVariables>
-            <!-- Testcontainers runs other people's containers on the engine that the test starts. -->
+            <!-- Point Testcontainers at the engine that the test starts, where it runs containers that skep does not manage. -->
             <DOCKER_HOST>unix://${project.build.directory}/bed/hosts/node-1/run/docker.sock</DOCKER_HOST>
             <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
             <TESTCONTAINERS_CHECKS_DISABLE>true</TESTCONTAINERS_CHECKS_DISABLE>

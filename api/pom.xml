@@ -8,7 +8,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>skep-api</artifactId>
-  <description>The resource model, the cluster state, the store contract and the session messages.</description>
+  <description>The resource model, cluster state, store interface, and session protocol messages.</description>
 
   <dependencies>
     <dependency>

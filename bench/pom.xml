@@ -8,7 +8,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>skep-bench</artifactId>
-  <description>Benchmarks.</description>
+  <description>Performance benchmarks for skep.</description>
 
   <dependencies>
     <dependency>

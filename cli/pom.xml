@@ -8,7 +8,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>skep-cli</artifactId>
-  <description>The skep command.</description>
+  <description>The skep command-line client.</description>
 
   <dependencies>
     <dependency>
@@ -28,7 +28,7 @@
   <build>
     <resources>
       <resource>
-        <!-- The file that tells the version. -->
+        <!-- Filtering writes the project version into the version resource. -->
         <directory>src/main/resources</directory>
         <filtering>true</filtering>
       </resource>
@@ -39,7 +39,7 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <!-- For the start scripts and the distribution. -->
+            <!-- Writes the runtime classpath for the launcher scripts and the distribution. -->
             <id>runtime-classpath</id>
             <phase>package</phase>
             <goals><goal>build-classpath</goal></goals>

@@ -8,7 +8,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>skep-controllers</artifactId>
-  <description>Admission, pure planners and the driver that runs them.</description>
+  <description>Admission control, side-effect-free controllers, and the driver that runs them.</description>
 
   <dependencies>
     <dependency>
@@ -25,7 +25,7 @@
 
   <profiles>
     <profile>
-      <!-- With everything else: many seeds, which are worth the server compiler and a large nursery. -->
+      <!-- The full test run simulates enough seeds to benefit from the C2 compiler and a large young generation. -->
       <id>it</id>
       <build>
         <plugins>
@@ -49,8 +49,8 @@
                   <includes>
                     <include>**/SimulationTest.java</include>
                   </includes>
-                  <!-- On two processors the compiler takes as long as half of the seeds; it does without
-                       deep inlining, which gains nothing here. -->
+                  <!-- On two CPUs, JIT compilation takes as long as running half of the seeds. Deep
+                       inlining has no benefit here, so these options limit it. -->
                   <argLine>-Xmn200m -XX:+UseSerialGC -Xmx1g -XX:+UseTransparentHugePages
                     --sun-misc-unsafe-memory-access=allow
                     -XX:MaxInlineLevel=7 -XX:FreqInlineSize=120 -XX:InlineSmallCode=700

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# The JVM's ahead-of-time cache, made for programs that shall start quickly, takes no class of picocli, made for such programs.
+# The JVM's ahead-of-time (AOT) cache excludes all picocli classes, which slows down CLI startup.
 #
-# JDK 25 and picocli 4.7.7, whose jar is built for Java 5. Classes of that age have no stack maps, and a cache with linked
-# classes leaves them out. The training run succeeds and the cache is used, but every start reads and verifies them again.
-# What cures it: to give the classes stack maps and the version of Java 6 before the training.
+# Affects JDK 25 with picocli 4.7.7, whose JAR targets Java 5. Java 5 classes have no stack maps, and a cache with linked
+# classes excludes them. The training run succeeds and the cache is used, but every start loads and verifies these classes again.
+# Workaround: add stack maps to the classes and set their version to Java 6 before the training run.
 #
-# Guessed: what the training run has loaded comes from the cache.
-# Seen: the program's own class does; none of picocli's.
-# Needs a JDK 25 and Maven; installs picocli from Maven Central into a temporary folder. Fails if the behaviour changes.
+# Expected: every class that the training run loaded comes from the cache.
+# Observed: the program's own class comes from the cache, but no picocli class does.
+# Requires JDK 25 and Maven. Downloads picocli from Maven Central to a temporary directory. Fails if the behavior changes.
 set -euo pipefail
 
 work=$(mktemp -d)

@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# A log from which the end was cut off has the old end again after it was opened anew.
+# Truncated entries reappear when an Atomix journal is reopened.
 #
-# atomix-storage 3.1.12, storage level DISK. Truncating clears only as much of the file as two of the largest entries take.
-# Entries beyond that stay, with valid checksums. When as many new ones of the same size have been appended as were cleared,
-# the next old one begins exactly where the last new one ends, and counts as its successor: 20 entries, cut back to 1, and 7
-# new ones make 20 again. For a consensus log that is a leader's history with a dead leader's behind it.
-# What cures it: zeros up to the end of the segment after each truncation, and before a segment is opened.
+# Affects atomix-storage 3.1.12 with storage level DISK. Truncation zeroes only twice the maximum entry size. Entries beyond
+# that range stay in the file with valid checksums. If new entries of the same size exactly fill the zeroed range, the next
+# old entry starts where the last new entry ends and is read as its successor. For example, truncating 20 entries to 1 and
+# appending 7 results in 20 entries again. In a Raft log, a former leader's entries would follow those of the current leader.
+# Workaround: zero the rest of the segment after each truncation and before opening a segment.
 #
-# Guessed: 8 entries, "1 older, 7 newer".
-# Seen: "1 older, 7 newer, 12 older".
-# Needs a JDK 25 and Maven; installs Atomix from Maven Central into a temporary folder. Fails if the behaviour changes.
+# Expected: 8 entries, "1 older, 7 newer".
+# Observed: "1 older, 7 newer, 12 older".
+# Requires JDK 25 and Maven. Downloads Atomix from Maven Central to a temporary directory. Fails if the behavior changes.
 set -euo pipefail
 
 work=$(mktemp -d)

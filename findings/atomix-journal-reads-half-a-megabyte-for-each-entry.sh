@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# Whoever reads a log as it is written reads half a megabyte of the file for an entry of some bytes.
+# A reader that tails an Atomix journal reads 512 KiB from the file for each entry, even if the entry is only a few bytes.
 #
-# atomix-storage 3.1.12, storage level DISK. A reader that has found the end of the log fills its buffer anew when it is asked
-# for the next entry, and the buffer has room for two of the largest: with entries of at most 256 KiB, half a megabyte. To ask
-# whether there is another entry costs as much again. In a cluster of three, whose leader reads for itself and for both others,
-# every small commit moves megabytes through the processors' caches.
-# What cures it: to hand on what was just written from memory, and to ask the file's reader only for what is older.
+# Affects atomix-storage 3.1.12 with storage level DISK. A reader at the end of the journal refills its buffer for every new
+# entry. The buffer is twice the maximum entry size, so it is 512 KiB when entries are limited to 256 KiB. Checking whether
+# there is another entry costs the same again. In a three-node cluster, the leader reads for itself and for both followers,
+# so every small commit moves megabytes through the CPU caches.
+# Workaround: serve recently written entries from memory, and use the file reader only for older entries.
 #
-# Guessed: a few kilobytes for each entry.
-# Seen: 512 KiB.
-# Needs Linux, a JDK 25 and Maven; installs Atomix from Maven Central into a temporary folder. Fails if the behaviour changes.
+# Expected: a few kilobytes per entry.
+# Observed: 512 KiB per entry.
+# Requires Linux, JDK 25, and Maven. Downloads Atomix from Maven Central to a temporary directory. Fails if the behavior changes.
 set -euo pipefail
 
 work=$(mktemp -d)
@@ -37,7 +37,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 class Finding {
-  /** What this process has read from files so far, cached or not. */
+  /** Returns the number of bytes that this process has read, including from the page cache. */
   static long read() throws Exception {
     return Files.lines(Path.of("/proc/self/io"))
         .filter(line -> line.startsWith("rchar"))
@@ -54,7 +54,7 @@ class Finding {
             .withMaxSegmentSize(8 << 20)
             .withMaxEntrySize(256 << 10)
             .build()) {
-      // As long as the file will be, so that a read finds as much as it asks for.
+      // Extend the file to its final size, so that each read fills the whole buffer.
       try (var file = new java.io.RandomAccessFile(new File("log").listFiles()[0], "rw")) {
         file.setLength(8 << 20);
       }
@@ -67,7 +67,7 @@ class Finding {
         }
         journal.writer().append("an entry");
         if (!reader.hasNext() || !reader.next().entry().equals("an entry")) {
-          throw new IllegalStateException("the entry is not there");
+          throw new IllegalStateException("the appended entry could not be read");
         }
       }
       System.out.println((read() - before) / entries / 1024 + " KiB");

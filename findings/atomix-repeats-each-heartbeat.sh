@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# An idle leader sends each heartbeat more than once.
+# An idle Atomix leader sends each heartbeat more than once.
 #
-# atomix-raft 3.1.12. A heartbeat counts as done when a majority has answered a request that was sent in a later millisecond than
-# the one in which the heartbeat began. The first request nearly never is, so each answer is followed by another request until the
-# clock has moved on. Every linearizable query does the same.
-# What cures it: a timer of one's own that lets the leader's appender send to each member once.
+# Affects atomix-raft 3.1.12. A heartbeat completes when a majority responds to a request that was sent in a later millisecond
+# than the start of the heartbeat. The first request almost never qualifies, so each response triggers another request until
+# the clock advances. Linearizable queries have the same problem.
+# Workaround: use a separate timer that makes the leader's appender send one request to each member.
 #
-# Guessed: one request to a follower in each interval.
-# Seen: two, with two members in one process.
-# Needs a JDK 25 and Maven; installs Atomix from Maven Central into a temporary folder. Fails if the behaviour changes.
+# Expected: one request per follower per heartbeat interval.
+# Observed: two requests, with two members in one process.
+# Requires JDK 25 and Maven. Downloads Atomix from Maven Central to a temporary directory. Fails if the behavior changes.
 set -euo pipefail
 
 work=$(mktemp -d)
@@ -47,7 +47,7 @@ class Finding {
     return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, calls));
   }
 
-  /** Hands each request to the other member's handler of the same name. */
+  /** Returns a protocol that passes each request directly to the other member's matching handler. */
   @SuppressWarnings("unchecked")
   static RaftServerProtocol wire(MemberId self) {
     return standIn(RaftServerProtocol.class, (_, method, given) -> {
@@ -66,7 +66,7 @@ class Finding {
         .withMembershipService(standIn(ClusterMembershipService.class, (_, _, _) -> null))
         .withPrimitiveTypes(
             standIn(PrimitiveTypeRegistry.class, (_, _, _) -> List.of(standIn(PrimitiveType.class, (_, _, _) -> null))))
-        // Small entries: to look for a large one may take a millisecond by itself.
+        // Limit the entry size, because just checking for a large entry can take a millisecond.
         .withStorage(
             RaftStorage.builder().withDirectory(id.id()).withMaxEntrySize(1024).withNamespace(RaftNamespaces.RAFT_STORAGE).build())
         .withHeartbeatInterval(INTERVAL)
@@ -86,5 +86,5 @@ class Finding {
 JAVA
 seen=$(timeout 120 "${JAVA_HOME:+$JAVA_HOME/bin/}java" --add-opens=java.base/java.util.concurrent.atomic=ALL-UNNAMED \
   --add-opens=java.base/java.util=ALL-UNNAMED -cp 'lib/*' Finding.java 2> errors) || { cat errors >&2; exit 1; }
-echo "$seen requests for each heartbeat"
+echo "$seen requests per heartbeat"
 [ "$seen" -ge 2 ]

@@ -1,14 +1,14 @@
 #!/bin/sh
-# To say `ndots:1`, which is the default of resolv.conf(5), keeps a container from resolving short names.
+# Setting `ndots:1` prevents a container from resolving short names, although it is the default in resolv.conf(5).
 #
-# Docker Engine 20.10.24 (Debian 12), as root. Its resolver in the container passes names without a dot
-# on to the name server of `--dns` only as long as nobody has mentioned `ndots`, whatever the number.
-# A container without any `--dns-opt` inherits the options of the host's /etc/resolv.conf, so the same
-# image finds its database on one host and not on the next. Another option, such as `timeout:5`,
-# replaces the host's and cures it.
+# Affects Docker Engine 20.10.24 (Debian 12). Requires root. The embedded DNS resolver forwards names
+# without a dot to the `--dns` server only if `ndots` is not set, regardless of its value. A container
+# without `--dns-opt` inherits the options in the host's /etc/resolv.conf, so the same image can resolve
+# its database on one host and fail on another.
+# Workaround: set any other option, such as `timeout:5`, which replaces the host's options.
 #
-# Guessed: the same answer each time.
-# Seen:
+# Expected: the same result in every case.
+# Observed:
 #   no option       192.0.2.7
 #   timeout:5       192.0.2.7
 #   ndots:1         not found
@@ -25,7 +25,7 @@ if [ -z "${WORK:-}" ]; then
     for package in *.deb; do dpkg -x "$package" tools; done
   )
   export WORK
-  # Its network and its resolv.conf are its own, and end with it.
+  # Rerun in new namespaces, so that the network and resolv.conf changes do not affect the host.
   unshare --net --mount "$0"
   exit
 fi
@@ -54,7 +54,7 @@ cp tools/bin/busybox image/bin/
 tar -C image -c . | docker import - box >/dev/null
 docker network create --subnet 198.51.100.0/24 --gateway 198.51.100.1 net >/dev/null
 
-# A name server that knows an IPv4 address for every name.
+# Start a DNS server that returns the same IPv4 address for every name.
 perl -MSocket -e '
   socket(S, PF_INET, SOCK_DGRAM, 17); bind(S, sockaddr_in(53, inet_aton("198.51.100.1"))) or die $!;
   while ($who = recv(S, $asked, 512, 0)) {

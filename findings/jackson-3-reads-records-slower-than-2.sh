@@ -1,16 +1,17 @@
 #!/usr/bin/env bash
-# Jackson 3 takes half as long again as Jackson 2 to read a record.
+# Jackson 3 takes about 50% longer than Jackson 2 to deserialize a record.
 #
-# jackson-databind 3.3.0 (and 3.1.4) beside 2.21.0, JDK 25, a record of eight components. Jackson 3 calls constructors by method
-# handles, which shall be faster than reflection. But it calls them with an array of arguments, by a method that adapts the
-# handle to their number anew each time. That is a quarter to a third of the whole reading, more without the optimizing compiler, where 3 takes 1.7 times as long as 2.
-# What cures it: an instantiator whose handle takes an array from the start (asSpreader), made once for each record.
+# Compares jackson-databind 3.3.0 (3.1.4 is also affected) with 2.21.0 on JDK 25, using a record with eight components.
+# Jackson 3 calls constructors through method handles, which should be faster than reflection. However, it passes the arguments
+# as an array to a method that adapts the handle on every call. This accounts for a quarter to a third of the deserialization
+# time. The share is larger without the optimizing compiler, where Jackson 3 takes 1.7 times as long as Jackson 2.
+# Workaround: use an instantiator that creates an array-accepting handle (asSpreader) once per record type.
 #
-# Guessed: 3 is as fast as 2, or faster.
-# Seen:
+# Expected: Jackson 3 is at least as fast as Jackson 2.
+# Observed:
 #   3 is slower than 2: true
 #   a handle that takes an array makes it faster: true
-# Needs a JDK 25 and Maven; installs Jackson from Maven Central into a temporary folder. Fails if the behaviour changes.
+# Requires JDK 25 and Maven. Downloads Jackson from Maven Central to a temporary directory. Fails if the behavior changes.
 set -euo pipefail
 
 work=$(mktemp -d)
@@ -48,7 +49,7 @@ import tools.jackson.databind.module.SimpleModule;
 class Finding {
   public record Trip(int from, long to, String by, boolean late, String of, int seats, long price, String note) {}
 
-  /** Hands the constructor its arguments as one array. */
+  /** An instantiator that passes the constructor arguments as a single array. */
   static class Spread extends ValueInstantiator.Delegating {
     final MethodHandle handle;
 
@@ -113,7 +114,7 @@ class Finding {
     long ofTwo = nanos(() -> two.readValue(json));
     long ofThree = nanos(() -> three.readValue(json));
     long ofSpread = nanos(() -> spread.readValue(json));
-    System.err.printf("%d ns with 2, %d ns with 3, %d ns with an array%n", ofTwo, ofThree, ofSpread);
+    System.err.printf("Jackson 2: %d ns, Jackson 3: %d ns, Jackson 3 with asSpreader: %d ns%n", ofTwo, ofThree, ofSpread);
     System.out.println("3 is slower than 2: " + (ofThree > 1.25 * ofTwo));
     System.out.println("a handle that takes an array makes it faster: " + (ofSpread < 0.9 * ofThree));
   }

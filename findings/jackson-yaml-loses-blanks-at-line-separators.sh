@@ -1,15 +1,16 @@
 #!/usr/bin/env bash
-# Blanks beside a line separator (U+2028, which word processors and web pages leave in texts) are lost
-# between Jackson and readers of YAML 1.1.
+# Spaces next to a Unicode line separator (U+2028, common in text copied from word processors and web
+# pages) are lost when Jackson writes YAML and a YAML 1.1 parser reads it.
 #
-# jackson-dataformat-yaml 3.1.4 with its default settings, PyYAML 6.0. Jackson puts every text in quotes but
-# leaves U+2028 and U+2029 in them as they are. YAML 1.2 takes these for ordinary characters, YAML 1.1 for
-# line breaks, and folds the blanks around a break. Docker 28.2.2 reads the same as PyYAML. As a key such a
-# text ends the document with an error. Settings with setUseUnicodeEncoding(false) escape both.
+# Affects jackson-dataformat-yaml 3.1.4 with default settings, read by PyYAML 6.0. Jackson quotes every string
+# but does not escape U+2028 and U+2029. YAML 1.2 treats them as ordinary characters. YAML 1.1 treats them as
+# line breaks and folds the surrounding spaces. Docker 28.2.2 behaves like PyYAML. If such a string is a key,
+# parsing fails.
+# Workaround: setUseUnicodeEncoding(false), which escapes both characters.
 #
-# Guessed: the text comes back, since it is in quotes.
-# Seen: 'one \u2028 two' comes back as 'one\u2028two'; with the setting it comes back whole.
-# Needs a JDK 25, Maven, and Python with PyYAML (python3-yaml). Fails if the behaviour changes.
+# Expected: the string survives the round trip, because it is quoted.
+# Observed: 'one \u2028 two' is read back as 'one\u2028two'. With the workaround, it is unchanged.
+# Requires JDK 25, Maven, and Python with PyYAML (python3-yaml). Fails if the behavior changes.
 set -euo pipefail
 
 work=$(mktemp -d)
@@ -46,7 +47,7 @@ class Write {
 }
 JAVA
 
-back() { # what PyYAML reads
+back() { # Writes the string with Jackson and prints the value that PyYAML reads back.
   "${JAVA_HOME:+$JAVA_HOME/bin/}java" -cp 'lib/*' Write.java "$@" |
     /usr/bin/python3 -c 'import sys, yaml; print(ascii(yaml.safe_load(sys.stdin.buffer)["text"]))'
 }

@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
-# A JVM told to do without its optimizing compiler encrypts with AES-GCM at a hundredth of the usual speed.
+# Without the optimizing compiler (C2), the JVM encrypts with AES-GCM about 100 times more slowly.
 #
-# JDK 25 on x86-64. `-XX:TieredStopAtLevel=1` is what small services are advised to set: half the memory of compiled code, a
-# quicker start, and little slower. But the processor's instructions for AES-GCM, the cipher that TLS 1.3 connections between
-# Java programs agree on, are used only by code of the compiler that it turns off. ChaCha20-Poly1305 has lost less, and is then
-# four times as fast: on one machine 213 MB/s against 49, and with both compilers 2,500 against 4,600.
-# What cures it: TLS_CHACHA20_POLY1305_SHA256 as the first cipher suite wherever that option is set.
+# Affects JDK 25 on x86-64. `-XX:TieredStopAtLevel=1` is often recommended for small services, because it halves the memory for
+# compiled code and speeds up startup at little cost. However, only C2-compiled code uses the CPU instructions for AES-GCM, the
+# cipher that Java programs negotiate by default with TLS 1.3. ChaCha20-Poly1305 slows down less and becomes four times as fast
+# as AES-GCM. On one machine, it reached 213 MB/s compared with 49 MB/s (with both compilers: 2,500 MB/s and 4,600 MB/s).
+# Workaround: prefer the TLS_CHACHA20_POLY1305_SHA256 cipher suite whenever that option is set.
 #
-# Guessed: AES-GCM is the faster one with either compiler, as on every processor with AES instructions.
-# Seen, records of 16 KiB:
+# Expected: AES-GCM is faster with either compiler, as usual on CPUs with AES instructions.
+# Observed with 16 KiB records:
 #   both compilers          AES-GCM is faster
 #   -XX:TieredStopAtLevel=1 ChaCha20-Poly1305 is faster
-# Needs a JDK 25. Fails if the behaviour changes.
+# Requires JDK 25. Fails if the behavior changes.
 set -euo pipefail
 
 work=$(mktemp -d)

@@ -1,11 +1,11 @@
 #!/bin/sh
-# The log driver `local` loses the end of a line of over 16 KiB, and the next line is glued to it.
+# The `local` log driver drops the newline after a line longer than 16 KiB, so the next line is appended to it.
 #
-# Docker Engine 20.10.24 (Debian 12), as root. The engine cuts long lines into pieces, and this
-# driver tells `docker logs` of the last piece that more follows. With `json-file` each line ends
-# where it ended. Docker Engine 28.5.2 (Debian sid) has the lines right with both drivers.
+# Affects Docker Engine 20.10.24 (Debian 12). Requires root. The engine splits long lines into chunks,
+# and this driver reports the last chunk to `docker logs` as partial. The `json-file` driver preserves
+# the line endings. Docker Engine 28.5.2 (Debian sid) is correct with both drivers.
 #
-# Seen, as lengths of lines:
+# Observed line lengths:
 #   local: 40004
 #   json-file: 40000 4
 set -eu

@@ -1,12 +1,12 @@
 #!/bin/sh
-# The log driver `local` refuses to keep one file, unless compression is switched off as well.
+# The `local` log driver rejects `max-file=1` unless compression is also disabled.
 #
-# Docker Engine 20.10.24 (Debian 12), as root. `max-file` alone is valid by every description of the
-# driver, and the container is created; it is the start that fails, because compression is on by
-# default and only files that were rotated are compressed. `json-file` has no such rule: there
-# compression is off by default. In a cluster each new container ends like this.
+# Affects Docker Engine 20.10.24 (Debian 12). Requires root. According to the driver's documentation,
+# `max-file` is valid on its own. The container is created but fails to start, because compression is
+# enabled by default and applies only to rotated files. `json-file` is not affected, because it disables
+# compression by default. In a cluster, every replacement container fails in the same way.
 #
-# Seen:
+# Observed:
 #   failed to initialize logging driver: compression cannot be enabled when max file count is 1
 #   with compress=false it runs
 set -eu

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# A Unix socket that may be half-closed is closed whole when the other side ends its output.
+# Netty fully closes a Unix socket when the peer shuts down its output, even if half-closure is enabled.
 #
-# Netty 4.2.20 on JDK 25. NioDomainSocketChannel takes the setting: setAllowHalfClosure(true), and isAllowHalfClosure() says
-# true. But what reads the end (AbstractNioByteChannel) asks for the setting only where the configuration is that of a TCP
-# socket. So the answer to whoever has ended its output cannot be written. config().getOption(ALLOW_HALF_CLOSURE) is null.
+# Affects Netty 4.2.20 on JDK 25. NioDomainSocketChannel accepts setAllowHalfClosure(true), and isAllowHalfClosure() returns
+# true. However, AbstractNioByteChannel, which handles the end of input, checks the setting only for TCP sockets. As a result,
+# no response can be sent to a peer that has shut down its output. config().getOption(ALLOW_HALF_CLOSURE) returns null.
 #
-# Guessed: it is as on TCP, where the channel stays open and tells of a ChannelInputShutdownEvent.
-# Seen: "tcp: open", "unix: closed".
-# Needs a JDK 25 and Maven; installs netty from Maven Central into a temporary folder. Fails if the behaviour changes.
+# Expected: as with TCP, the channel stays open and fires a ChannelInputShutdownEvent.
+# Observed: "tcp: open", "unix: closed".
+# Requires JDK 25 and Maven. Downloads Netty from Maven Central to a temporary directory. Fails if the behavior changes.
 set -euo pipefail
 
 work=$(mktemp -d)

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# A node that renews its certificate is still seen with the old one.
+# After a client renews its certificate, the server still sees the old certificate.
 #
-# Vert.x 5.1.6 on JDK 25, mutual TLS 1.3. The client's key manager hands out the certificate of the moment, so a renewal
-# should need no new client. It does: the JDK resumes the TLS session on the next connection, the key manager is not
-# asked, and the server's sslSession().getPeerCertificates() gives the certificate of the first handshake, hours after the
-# renewal. Nothing fails and nothing is logged. Only another client (another SSLContext) shows the new certificate.
+# Affects Vert.x 5.1.6 on JDK 25 with mutual TLS 1.3. The client's key manager always returns the current certificate, so a
+# renewal should not require a new client. However, the JDK resumes the TLS session on the next connection without calling
+# the key manager. On the server, sslSession().getPeerCertificates() returns the certificate from the first handshake, even
+# hours after the renewal. No error is raised or logged. Only a new client, with a new SSLContext, presents the new certificate.
 #
-# Seen here: first connection "CN=old", next connection after the renewal "CN=old", new client "CN=new".
-# Needs a JDK 25 and Maven; installs Vert.x from Maven Central into a temporary folder. Fails if the behaviour changes.
+# Observed: "CN=old" on the first connection, "CN=old" after the renewal, and "CN=new" with a new client.
+# Requires JDK 25 and Maven. Downloads Vert.x from Maven Central to a temporary directory. Fails if the behavior changes.
 set -euo pipefail
 
 work=$(mktemp -d)
@@ -50,7 +50,7 @@ import javax.net.ssl.*;
 class Renewal {
   static volatile String present = "old";
 
-  /** Shows the certificate of the moment. */
+  /** A key manager that always presents the current certificate. */
   static class Renewed extends X509ExtendedKeyManager {
     KeyStore store() throws GeneralSecurityException {
       try (var in = new FileInputStream(present + ".p12")) {

@@ -1,13 +1,13 @@
 #!/bin/sh
-# The mode that is asked for a tmpfs counts only where the image has no folder.
+# The mode of a tmpfs mount is ignored if the target directory exists in the image.
 #
-# Docker Engine 20.10.24 with runc 1.1.5 (Debian 12), as root. `--tmpfs /etc:mode=1777` and
-# `--mount type=tmpfs,target=/etc,tmpfs-mode=1777` are taken without a word, the option stands in
-# mount(8)'s list, and the folder has the mode 755 that it has in the image: runc sets it anew after
-# it has mounted. An owner (uid=) stays as asked. So a service that may not write to its /run needs
-# another path, or another image; no mode helps.
+# Affects Docker Engine 20.10.24 with runc 1.1.5 (Debian 12). Requires root. `--tmpfs /etc:mode=1777`
+# and `--mount type=tmpfs,target=/etc,tmpfs-mode=1777` are accepted without a warning, and mount(8)
+# lists the option. However, the directory keeps mode 755 from the image, because runc restores that mode
+# after mounting. The owner (uid=) is applied as requested. If a service cannot write to its /run, setting
+# a mode does not help: use a different path or a different image.
 #
-# Seen:
+# Observed:
 #   /new 1777 0
 #   /etc 755 5
 set -eu

@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# A WebSocket that works, and that the program holds on to, is closed by the garbage collector.
+# Garbage collection closes an open Vert.x WebSocket, even though the program still references it.
 #
-# Vert.x 5.1.6 on JDK 25. What a program keeps is the WebSocket; the WebSocketClient that opened it seems to have done its
-# work. But when nobody refers to the client any more, the collector closes it, and every connection that it made with it:
-# close code 1006 on an idle machine minutes or days later, whenever a collection happens to reach the old generation.
-# A field that refers to the client and is never read cures it.
+# Affects Vert.x 5.1.6 on JDK 25. A program typically keeps the WebSocket and discards the WebSocketClient that opened it.
+# When the client is garbage-collected, it is closed along with all of its connections. On an idle machine, this appears as
+# close code 1006 minutes or days later, whenever the old generation is next collected.
+# Workaround: keep a reference to the client in a field, even if the field is never read.
 #
-# Guessed: a connection lives as long as somebody holds it.
-# Seen: "without the client: closed", "with the client: open".
-# Needs a JDK 25 and Maven; installs Vert.x from Maven Central into a temporary folder. Fails if the behaviour changes.
+# Expected: a connection stays open as long as it is referenced.
+# Observed: "without the client: closed", "with the client: open".
+# Requires JDK 25 and Maven. Downloads Vert.x from Maven Central to a temporary directory. Fails if the behavior changes.
 set -euo pipefail
 
 work=$(mktemp -d)

@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# One answer in a thousand has no body: a successful request, status 200, and an empty text.
+# About one in a thousand Vert.x HTTP client requests succeeds with status 200 but an empty body.
 #
-# Vert.x 5.1.6 on JDK 25. The usual chain, request, then send, then response.body(), is written in main() or on a worker of
-# one's own. There the last step is handed to the event loop as one more task, and if the body is read from the socket before
-# that task comes, nobody was there to take it: the future still succeeds, with an empty buffer. It happens more often on a busy
-# machine. The same chain begun on an event loop (getOrCreateContext().runOnContext) never loses one.
+# Affects Vert.x 5.1.6 on JDK 25 when the usual chain of request(), send(), and response.body() starts on a non-Vert.x thread,
+# such as the main thread. The last step is then queued on the event loop as a separate task. If the body arrives before that
+# task runs, it is discarded, and the future succeeds with an empty buffer. This happens more often on a busy machine.
+# Workaround: start the chain on an event loop with getOrCreateContext().runOnContext().
 #
-# Guessed: what a future promises does not depend on the thread that asks.
-# Seen: 17 to 28 of 20,000 empty from a plain thread, 0 on an event loop.
-# Needs a JDK 25 and Maven; installs Vert.x from Maven Central into a temporary folder. Fails if the behaviour changes.
+# Expected: the result of the future does not depend on the calling thread.
+# Observed: 17 to 28 of 20,000 bodies are empty from a plain thread, and none from an event loop.
+# Requires JDK 25 and Maven. Downloads Vert.x from Maven Central to a temporary directory. Fails if the behavior changes.
 set -euo pipefail
 
 work=$(mktemp -d)

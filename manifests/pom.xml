@@ -8,7 +8,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>skep-manifests</artifactId>
-  <description>Compose text to resources.</description>
+  <description>Parses Compose files and manifests into resources.</description>
 
   <dependencies>
     <dependency>
@@ -28,7 +28,7 @@
       <artifactId>snakeyaml-engine</artifactId>
     </dependency>
     <dependency>
-      <!-- Reads YAML 1.1, as Docker does. -->
+      <!-- SnakeYAML parses YAML 1.1, the version that Docker uses. -->
       <groupId>org.yaml</groupId>
       <artifactId>snakeyaml</artifactId>
       <scope>test</scope>

@@ -8,7 +8,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>skep-net-overlay</artifactId>
-  <description>The overlay network: the kernel held level with the state.</description>
+  <description>The overlay network data plane, which keeps the kernel's network configuration in sync with the cluster state.</description>
 
   <dependencies>
     <dependency>
@@ -61,7 +61,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- The tests in a guest are found at run time: a report with their names tells which. -->
+          <!-- Tests that run in a QEMU guest are discovered at run time, so the report identifies them by display name. -->
           <statelessTestsetReporter implementation="org.apache.maven.plugin.surefire.extensions.junit5.JUnit5Xml30StatelessReporter">
             <usePhrasedTestCaseMethodName>true</usePhrasedTestCaseMethodName>
           </statelessTestsetReporter>

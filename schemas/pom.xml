@@ -8,7 +8,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>skep-schemas</artifactId>
-  <description>JSON Schemas for Compose files and skep's own kinds.</description>
+  <description>JSON Schemas for Compose files and skep's resource kinds.</description>
 
   <dependencies>
   </dependencies>

@@ -8,7 +8,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>skep-server</artifactId>
-  <description>skepd: the daemon that composes everything.</description>
+  <description>The skepd daemon, which wires all other modules together.</description>
 
   <dependencies>
     <dependency>
@@ -39,7 +39,7 @@
       <groupId>io.vertx</groupId>
       <artifactId>vertx-web</artifactId>
     </dependency>
-    <!-- JavaScript, which the dashboard sends to browsers. -->
+    <!-- A JavaScript library that the dashboard serves to browsers. -->
     <dependency>
       <groupId>org.mvnpm</groupId>
       <artifactId>htm</artifactId>
@@ -112,7 +112,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- Clusters of three hosts wait even more. -->
+          <!-- Tests with three-host clusters spend most of their time waiting, so use an extra fork. -->
           <forkCount>3</forkCount>
         </configuration>
       </plugin>
@@ -121,7 +121,7 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <!-- For the start scripts and the distribution. -->
+            <!-- Writes the runtime classpath for the launcher scripts and the distribution. -->
             <id>runtime-classpath</id>
             <phase>package</phase>
             <goals><goal>build-classpath</goal></goals>
@@ -131,7 +131,7 @@
             </configuration>
           </execution>
           <execution>
-            <!-- For a benchmark that needs hosts. -->
+            <!-- Writes the test classpath for benchmarks that use test bed hosts. -->
             <id>test-classpath</id>
             <phase>package</phase>
             <goals><goal>build-classpath</goal></goals>

@@ -8,7 +8,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>skep-store-atomix</artifactId>
-  <description>The store, replicated by Atomix Raft.</description>
+  <description>The cluster state store, replicated with Atomix Raft.</description>
 
   <dependencies>
     <dependency>
@@ -19,7 +19,7 @@
       <groupId>io.atomix</groupId>
       <artifactId>atomix-raft</artifactId>
       <exclusions>
-        <!-- Only Atomix's high level, which is not used here, needs these. -->
+        <!-- These are needed only by the high-level Atomix APIs, which skep does not use. -->
         <exclusion><groupId>io.atomix</groupId><artifactId>atomix</artifactId></exclusion>
         <exclusion><groupId>io.github.classgraph</groupId><artifactId>classgraph</artifactId></exclusion>
         <exclusion><groupId>com.typesafe</groupId><artifactId>config</artifactId></exclusion>
@@ -65,7 +65,7 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <!-- For the store's benchmark, which needs the certificates that tests make. -->
+            <!-- Writes the test classpath for the store benchmark, which uses the test code to generate certificates. -->
             <id>test-classpath</id>
             <phase>package</phase>
             <goals><goal>build-classpath</goal></goals>
@@ -80,7 +80,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- Three managers in one process, each with the largest transaction, need up to 900 MB. -->
+          <!-- Three managers in one JVM need up to 900 MB when each holds a maximum-size transaction. -->
           <argLine>${skep.test.jvm} -Xmx2g</argLine>
         </configuration>
       </plugin>

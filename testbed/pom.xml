@@ -8,7 +8,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>skep-testbed</artifactId>
-  <description>Several hosts on one machine, for tests and demonstrations.</description>
+  <description>A test bed that simulates multiple hosts on one machine, for tests and demos.</description>
 
   <dependencies>
   </dependencies>

@@ -1,4 +1,4 @@
-# An exporter on every node.
+# Runs the Prometheus node exporter on every node.
 version: "3.13"
 
 services:

@@ -1,4 +1,4 @@
-# The cluster's own settings; what is not named here stays as it is.
+# Cluster-wide settings. Settings that are omitted keep their current values.
 apiVersion: skep.dev/v1
 kind: Cluster
 metadata:

@@ -1,4 +1,4 @@
-# A config that belongs to no stack, so that several may use it.
+# A standalone config that multiple stacks can share.
 apiVersion: skep.dev/v1
 kind: Config
 metadata:

@@ -1,4 +1,4 @@
-# What the nodes are. The names are host names; an id does as well.
+# Node labels and availability. Identify each node by its hostname or ID.
 apiVersion: skep.dev/v1
 kind: Node
 metadata:

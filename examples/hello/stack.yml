@@ -1,8 +1,8 @@
-# Three replicas of a small web service, which answers on port 8080 of every node.
+# Three replicas of a small web service, published on port 8080 of every node.
 #
 #   skep apply -f examples/hello/stack.yml --wait
-#   skep service ps hello_web                                  # where each runs
-#   HELLO_IMAGE=registry.example/web:2 skep apply -f examples/hello/stack.yml      # a change
+#   skep service ps hello_web                                  # list the tasks
+#   HELLO_IMAGE=registry.example/web:2 skep apply -f examples/hello/stack.yml      # start a rolling update
 version: "3.13"
 
 services:

@@ -1,4 +1,4 @@
-# Six runs, all at once where there is room.
+# Runs six tasks to completion, in parallel if the cluster has enough capacity.
 version: "3.13"
 
 services:

@@ -1,4 +1,4 @@
-# Read by Prometheus. What the leader tells is asked for with max(): it outlives a change of leaders.
+# Prometheus alerting rules. Metrics that only the leader exports use max(), so alerts survive a leader change.
 groups:
   - name: managers
     rules:
@@ -10,16 +10,16 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: Too few managers are there. Containers run on, but nothing can be changed.
-          action: "On any manager, 'skep info' says which ones are missing."
+          summary: The cluster has lost quorum. Containers keep running, but the cluster cannot accept changes.
+          action: "Run 'skep info' on any manager to see which managers are unreachable."
 
       - alert: QuorumMargin
         expr: max(skep_store_quorum_margin) < 1 and max(skep_store_managers) > 2
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: If one more manager is lost, nothing can be changed.
-          action: "'skep node ls' says which one is not reachable. Bring it back, or demote it and promote another."
+          summary: The cluster will lose quorum if one more manager fails.
+          action: "Run 'skep node ls' to find the unreachable manager. Restore it, or demote it and promote another node."
 
   - name: services
     rules:
@@ -32,10 +32,10 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.service }} has only {{ $value }} tasks that run."
-          action: "'skep service ps {{ $labels.service }}' says why."
+          summary: "Service {{ $labels.service }} has too few running tasks ({{ $value }} running)."
+          action: "Run 'skep service ps {{ $labels.service }}' to find the cause."
 
-      # An update may stop tasks before it starts others, but not for ever.
+      # BelowReplicas ignores services that are being updated. This alert also catches updates that are stuck.
       - alert: LongBelowReplicas
         expr: |
           max by (stack, service) (skep_service_replicas_running{mode!~".*job"})
@@ -43,58 +43,58 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "For half an hour {{ $labels.service }} has had too few tasks that run; now {{ $value }}."
-          action: "'skep service ps {{ $labels.service }}' says why, and 'skep service inspect --pretty {{ $labels.service }}' where its update stands."
+          summary: "Service {{ $labels.service }} has had too few running tasks for 30 minutes ({{ $value }} running)."
+          action: "Run 'skep service ps {{ $labels.service }}' to find the cause, and 'skep service inspect --pretty {{ $labels.service }}' to check the update status."
 
       - alert: UpdatePaused
         expr: max by (stack, service) (skep_service_update_paused) == 1
         labels: {severity: warning}
         annotations:
-          summary: "Failures have stopped the update of {{ $labels.service }}."
-          action: "'skep service inspect --pretty {{ $labels.service }}' says which. Correct it, or roll back."
+          summary: "The update of service {{ $labels.service }} is paused because of task failures."
+          action: "Run 'skep service inspect --pretty {{ $labels.service }}' for details. Fix the cause, or roll back the service."
 
       - alert: TasksFail
         expr: sum by (service) (increase(skep_task_failures_total[10m])) > 5
         labels: {severity: warning}
         annotations:
-          summary: "Tasks of {{ $labels.service }} fail again and again."
-          action: "'skep service ps {{ $labels.service }}' and 'skep logs {{ $labels.service }}' say why."
+          summary: "Tasks of service {{ $labels.service }} are failing repeatedly."
+          action: "Run 'skep service ps {{ $labels.service }}' and 'skep logs {{ $labels.service }}' to find the cause."
 
   - name: nodes
     rules:
-      - alert: NoFigures
+      - alert: MetricsMissing
         expr: up{job="skep"} == 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} tells Prometheus nothing, so no other alert speaks of it."
-          action: "If 'skep node ls' has it as ready, look at metrics-addr in its /etc/skep/skepd.yml, and at firewalls."
+          summary: "Prometheus cannot scrape node {{ $labels.instance }}, so alerts based on its metrics cannot fire."
+          action: "If 'skep node ls' shows the node as ready, check metrics-addr in its /etc/skep/skepd.yml and the firewall rules."
 
       - alert: NodeDown
         expr: max by (role) (skep_nodes{state="down"}) > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} nodes are down ({{ $labels.role }})."
-          action: "'skep node ls' says which."
+          summary: "One or more {{ $labels.role }} nodes are down ({{ $value }} in total)."
+          action: "Run 'skep node ls' to see which nodes are down."
 
       - alert: NodeNotReady
         expr: skep_agent_ready == 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot run tasks."
-          action: "The log of skepd there says why: most often its container engine does not answer."
+          summary: "Node {{ $labels.instance }} cannot run tasks."
+          action: "Check the skepd log on the node. The most common cause is an unresponsive Docker Engine."
 
       - alert: DiskNearlyFull
         expr: skep_disk_free_bytes / skep_disk_size_bytes < 0.1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Less than a tenth of the disk for {{ $labels.disk }} is free on {{ $labels.instance }}."
-          action: A manager whose disk is full writes nothing any more. Free space there.
+          summary: "The {{ $labels.disk }} disk on node {{ $labels.instance }} has less than 10% free space."
+          action: Free up disk space on the node. A manager with a full disk cannot store changes.
 
-      # Nodes renew theirs when a fifth of its time is left, at the latest.
+      # A node renews its certificate no later than when 20% of the validity period remains.
       - alert: CertificateNearExpiry
         expr: |
           (skep_certificate_expiry_timestamp_seconds{certificate="node"} - time())
@@ -103,5 +103,5 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "The certificate of the {{ $labels.certificate }} on {{ $labels.instance }} expires soon."
-          action: "The log of skepd there says why it was not renewed."
+          summary: "The {{ $labels.certificate }} certificate on {{ $labels.instance }} expires soon."
+          action: "Check the skepd log on the node to find out why the certificate was not renewed."

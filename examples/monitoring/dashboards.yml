@@ -1,4 +1,4 @@
-# Read by Grafana when it starts.
+# Grafana provisioning file that loads the dashboards at startup.
 apiVersion: 1
 providers:
   - name: skep

@@ -1,4 +1,4 @@
-# Read by Grafana when it starts.
+# Grafana provisioning file that adds the Prometheus data source at startup.
 apiVersion: 1
 datasources:
   - name: Prometheus

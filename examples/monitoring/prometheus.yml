@@ -1,4 +1,4 @@
-# Read by Prometheus. It is no manifest of skep's: stack.yml refers to it.
+# Prometheus configuration. This is not a skep manifest; stack.yml mounts it as a config.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -7,15 +7,15 @@ rule_files:
   - /etc/prometheus/alerts.yml
 
 scrape_configs:
-  # All nodes of the cluster, as its managers know them, those that are down included.
+  # Scrape every node in the cluster, including nodes that are down.
   - job_name: skep
     http_sd_configs:
-      # In stack.yml "manager" is the host on which Prometheus runs.
+      # stack.yml maps "manager" to the host that Prometheus runs on.
       - url: http://manager:9377/targets
         refresh_interval: 30s
     relabel_configs:
       - source_labels: [__meta_skep_node_hostname]
         target_label: instance
-      # Two hosts may have one name.
+      # Add the node ID, because hostnames are not necessarily unique.
       - source_labels: [__meta_skep_node_id]
         target_label: instance_id

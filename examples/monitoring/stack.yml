@@ -1,4 +1,4 @@
-# Prometheus and Grafana with their settings, dashboards and alerts.
+# Prometheus and Grafana with their configuration, dashboards, and alerts.
 version: "3.13"
 
 services:
@@ -14,8 +14,8 @@ services:
       - source: alerts
         target: /etc/prometheus/alerts.yml
     networks: [metrics]
-    # A manager tells which nodes there are: the one on this host, if its metrics-addr is 0.0.0.0.
-    # Else write the address of one here, such as "manager:10.0.0.5".
+    # Prometheus discovers nodes through the manager on this host, whose metrics-addr must be 0.0.0.0.
+    # Otherwise, specify the address of a manager here, such as "manager:10.0.0.5".
     extra_hosts: ["manager:host-gateway"]
     volumes:
       - series:/prometheus

@@ -1,4 +1,4 @@
-# What people in a chat want to know. The URL is a secret: who has it can write there.
+# Posts events to a chat channel. The URL is stored as a secret, because anyone who has it can post.
 apiVersion: skep.dev/v1
 kind: Notification
 metadata:

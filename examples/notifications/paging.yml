@@ -1,11 +1,11 @@
-# What somebody has to get up for, for services that take events as PagerDuty does.
+# Sends critical events to PagerDuty or a compatible service.
 apiVersion: skep.dev/v1
 kind: Notification
 metadata:
   name: paging
 spec:
   url: https://events.pagerduty.com/v2/enqueue
-  reasons: [NodeDown, ManagerLost, UpdatePaused, RollbackPaused]
+  reasons: [NodeDown, ManagerUnreachable, UpdatePaused, RollbackPaused]
   body:
     routing_key: "{{secret:pager-key}}"
     event_action: trigger

@@ -1,9 +1,9 @@
-# A service without a memory limit can take a whole host down with it.
+# A service without a memory limit can exhaust the memory of its host.
 apiVersion: skep.dev/v1
 kind: Policy
 metadata: {name: memory-limits}
 spec:
-  message: Say how much memory the service may use, for example 256m
+  message: Set a memory limit for the service, such as 256m
   schema:
     properties:
       deploy:

@@ -1,9 +1,9 @@
-# A privileged container owns its host.
+# A privileged container has full control of its host.
 apiVersion: skep.dev/v1
 kind: Policy
 metadata: {name: nothing-privileged}
 spec:
-  message: Ask for the single capability with cap_add, or for the device with devices
+  message: Use cap_add or devices to request only the capabilities or devices that the service needs
   schema:
     properties:
       privileged: {const: false}

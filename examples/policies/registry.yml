@@ -1,4 +1,4 @@
-# Images come from one registry. A name without a registry means Docker Hub, so it is refused, too.
+# Allows only one registry. Image names without a registry refer to Docker Hub and are also rejected.
 apiVersion: skep.dev/v1
 kind: Policy
 metadata: {name: our-registry}

@@ -1,7 +1,7 @@
-# A service that must never run twice, and one that stops where no manager is heard.
+# A service that runs at most one task, and a service that stops when its node cannot reach a manager.
 #
 #   skep apply -f examples/singleton/stack.yml --wait
-#   skep service ps singleton_ledger      # while its host is cut off: until when the next one waits
+#   skep service ps singleton_ledger      # if its node is disconnected, shows when the replacement can start
 name: singleton
 
 services:

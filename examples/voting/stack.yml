@@ -1,9 +1,9 @@
-# Cats or dogs? Votes go from one page through a queue and a worker into the database, which another page counts.
+# The voting app. The voting page queues votes, a worker stores them in the database, and the results page counts them.
 #
-#   skep node update --label-add storage=yes HOST        # the host that keeps the votes
+#   skep node update --label-add storage=yes HOST        # the node that stores the votes
 #   skep apply -f examples/voting/stack.yml --wait
 #
-# Vote on port 5000 of any host and see the result on port 5001 of any other.
+# Vote on port 5000 of any node, and view the results on port 5001 of any node.
 version: "3.13"
 
 services:
@@ -34,7 +34,7 @@ services:
     image: ${POSTGRES_IMAGE:-postgres:15-alpine}
     environment:
       POSTGRES_USER: postgres
-      POSTGRES_PASSWORD: postgres         # what the images of the pages expect
+      POSTGRES_PASSWORD: postgres         # the app's images expect this password
     networks: [back]
     volumes: ["votes:/var/lib/postgresql/data"]
     healthcheck:

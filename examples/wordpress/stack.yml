@@ -1,9 +1,9 @@
 # WordPress and its database.
 #
-#   skep node update --label-add storage=yes HOST        # the host that keeps posts and uploads
+#   skep node update --label-add storage=yes HOST        # the node that stores posts and uploads
 #   skep apply -f examples/wordpress/stack.yml --wait
 #
-# The blog answers on port 8080 of every host.
+# The blog is published on port 8080 of every node.
 version: "3.13"
 
 services:
@@ -14,7 +14,7 @@ services:
       WORDPRESS_DB_USER: wordpress
       WORDPRESS_DB_NAME: wordpress
       WORDPRESS_DB_PASSWORD_FILE: /run/secrets/db_password
-      # Links lead to the host that was asked, whichever it was.
+      # Build links from the request's Host header, so that the blog works through any node.
       WORDPRESS_CONFIG_EXTRA: |
         define('WP_HOME', 'http://' . $$_SERVER['HTTP_HOST']);
         define('WP_SITEURL', WP_HOME);
@@ -28,7 +28,7 @@ services:
       test: [CMD-SHELL, "curl -fs http://127.0.0.1/wp-login.php || wget -q -O /dev/null http://127.0.0.1/wp-login.php"]
       interval: 2s
       timeout: 10s
-      retries: 15             # a database that is updated is away for a while
+      retries: 15             # tolerate database downtime during an update
     deploy:
       placement:
         constraints: [node.labels.storage == yes]

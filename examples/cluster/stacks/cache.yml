@@ -1,4 +1,4 @@
-# A stack within a document. Its Compose text is what would stand in a stack file.
+# A stack defined as a manifest. The spec has the same format as a Compose file.
 apiVersion: skep.dev/v1
 kind: Stack
 metadata:

@@ -20,16 +20,17 @@ import java.util.jar.JarFile;
 import java.util.jar.Manifest;
 
 /**
- * Changes in a folder's jars what keeps classes out of the JVM's cache, or brings in hundreds that
- * nobody needs. The argument is the folder.
+ * Patches the JARs in a directory so that the JVM can cache their classes and does not load
+ * hundreds of unused ones. Takes the directory as its only argument.
  *
  * <ul>
- *   <li>Signatures go: the JVM caches no class of a signed jar, and keeps the manifest's digest of
- *       every file on its heap. Nobody checks them on a class path.
- *   <li>BouncyCastle's providers of algorithms go: Netty makes them as soon as it sees the classes,
- *       900 others with them, for kinds of keys that skep does not use. Certificates are made
- *       without them.
- *   <li>picocli's classes get stack maps: those for Java 5 have none, and are not cached.
+ *   <li>Removes signatures. The JVM does not cache classes from signed JARs, and it keeps the
+ *       digest of every entry on the heap. Nothing checks the signers of JARs on the classpath.
+ *   <li>Removes the Bouncy Castle security providers. Netty instantiates them if they are present,
+ *       which loads 900 more classes for key types that skep does not use. Creating certificates
+ *       does not require the providers.
+ *   <li>Adds stack maps to picocli's classes. They are compiled for Java 5 and have no stack maps,
+ *       which prevents the JVM from caching them.
  * </ul>
  */
 final class Cacheable {
@@ -69,7 +70,7 @@ final class Cacheable {
     }
   }
 
-  /** The instructions stay as they are. */
+  /** Upgrades older classes to the Java 6 format with stack maps. The bytecode is unchanged. */
   private static void addStackMaps(Path jar, List<Path> classes) throws IOException {
     ClassTransform version =
         (out, part) ->
@@ -93,11 +94,11 @@ final class Cacheable {
     }
   }
 
-  /** None if there is no such folder. */
-  private static List<Path> list(Path folder, String glob) throws IOException {
+  /** Returns the entries that match the glob, or an empty list if the directory does not exist. */
+  private static List<Path> list(Path directory, String glob) throws IOException {
     List<Path> found = new ArrayList<>();
-    if (Files.exists(folder)) {
-      try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, glob)) {
+    if (Files.exists(directory)) {
+      try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, glob)) {
         files.forEach(found::add);
       }
     }

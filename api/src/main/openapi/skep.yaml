@@ -4,194 +4,213 @@ info:
   version: "1"
   summary: The native HTTP API of skepd.
   description: |
-    Served on the local socket (`/run/skep/skep.sock`; whoever may open it may manage the cluster) and, by managers, on
-    port 2377 with mutual TLS, to callers with a manager's certificate.
+    The API is served on the local Unix socket, `/run/skep/skep.sock`. Any user who can open the socket can manage the
+    cluster. Managers also serve the API on port 2377 with mutual TLS, to clients that present a manager certificate.
 
-    Reads show what the manager that answers has applied, which may be a moment behind; `fresh=true` asks the leader
-    first and fails without a quorum, and `change=REVISION` does so if this manager has not applied that commit yet. The header `Skep-Revision` names the revision that an answer shows; a watch
-    `after` it misses nothing.
+    Reads return the state of the manager that handles the request, which may lag slightly behind the leader. With
+    `fresh=true`, the manager first synchronizes with the leader, and the request fails if there is no quorum. With
+    `change=REVISION`, the manager synchronizes only if it has not applied that commit yet. The `Skep-Revision` response
+    header contains the revision of the returned state. A watch that starts `after` this revision misses no changes.
 
-    Every failure has an ErrorBody. Its `code` is for programs, its `message` for people. Statuses: 400 wrong request,
-    403 not allowed, 404 no such object or route, 409 refused by the state of the cluster, 410 history gone, 413 body too
-    large, 422 wrong manifest, 500 fault, 501 not supported yet, 503 no manager or no quorum here, or a manager that is
-    still loading the cluster's state, 504 outcome unknown or out of time.
+    Every error response has an `ErrorResponse` body with a machine-readable `code` and a human-readable `message`. The
+    API uses these status codes for errors:
 
-    Fields are only ever added; ignore those that you do not know. Secrets are never sent.
+    - 400: The request is invalid.
+    - 403: The request is not allowed.
+    - 404: The object or route does not exist.
+    - 409: The request conflicts with the cluster state.
+    - 410: The requested revision is no longer in the history.
+    - 413: The request body is too large.
+    - 422: A manifest is invalid.
+    - 500: An internal error occurred.
+    - 501: The feature is not supported yet.
+    - 503: This node is not a manager, has no quorum, or is still loading the cluster state.
+    - 504: The request timed out, or its outcome is unknown.
+
+    Fields may be added but are never removed, so clients must ignore unknown fields. The content of secrets is never
+    returned.
   license:
     name: Apache-2.0
     identifier: Apache-2.0
 servers:
   - url: http://localhost/skep/v1
-    description: on the Unix socket; any host name will do
+    description: The local Unix socket. The hostname is ignored.
 tags:
   - name: swarm
-    description: This node's membership; every node answers.
+    description: Manage this node's cluster membership. Available on every node.
   - name: stacks
   - name: services
   - name: containers
-    description: Ways into the containers of tasks, whichever node they run on. Each use is in the manager's log.
+    description: Access the containers of tasks on any node. Every access is recorded in the manager's daemon log.
   - name: nodes
   - name: usage
-    description: Processors, memory and network. Each node measures its tasks every 10 s and keeps an hour of it.
+    description: >-
+      Monitor CPU, memory, and network usage. Each node samples its tasks every 10 seconds and keeps one hour of
+      history.
   - name: sets
-    description: Everything that manifests describe, applied at once, and the settings of the cluster.
+    description: Apply a set of manifests atomically, and inspect the cluster settings.
   - name: networks
   - name: secrets
   - name: configs
   - name: policies
   - name: notifications
   - name: registries
-    description: Logins with which nodes fetch images.
+    description: Manage the registry credentials that nodes use to pull images.
   - name: watch
   - name: logs
 paths:
   /info:
     get:
       tags: [swarm]
-      operationId: info
-      summary: Where this daemon and its cluster stand
+      operationId: getInfo
+      summary: Get daemon and cluster information
       responses:
         "200":
-          description: What there is
+          description: The daemon status.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/DaemonInfo" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /swarm/init:
     post:
       tags: [swarm]
-      operationId: swarmInit
-      summary: Make a new cluster with this node as its first manager
+      operationId: initSwarm
+      summary: Initialize a new cluster
+      description: Creates a cluster with this node as its first manager.
       requestBody:
         required: true
         content:
           application/json:
-            schema: { $ref: "#/components/schemas/SwarmInit" }
+            schema: { $ref: "#/components/schemas/SwarmInitRequest" }
       responses:
         "200":
-          description: Done
+          description: The cluster was created.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/SwarmInitDone" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/SwarmInitRequestResponse" }
+        default: { $ref: "#/components/responses/Error" }
   /swarm/join:
     post:
       tags: [swarm]
-      operationId: swarmJoin
-      summary: "Join a cluster; the token decides as what"
+      operationId: joinSwarm
+      summary: Join an existing cluster
+      description: The join token determines whether the node joins as a worker or as a manager.
       requestBody:
         required: true
         content:
           application/json:
-            schema: { $ref: "#/components/schemas/SwarmJoin" }
+            schema: { $ref: "#/components/schemas/SwarmJoinRequest" }
       responses:
         "200":
-          description: Done
+          description: The node joined the cluster.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/SwarmJoinDone" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/SwarmJoinRequestResponse" }
+        default: { $ref: "#/components/responses/Error" }
   /swarm/leave:
     post:
       tags: [swarm]
-      operationId: swarmLeave
+      operationId: leaveSwarm
       summary: Leave the cluster
       requestBody:
         required: true
         content:
           application/json:
-            schema: { $ref: "#/components/schemas/SwarmLeave" }
+            schema: { $ref: "#/components/schemas/SwarmLeaveRequest" }
       responses:
         "200":
-          description: Done
+          description: The node left the cluster.
           content:
             application/json:
               schema: { type: object }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /swarm/join-token:
     get:
       tags: [swarm]
-      operationId: joinToken
-      summary: "The token with which nodes join; managers only"
+      operationId: getJoinToken
+      summary: Get a join token
+      description: Available on managers only.
       parameters:
         - name: role
           in: query
-          description: worker (by default) or manager
+          description: "The role that the token grants: `worker` (the default) or `manager`."
           schema: { type: string, enum: [worker, manager] }
       responses:
         "200":
-          description: What there is
+          description: The join token.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/JoinToken" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
     post:
       tags: [swarm]
       operationId: rotateJoinToken
-      summary: "Make a new token; the old one becomes worthless"
+      summary: Rotate a join token
+      description: Creates a new token and invalidates the old one.
       requestBody:
         required: true
         content:
           application/json:
-            schema: { $ref: "#/components/schemas/JoinTokenRotate" }
+            schema: { $ref: "#/components/schemas/JoinTokenRotateRequest" }
       responses:
         "200":
-          description: Done
+          description: The new join token.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/JoinToken" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /stacks:
     get:
       tags: [stacks]
-      operationId: stacks
-      summary: All stacks
+      operationId: listStacks
+      summary: List stacks
       parameters:
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The list of stacks.
           content:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/StackView" } }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /stacks/{name}:
     get:
       tags: [stacks]
-      operationId: stack
-      summary: A stack with its text
+      operationId: inspectStack
+      summary: Inspect a stack
       parameters:
         - name: name
           in: path
           required: true
-          description: Name of the stack
+          description: The name of the stack.
           schema: { type: string }
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The stack and its manifest.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/StackViewDetail" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
     post:
       tags: [stacks]
-      operationId: apply
-      summary: Make a stack what its files say, all of it or nothing
-      description: |
-        Applying the same again changes nothing. What the files no longer have is removed, unless `noPrune` is set. With
-        `dryRun` the answer is the plan: every change, field by field. At most 32 MiB.
+      operationId: applyStack
+      summary: Create or update a stack
+      description: >-
+        Applies the stack's files atomically. Applying the same files again changes nothing. Objects that are no longer
+        in the files are removed unless `noPrune` is set. With `dryRun`, the response lists every change field by field,
+        and nothing is applied. The request body is limited to 32 MiB.
       parameters:
         - name: name
           in: path
           required: true
-          description: Name of the stack
+          description: The name of the stack.
           schema: { type: string }
       requestBody:
         required: true
@@ -200,352 +219,368 @@ paths:
             schema: { $ref: "#/components/schemas/ApplyRequest" }
       responses:
         "200":
-          description: Done
+          description: The changes that were applied, or that would be applied in a dry run.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/Changes" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
     delete:
       tags: [stacks]
       operationId: removeStack
-      summary: Remove a stack with all that came out of it
+      summary: Remove a stack
+      description: Removes the stack and all objects that belong to it.
       parameters:
         - name: name
           in: path
           required: true
-          description: Name of the stack
+          description: The name of the stack.
           schema: { type: string }
       responses:
         "200":
-          description: Done
+          description: The stack was removed.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/Changes" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
   /stacks/{name}/revisions:
     get:
       tags: [stacks]
-      operationId: stackRevisions
-      summary: What a stack was, oldest first
-      description: |
-        The last 10 changes, fewer if their texts are large. Applying what is so already makes no revision.
+      operationId: listStackRevisions
+      summary: List the revisions of a stack
+      description: >-
+        Returns the last 10 revisions, or fewer if their manifests are large. An apply that changes nothing does not
+        create a revision.
       parameters:
         - name: name
           in: path
           required: true
-          description: Name of the stack
+          description: The name of the stack.
           schema: { type: string }
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The list of revisions, oldest first.
           content:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/StackViewRevision" } }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /stacks/{name}/rollback:
     post:
       tags: [stacks]
       operationId: rollbackStack
-      summary: Make a stack what it was, all of it or nothing
-      description: |
-        Its services, networks and the contents of its secrets and configs become those of the revision, as a new
-        revision. Refused if the revision is not kept any more.
+      summary: Roll back a stack
+      description: >-
+        Atomically restores the stack's services and networks, and the content of its secrets and configs, from an
+        earlier revision. The rollback creates a new revision. The request is rejected if the target revision is no
+        longer in the history.
       parameters:
         - name: name
           in: path
           required: true
-          description: Name of the stack
+          description: The name of the stack.
           schema: { type: string }
       requestBody:
         required: true
         content:
           application/json:
-            schema: { $ref: "#/components/schemas/StackViewRollback" }
+            schema: { $ref: "#/components/schemas/StackViewRollbackRequest" }
       responses:
         "200":
-          description: Done
+          description: The changes that were applied, or that would be applied in a dry run.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/Changes" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
   /stacks/{name}/services:
     get:
       tags: [stacks]
-      operationId: stackServices
-      summary: The services of a stack
+      operationId: listStackServices
+      summary: List the services of a stack
       parameters:
         - name: name
           in: path
           required: true
-          description: Name of the stack
+          description: The name of the stack.
           schema: { type: string }
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
         - name: change
           in: query
-          description: "Revision of a commit that changed the service: `outcome` then says what became of that"
+          description: >-
+            The revision of a commit that changed the service. The `outcome` field then reports the result of that
+            change.
           schema: { type: integer, format: int64 }
         - name: scaling
           in: query
-          description: "With `change`: whether only a number of tasks was asked for, also if there were as many already"
+          description: >-
+            Treat the commit in `change` as a scale request, even if the service already had the requested number of
+            replicas.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The list of services.
           content:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/ServiceView" } }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /stacks/{name}/tasks:
     get:
       tags: [stacks]
-      operationId: stackTasks
-      summary: The tasks of a stack
+      operationId: listStackTasks
+      summary: List the tasks of a stack
       parameters:
         - name: name
           in: path
           required: true
-          description: Name of the stack
+          description: The name of the stack.
           schema: { type: string }
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The list of tasks.
           content:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/TaskView" } }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /services:
     get:
       tags: [services]
-      operationId: services
-      summary: All services
+      operationId: listServices
+      summary: List services
       parameters:
         - name: stack
           in: query
-          description: Only those of this stack
+          description: Return only the services of this stack.
           schema: { type: string }
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The list of services.
           content:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/ServiceView" } }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
     post:
       tags: [services]
       operationId: createService
-      summary: Make a service that belongs to no stack's files
+      summary: Create a service
+      description: Creates a standalone service, which is not defined in any stack's files.
       requestBody:
         required: true
         content:
           application/json:
-            schema: { $ref: "#/components/schemas/ServiceViewNew" }
+            schema: { $ref: "#/components/schemas/ServiceViewCreateRequest" }
       responses:
         "200":
-          description: Done
+          description: The service was created.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/Changes" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
   /services/{ref}:
     get:
       tags: [services]
-      operationId: service
-      summary: A service with its spec
+      operationId: inspectService
+      summary: Inspect a service
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id, unique beginning of it, or name
+          description: The ID, unique ID prefix, or name of the service.
           schema: { type: string }
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
         - name: change
           in: query
-          description: "Revision of a commit that changed the service: `outcome` then says what became of that"
+          description: >-
+            The revision of a commit that changed the service. The `outcome` field then reports the result of that
+            change.
           schema: { type: integer, format: int64 }
         - name: scaling
           in: query
-          description: "With `change`: whether only a number of tasks was asked for, also if there were as many already"
+          description: >-
+            Treat the commit in `change` as a scale request, even if the service already had the requested number of
+            replicas.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The service and its spec.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/ServiceViewDetail" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
     patch:
       tags: [services]
       operationId: updateService
-      summary: "Change a service; the change is made to what it is when it is committed"
+      summary: Update a service
+      description: The update is applied to the spec that the service has at commit time.
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id, unique beginning of it, or name
+          description: The ID, unique ID prefix, or name of the service.
           schema: { type: string }
       requestBody:
         required: true
         content:
           application/json:
-            schema: { $ref: "#/components/schemas/ServiceViewChange" }
+            schema: { $ref: "#/components/schemas/ServiceViewUpdateRequest" }
       responses:
         "200":
-          description: Done
+          description: The service was updated.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/Changes" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
     delete:
       tags: [services]
       operationId: removeService
-      summary: "Remove a service; its tasks stop in the background"
+      summary: Remove a service
+      description: The service's tasks are stopped in the background.
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id, unique beginning of it, or name
+          description: The ID, unique ID prefix, or name of the service.
           schema: { type: string }
       responses:
         "200":
-          description: Done
+          description: The service was removed.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/Changes" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
   /services/{ref}/tasks:
     get:
       tags: [services]
-      operationId: serviceTasks
-      summary: The tasks of a service, ended ones included
+      operationId: listServiceTasks
+      summary: List the tasks of a service
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id, unique beginning of it, or name
+          description: The ID, unique ID prefix, or name of the service.
           schema: { type: string }
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The list of tasks, including terminated tasks.
           content:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/TaskView" } }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /services/{ref}/scale:
     post:
       tags: [services]
-      operationId: scale
-      summary: Change the number of replicas
+      operationId: scaleService
+      summary: Scale a service
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id, unique beginning of it, or name
+          description: The ID, unique ID prefix, or name of the service.
           schema: { type: string }
       requestBody:
         required: true
         content:
           application/json:
-            schema: { $ref: "#/components/schemas/ServiceViewScale" }
+            schema: { $ref: "#/components/schemas/ServiceViewScaleRequest" }
       responses:
         "200":
-          description: Done
+          description: The service was scaled.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/ServiceViewScaled" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ServiceViewScaleResponse" }
+        default: { $ref: "#/components/responses/Error" }
   /services/{ref}/rollback:
     post:
       tags: [services]
       operationId: rollbackService
-      summary: Make a service what it was before its last change
+      summary: Roll back a service to its previous spec
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id, unique beginning of it, or name
+          description: The ID, unique ID prefix, or name of the service.
           schema: { type: string }
       responses:
         "200":
-          description: Done
+          description: The rollback was committed.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/Changes" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
   /tasks:
     get:
       tags: [services]
-      operationId: tasks
-      summary: All tasks, or those of a node
+      operationId: listTasks
+      summary: List tasks
       parameters:
         - name: node
           in: query
-          description: "Only those on this node; `self` is the one that answers"
+          description: Return only the tasks on this node. Use `self` for the node that handles the request.
           schema: { type: string }
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The list of tasks.
           content:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/TaskView" } }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /tasks/{ref}:
     get:
       tags: [services]
-      operationId: task
-      summary: A task, by its id or a unique beginning of it
+      operationId: inspectTask
+      summary: Inspect a task
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id, unique beginning of it, or name
+          description: The ID or unique ID prefix of the task.
           schema: { type: string }
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The task.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/TaskView" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /tasks/{ref}/exec:
     post:
       tags: [containers]
-      operationId: prepareCommand
-      summary: Prepare a command in the container of a task; it runs when its connection is opened
+      operationId: createExec
+      summary: Create an exec instance
+      description: >-
+        Prepares a command to run in a task's container. The command starts when a client opens its connection.
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id of the task
+          description: The ID of the task.
           schema: { type: string }
       requestBody:
         required: true
@@ -554,261 +589,272 @@ paths:
             schema: { $ref: "#/components/schemas/ExecRequest" }
       responses:
         "200":
-          description: Done
+          description: The exec instance was created.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/ExecView" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /tasks/{ref}/exec/{exec}:
     get:
       tags: [containers]
-      operationId: command
-      summary: A command, and its exit code when it has ended
+      operationId: inspectExec
+      summary: Inspect an exec instance
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id of the task
+          description: The ID of the task.
           schema: { type: string }
         - name: exec
           in: path
           required: true
-          description: Id of the command
+          description: The ID of the exec instance.
           schema: { type: string }
       responses:
         "200":
-          description: What there is
+          description: The status of the command, including its exit code if it has exited.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/ExecView" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /tasks/{ref}/exec/{exec}/start:
     post:
       tags: [containers]
-      operationId: startCommand
-      summary: Run a prepared command; request, answer and the connection after it are those of Docker's `POST /exec/{id}/start`
+      operationId: startExec
+      summary: Start an exec instance
+      description: >-
+        The request, the response, and the resulting stream are the same as for `POST /exec/{id}/start` in the Docker
+        Engine API.
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id of the task
+          description: The ID of the task.
           schema: { type: string }
         - name: exec
           in: path
           required: true
-          description: Id of the command
+          description: The ID of the exec instance.
           schema: { type: string }
       responses:
         "101":
-          description: Bytes go both ways from now on
-        default: { $ref: "#/components/responses/Failure" }
+          description: The connection was upgraded to a bidirectional stream.
+        default: { $ref: "#/components/responses/Error" }
   /node/exec/{exec}/start:
     post:
       tags: [containers]
-      operationId: startOwnCommand
-      summary: |
-        The same for a command in a container of this node, on workers, too. If the connection ends before a command that has a
-        terminal, the command gets SIGHUP, as does what is in the foreground of the terminal, and 10 s later SIGKILL
+      operationId: startLocalExec
+      summary: Start an exec instance on this node
+      description: >-
+        Starts a command in a container on this node. Also available on workers. If the connection closes while a
+        command with a terminal is still running, the command and the terminal's foreground processes receive SIGHUP,
+        followed by SIGKILL after 10 seconds.
       parameters:
         - name: exec
           in: path
           required: true
-          description: Id of the command
+          description: The ID of the exec instance.
           schema: { type: string }
       responses:
         "101":
-          description: Bytes go both ways from now on
-        default: { $ref: "#/components/responses/Failure" }
+          description: The connection was upgraded to a bidirectional stream.
+        default: { $ref: "#/components/responses/Error" }
   /tasks/{ref}/exec/{exec}/terminal:
     get:
       tags: [containers]
-      operationId: openTerminal
-      summary: Run a prepared command that has a terminal, for browsers; a WebSocket whose messages are what is typed and written
+      operationId: openExecTerminal
+      summary: Start an exec instance over a WebSocket
+      description: >-
+        Starts a command that has a terminal. The WebSocket messages carry the terminal's input and output. This
+        endpoint is intended for browsers.
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id of the task
+          description: The ID of the task.
           schema: { type: string }
         - name: exec
           in: path
           required: true
-          description: Id of the command
+          description: The ID of the exec instance.
           schema: { type: string }
         - name: h
           in: query
           required: true
-          description: Rows
+          description: The height of the terminal, in rows.
           schema: { type: integer }
         - name: w
           in: query
           required: true
-          description: Columns
+          description: The width of the terminal, in columns.
           schema: { type: integer }
       responses:
         "101":
-          description: Messages go both ways from now on
-        default: { $ref: "#/components/responses/Failure" }
+          description: The connection was upgraded to a WebSocket.
+        default: { $ref: "#/components/responses/Error" }
   /tasks/{ref}/exec/{exec}/resize:
     post:
       tags: [containers]
-      operationId: resizeTerminal
-      summary: Tell a command how large its terminal is
+      operationId: resizeExec
+      summary: Resize the terminal of an exec instance
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id of the task
+          description: The ID of the task.
           schema: { type: string }
         - name: exec
           in: path
           required: true
-          description: Id of the command
+          description: The ID of the exec instance.
           schema: { type: string }
         - name: h
           in: query
           required: true
-          description: Rows
+          description: The height of the terminal, in rows.
           schema: { type: integer }
         - name: w
           in: query
           required: true
-          description: Columns
+          description: The width of the terminal, in columns.
           schema: { type: integer }
       responses:
         "200":
-          description: Done
-        default: { $ref: "#/components/responses/Failure" }
+          description: The terminal was resized.
+        default: { $ref: "#/components/responses/Error" }
   /tasks/{ref}/forward:
     post:
       tags: [containers]
-      operationId: connectToPort
-      summary: Connect to a port inside the container of a task, published or not
+      operationId: forwardPort
+      summary: Connect to a port in a task's container
+      description: The port does not have to be published.
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id of the task
+          description: The ID of the task.
           schema: { type: string }
         - name: port
           in: query
           required: true
-          description: The port in the container
+          description: The port in the container.
           schema: { type: integer }
       responses:
         "101":
-          description: Bytes go both ways from now on
-        default: { $ref: "#/components/responses/Failure" }
+          description: The connection was upgraded to a bidirectional stream.
+        default: { $ref: "#/components/responses/Error" }
   /tasks/{ref}/archive:
     head:
       tags: [containers]
-      operationId: statFiles
-      summary: Whether there is something at a path; the headers are those of Docker's API
+      operationId: statArchivePath
+      summary: Get information about a path in a task's container
+      description: The response headers are the same as in the Docker Engine API.
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id of the task
+          description: The ID of the task.
           schema: { type: string }
         - name: path
           in: query
           required: true
-          description: Where in the container
+          description: The path in the container.
           schema: { type: string }
       responses:
         "200":
-          description: There is
-        default: { $ref: "#/components/responses/Failure" }
+          description: The path exists.
+        default: { $ref: "#/components/responses/Error" }
     get:
       tags: [containers]
-      operationId: readFiles
-      summary: A file, or a folder with all that is in it, as an archive of tar
+      operationId: getArchive
+      summary: Download a file or directory from a task's container
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id of the task
+          description: The ID of the task.
           schema: { type: string }
         - name: path
           in: query
           required: true
-          description: Where in the container
+          description: The path in the container.
           schema: { type: string }
       responses:
         "200":
-          description: What there is
+          description: A tar archive of the file or directory.
           content: { application/x-tar: {} }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
     put:
       tags: [containers]
-      operationId: writeFiles
-      summary: Unpack an archive of tar into a folder
+      operationId: putArchive
+      summary: Extract a tar archive to a directory in a task's container
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id of the task
+          description: The ID of the task.
           schema: { type: string }
         - name: path
           in: query
           required: true
-          description: Where in the container
+          description: The path in the container.
           schema: { type: string }
       requestBody:
         required: true
         content: { application/x-tar: {} }
       responses:
         "200":
-          description: Done
-        default: { $ref: "#/components/responses/Failure" }
+          description: The archive was extracted.
+        default: { $ref: "#/components/responses/Error" }
   /nodes:
     get:
       tags: [nodes]
-      operationId: nodes
-      summary: All nodes
+      operationId: listNodes
+      summary: List nodes
       parameters:
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The list of nodes.
           content:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/NodeView" } }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /nodes/{ref}:
     get:
       tags: [nodes]
-      operationId: node
-      summary: "A node; `self` is the one that answers"
+      operationId: inspectNode
+      summary: Inspect a node
+      description: Use `self` as the reference to inspect the node that handles the request.
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id, unique beginning of it, or name
+          description: The ID, unique ID prefix, or hostname of the node.
           schema: { type: string }
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The node.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/NodeViewDetail" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
     patch:
       tags: [nodes]
       operationId: updateNode
-      summary: Change availability or labels of a node
+      summary: Update the role, availability, or labels of a node
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id, unique beginning of it, or name
+          description: The ID, unique ID prefix, or hostname of the node.
           schema: { type: string }
       requestBody:
         required: true
@@ -817,82 +863,83 @@ paths:
             schema: { $ref: "#/components/schemas/NodeViewPatch" }
       responses:
         "200":
-          description: Done
+          description: The node was updated.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/NodeView" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
     delete:
       tags: [nodes]
       operationId: removeNode
-      summary: Take a node out of the cluster
+      summary: Remove a node from the cluster
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id, unique beginning of it, or name
+          description: The ID, unique ID prefix, or hostname of the node.
           schema: { type: string }
         - name: force
           in: query
-          description: "Also when it is not down; never a manager"
+          description: Remove the node even if it is not down. Managers cannot be removed.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: Done
+          description: The node was removed.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/Changes" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
   /sets:
     get:
       tags: [sets]
-      operationId: sets
-      summary: What was applied as sets of manifests
+      operationId: listApplySets
+      summary: List apply sets
       parameters:
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The list of apply sets.
           content:
             application/json:
-              schema: { type: array, items: { $ref: "#/components/schemas/SetView" } }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { type: array, items: { $ref: "#/components/schemas/ApplySetView" } }
+        default: { $ref: "#/components/responses/Error" }
   /sets/{name}:
     get:
       tags: [sets]
-      operationId: set
-      summary: A set of manifests
+      operationId: inspectApplySet
+      summary: Inspect an apply set
       parameters:
         - name: name
           in: path
           required: true
-          description: Name of the set
+          description: The name of the apply set.
           schema: { type: string }
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The apply set.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/SetView" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ApplySetView" }
+        default: { $ref: "#/components/responses/Error" }
     post:
       tags: [sets]
       operationId: applySet
-      summary: Make the cluster as manifests say, all of it or nothing
-      description: |
-        Applying the same again changes nothing. At most 16 MiB.
+      summary: Apply a set of manifests
+      description: >-
+        Applies all manifests atomically. Applying the same manifests again changes nothing. The request body is limited
+        to 32 MiB.
       parameters:
         - name: name
           in: path
           required: true
-          description: Name of the set
+          description: The name of the apply set.
           schema: { type: string }
       requestBody:
         required: true
@@ -901,366 +948,373 @@ paths:
             schema: { $ref: "#/components/schemas/ApplyRequest" }
       responses:
         "200":
-          description: Done
+          description: The changes that were applied, or that would be applied in a dry run.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/Changes" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
   /sets/{name}/removal:
     post:
       tags: [sets]
-      operationId: removeFromSet
-      summary: Take back what manifests brought
+      operationId: deleteApplySetObjects
+      summary: Delete objects that an apply set created
       parameters:
         - name: name
           in: path
           required: true
-          description: Name of the set
+          description: The name of the apply set.
           schema: { type: string }
       requestBody:
         required: true
         content:
           application/json:
-            schema: { $ref: "#/components/schemas/SetRemoval" }
+            schema: { $ref: "#/components/schemas/ApplySetDeleteRequest" }
       responses:
         "200":
-          description: Done
+          description: The changes that were applied, or that would be applied in a dry run.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/Changes" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
   /cluster:
     get:
       tags: [sets]
-      operationId: cluster
-      summary: The settings of the cluster
+      operationId: inspectCluster
+      summary: Inspect the cluster settings
       parameters:
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The cluster settings.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/ClusterView" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /networks:
     get:
       tags: [networks]
-      operationId: networks
-      summary: All networks
+      operationId: listNetworks
+      summary: List networks
       parameters:
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The list of networks.
           content:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/NetworkView" } }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
     post:
       tags: [networks]
       operationId: createNetwork
-      summary: Make a network that belongs to no stack's files
+      summary: Create a network
+      description: Creates a standalone network, which is not defined in any stack's files.
       requestBody:
         required: true
         content:
           application/json:
-            schema: { $ref: "#/components/schemas/NetworkViewNew" }
+            schema: { $ref: "#/components/schemas/NetworkViewCreateRequest" }
       responses:
         "200":
-          description: Done
+          description: The network was created.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/Changes" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
   /networks/{ref}:
     get:
       tags: [networks]
-      operationId: network
-      summary: A network
+      operationId: inspectNetwork
+      summary: Inspect a network
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id of the network, the beginning of it that no other has, or its name
+          description: The ID, unique ID prefix, or name of the network.
           schema: { type: string }
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The network.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/NetworkView" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
     delete:
       tags: [networks]
       operationId: removeNetwork
-      summary: Remove a network that nothing uses
+      summary: Remove a network
+      description: The network must not be in use.
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id, unique beginning of it, or name
+          description: The ID, unique ID prefix, or name of the network.
           schema: { type: string }
       responses:
         "200":
-          description: Done
+          description: The network was removed.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/Changes" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
   /secrets:
     get:
       tags: [secrets]
-      operationId: secrets
-      summary: All secrets
+      operationId: listSecrets
+      summary: List secrets
       parameters:
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The list of secrets.
           content:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/PayloadView" } }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
     post:
       tags: [secrets]
       operationId: createSecret
-      summary: Make a secret that belongs to no stack's files
+      summary: Create a secret
+      description: Creates a standalone secret, which is not defined in any stack's files.
       requestBody:
         required: true
         content:
           application/json:
-            schema: { $ref: "#/components/schemas/PayloadViewNew" }
+            schema: { $ref: "#/components/schemas/PayloadViewCreateRequest" }
       responses:
         "200":
-          description: Done
+          description: The secret was created.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/Changes" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
   /secrets/{ref}:
     get:
       tags: [secrets]
-      operationId: secret
-      summary: A secret without its content
+      operationId: inspectSecret
+      summary: Inspect a secret
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id of the secret, the beginning of it that no other has, or its name
+          description: The ID, unique ID prefix, or name of the secret.
           schema: { type: string }
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The secret, without its content.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/PayloadView" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
     delete:
       tags: [secrets]
       operationId: removeSecret
-      summary: Remove a secret that nothing uses
+      summary: Remove a secret
+      description: The secret must not be in use.
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id, unique beginning of it, or name
+          description: The ID, unique ID prefix, or name of the secret.
           schema: { type: string }
       responses:
         "200":
-          description: Done
+          description: The secret was removed.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/Changes" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
   /configs:
     get:
       tags: [configs]
-      operationId: configs
-      summary: All configs
+      operationId: listConfigs
+      summary: List configs
       parameters:
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The list of configs.
           content:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/PayloadView" } }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
     post:
       tags: [configs]
       operationId: createConfig
-      summary: Make a config that belongs to no stack's files
+      summary: Create a config
+      description: Creates a standalone config, which is not defined in any stack's files.
       requestBody:
         required: true
         content:
           application/json:
-            schema: { $ref: "#/components/schemas/PayloadViewNew" }
+            schema: { $ref: "#/components/schemas/PayloadViewCreateRequest" }
       responses:
         "200":
-          description: Done
+          description: The config was created.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/Changes" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
   /configs/{ref}:
     get:
       tags: [configs]
-      operationId: config
-      summary: A config with its content
+      operationId: inspectConfig
+      summary: Inspect a config
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id of the config, the beginning of it that no other has, or its name
+          description: The ID, unique ID prefix, or name of the config.
           schema: { type: string }
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The config and its content.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/PayloadViewConfig" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
     delete:
       tags: [configs]
       operationId: removeConfig
-      summary: Remove a config that nothing uses
+      summary: Remove a config
+      description: The config must not be in use.
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id, unique beginning of it, or name
+          description: The ID, unique ID prefix, or name of the config.
           schema: { type: string }
       responses:
         "200":
-          description: Done
+          description: The config was removed.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/Changes" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
   /policies:
     get:
       tags: [policies]
-      operationId: policies
-      summary: "All policies, with what breaks them"
+      operationId: listPolicies
+      summary: List policies
       parameters:
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The list of policies and their violations.
           content:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/PolicyView" } }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /policies/{ref}:
     get:
       tags: [policies]
-      operationId: policy
-      summary: "A policy, with what breaks it"
+      operationId: inspectPolicy
+      summary: Inspect a policy
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id of the policy, the beginning of it that no other has, or its name
+          description: The ID, unique ID prefix, or name of the policy.
           schema: { type: string }
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The policy and its violations.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/PolicyView" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /notifications:
     get:
       tags: [notifications]
-      operationId: notifications
-      summary: "All notifications, with how they fare"
+      operationId: listNotifications
+      summary: List notifications
       parameters:
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The list of notifications and their delivery status.
           content:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/NotificationView" } }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /notifications/{ref}:
     get:
       tags: [notifications]
-      operationId: notification
-      summary: "A notification, with how it fares"
+      operationId: inspectNotification
+      summary: Inspect a notification
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id of the notification, the beginning of it that no other has, or its name
+          description: The ID, unique ID prefix, or name of the notification.
           schema: { type: string }
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The notification and its delivery status.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/NotificationView" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /registries:
     get:
       tags: [registries]
-      operationId: registries
-      summary: "All logins at registries, without their passwords"
+      operationId: listRegistryLogins
+      summary: List registry logins
       parameters:
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The list of logins, without passwords.
           content:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/RegistryView" } }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
     post:
       tags: [registries]
-      operationId: loginAtRegistry
-      summary: "Give the cluster a login, or another one, for all images of a registry"
+      operationId: registryLogin
+      summary: Store credentials for a registry
+      description: Stores or replaces the credentials that the cluster uses for all images from a registry.
       requestBody:
         required: true
         content:
@@ -1268,217 +1322,240 @@ paths:
             schema: { $ref: "#/components/schemas/RegistryViewLogin" }
       responses:
         "200":
-          description: Done
+          description: The credentials were stored.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/Changes" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
   /registries/{ref}:
     delete:
       tags: [registries]
-      operationId: logoutOfRegistry
-      summary: "Forget all logins at a registry, also those that came with services"
+      operationId: registryLogout
+      summary: Remove the credentials for a registry
+      description: Removes all credentials for the registry, including those that were sent with services.
       parameters:
         - name: ref
           in: path
           required: true
-          description: "The registry, for example `registry.example.com:5000`"
+          description: The registry address, for example `registry.example.com:5000`.
           schema: { type: string }
       responses:
         "200":
-          description: Done
+          description: The credentials were removed.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/Changes" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
   /events:
     get:
       tags: [watch]
-      operationId: events
-      summary: "The events that are kept, oldest first: all, or those about an object and what belongs to it"
+      operationId: listEvents
+      summary: List events
+      description: Returns all retained events, or only the events for one object and the objects that belong to it.
       parameters:
         - name: kind
           in: query
-          description: "Only those about an object of this kind; together with `ref`"
+          description: The kind of the object to return events for. Requires `ref`.
           schema: { type: string, enum: [service, stack, node, task, network, secret, config, set, cluster] }
         - name: ref
           in: query
-          description: "Which object of that kind: id, unique beginning of it, or name; together with `kind`"
+          description: The ID, unique ID prefix, or name of the object to return events for. Requires `kind`.
           schema: { type: string }
         - name: fresh
           in: query
-          description: Whether to ask the leader first
+          description: Synchronize with the leader before reading, so that the response is up to date.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: The list of events, oldest first.
           content:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/WatchEntry" } }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /watch:
     get:
       tags: [watch]
       operationId: watch
-      summary: Every change as it happens, and why
+      summary: Stream changes to the cluster state
       description: |
-        Server-sent events. `event: change` carries a WatchEntry; an `id` stands on the last entry of each commit and is its
-        revision, by which a watch resumes (`after`, or the header `Last-Event-ID`). `event: compacted` says that the history
-        does not reach back so far (`message`, and in `oldest` the earliest revision to begin after) and ends the stream.
-        Comments are signs of life. A client that reads too slowly is cut off and may resume.
-        With `objects` the watch is for clients that keep the lists of nodes, services, stacks and tasks: `event: objects`
-        carries a list of ViewChange for all that happened in a moment, and of the words only events are left, of one moment the
-        last 500. A moment is a quarter of a second; it is longer for a client that reads slowly, which so skips what has
-        passed. One that reads nothing for a minute is cut off. `event: ping` is a sign of life, every 15 seconds, which
-        browsers show to pages as they do not show comments. What comes after the lists' `Skep-Revision` brings them up to
-        date, also where a part of it is known already.
-        A request for a WebSocket gets the same events in its messages, some whole ones in each: as text, or compressed as
-        bytes (RFC 1951, complete in each message). Browsers open only six connections to a host for streams. A page must
-        come from the host that it asks.
+        Streams changes as server-sent events. The stream contains these event types:
+
+        - `change` contains a `WatchEntry`. The last entry of each commit has an `id`, which is the revision of the
+          commit. To resume a watch, pass that revision in `after` or in the `Last-Event-ID` header.
+        - `compacted` means that the requested revision is no longer in the history, and ends the stream. It contains a
+          `message` and, in `oldest`, the earliest revision that can be used for `after`.
+
+        The server sends comments as keep-alives. A client that reads too slowly is disconnected and can resume the
+        watch.
+
+        Set `objects=true` to keep local lists of nodes, services, stacks, and tasks up to date. In this mode, changes
+        are sent in batches:
+
+        - `objects` contains a list of `ViewChange` for all changes in one batch.
+        - `change` is sent only for cluster events, and only for the last 500 in each batch.
+        - `ping` is sent as a keep-alive every 15 seconds, because browsers do not expose comments to scripts.
+
+        A batch covers 250 ms. A slow client receives longer batches and therefore skips intermediate states. A client
+        that reads nothing for a minute is disconnected. To update lists that were fetched earlier, watch after their
+        `Skep-Revision`. It is safe to apply changes that the lists already include.
+
+        The same events are available over a WebSocket, which avoids the browser limit of six connections per host. Each
+        message contains one or more complete events, either as text or as binary data that is compressed per message
+        with DEFLATE (RFC 1951). Cross-origin WebSocket requests are rejected.
       parameters:
         - name: objects
           in: query
-          description: Whether to tell what is different in the objects themselves
+          description: Send field-level changes to nodes, services, stacks, and tasks.
           schema: { type: boolean, default: false }
         - name: after
           in: query
-          description: "A revision; by default the present one"
+          description: Send the changes after this revision. Defaults to the current revision.
           schema: { type: integer, format: int64, minimum: 0 }
       responses:
         "200":
-          description: What there is
+          description: A stream of server-sent events.
           content:
             text/event-stream:
               schema: { $ref: "#/components/schemas/WatchEntry" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /logs:
     get:
       tags: [logs]
-      operationId: logs
-      summary: What tasks write, on all nodes, in the order of time
+      operationId: getLogs
+      summary: Get task logs
       description: |
-        Server-sent events. `event: line` carries a TaskLine; `event: missing` says what cannot be read and why, and the rest
-        goes on. Without `follow` the stream ends with the last line. Comments are signs of life. The logs are read no faster
-        than the client reads. A request for a WebSocket gets the same events in its messages, as with `/watch`.
+        Streams the logs of tasks on all nodes as server-sent events, in timestamp order. The stream contains these
+        event types:
+
+        - `line` contains a `TaskLogLine`.
+        - `missing` reports which logs cannot be read and why. The stream continues with the other logs.
+
+        Without `follow`, the stream ends after the last line. The server sends comments as keep-alives, and reads the
+        logs only as fast as the client consumes them. The same events are available over a WebSocket, as described for
+        `/watch`.
       parameters:
         - name: service
           in: query
-          description: "Id, unique beginning of it, or name; may be repeated, like `task` and `stack`"
+          description: The ID, unique ID prefix, or name of a service. Can be repeated.
           schema: { type: array, items: { type: string } }
         - name: task
           in: query
-          description: Id, or unique beginning of it
+          description: The ID or unique ID prefix of a task. Can be repeated.
           schema: { type: array, items: { type: string } }
         - name: stack
           in: query
-          description: All services of the stack
+          description: Return the logs of all services in this stack. Can be repeated.
           schema: { type: array, items: { type: string } }
         - name: follow
           in: query
-          description: Whether to go on with what is written from now on, also by new tasks
+          description: Keep the stream open and send new lines, including lines from new tasks.
           schema: { type: boolean, default: false }
         - name: tail
           in: query
-          description: "So many lines of each task, the last ones; by default all"
+          description: Return only this number of lines from the end of each task's logs. Defaults to all lines.
           schema: { type: integer, format: int64, minimum: 0 }
         - name: since
           in: query
-          description: Nothing that is older
+          description: Return only lines written since this time.
           schema: { type: string, format: date-time }
         - name: until
           in: query
-          description: Nothing that is newer
+          description: Return only lines written up to this time.
           schema: { type: string, format: date-time }
         - name: stream
           in: query
-          description: "One of both streams; by default both"
+          description: Return only this output stream. Defaults to both streams.
           schema: { type: string, enum: [stdout, stderr] }
         - name: details
           in: query
-          description: Whether with what the log driver was told to add to each line
+          description: Include the extra attributes that the log driver adds to each line.
           schema: { type: boolean, default: false }
       responses:
         "200":
-          description: What there is
+          description: A stream of server-sent events.
           content:
             text/event-stream:
-              schema: { $ref: "#/components/schemas/TaskLine" }
-        default: { $ref: "#/components/responses/Failure" }
+              schema: { $ref: "#/components/schemas/TaskLogLine" }
+        default: { $ref: "#/components/responses/Error" }
   /usage:
     get:
       tags: [usage]
-      operationId: usage
-      summary: What all nodes and their running tasks use; asked of the nodes while somebody looks, at most once in 5 s
+      operationId: getUsage
+      summary: Get the resource usage of all nodes and running tasks
+      description: The manager queries the nodes on demand, at most once every 5 seconds.
       parameters:
         - name: tasks
           in: query
-          description: Whether with what each task uses
+          description: Include the resource usage of each task.
           schema: { type: boolean, default: true }
       responses:
         "200":
-          description: What there is
+          description: The current resource usage.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/UsageView" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /tasks/{ref}/usage:
     get:
       tags: [usage]
-      operationId: taskUsage
-      summary: What a task used in the last hour; only its node knows
+      operationId: getTaskUsage
+      summary: Get the resource usage history of a task
+      description: The history is stored only on the task's node.
       parameters:
         - name: ref
           in: path
           required: true
-          description: Id of the task
+          description: The ID of the task.
           schema: { type: string }
       responses:
         "200":
-          description: What there is
+          description: The task's resource usage over the last hour.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/TaskUsageView" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /node/usage:
     get:
       tags: [usage]
-      operationId: ownUsage
-      summary: What this node and its tasks use; on workers, too
+      operationId: getLocalUsage
+      summary: Get the resource usage of this node and its tasks
+      description: Also available on workers.
       responses:
         "200":
-          description: What there is
+          description: The current resource usage.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/UsageViewNode" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
   /node/usage/{task}:
     get:
       tags: [usage]
-      operationId: ownTaskUsage
-      summary: What a task of this node used in the last hour; on workers, too
+      operationId: getLocalTaskUsage
+      summary: Get the resource usage history of a task on this node
+      description: Also available on workers.
       parameters:
         - name: task
           in: path
           required: true
-          description: Id of the task
+          description: The ID of the task.
           schema: { type: string }
       responses:
         "200":
-          description: What there is
+          description: The task's resource usage over the last hour.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/TaskUsageView" }
-        default: { $ref: "#/components/responses/Failure" }
+        default: { $ref: "#/components/responses/Error" }
 components:
   responses:
-    Failure:
-      description: It failed, and why
+    Error:
+      description: The request failed.
       content:
         application/json:
-          schema: { $ref: "#/components/schemas/ErrorBody" }
+          schema: { $ref: "#/components/schemas/ErrorResponse" }
   schemas:
-    ErrorBody:
-      description: Why a request failed.
+    ErrorResponse:
+      description: The body of an error response.
       type: object
       required: [code, message, problems]
       properties:
@@ -1493,7 +1570,7 @@ components:
             - conflict
             - already-exists
             - unsupported
-            - refused
+            - rejected
             - too-large
             - not-manager
             - loading
@@ -1503,40 +1580,40 @@ components:
             - outcome-unknown
             - timeout
             - compacted
-            - fault
-          description: "a word that scripts can match"
+            - internal
+          description: A machine-readable error code.
         message:
           type: string
-          description: "for people: what is wrong, where, and the way out"
+          description: A human-readable description of the error and how to fix it.
         problems:
           type: array
           items:
             $ref: "#/components/schemas/ManifestProblem"
-          description: "places in manifests, for `invalid-manifest`"
+          description: The individual manifest errors and their locations, if the code is `invalid-manifest`.
     ManifestProblem:
-      description: Something that a user should know about a manifest.
+      description: An error or warning about a manifest.
       type: object
       required: [severity, file, line, column, message]
       properties:
         severity:
           type: string
-          description: "`error` or `warning`"
+          description: "The severity: `error` or `warning`."
         file:
           type: string
-          description: "as the user named it; `-` for standard input"
+          description: The file name as the user specified it, `-` for standard input, or empty if no file applies.
         line:
           type: integer
           format: int32
-          description: "from 1; 0 when no place can be named"
+          description: The 1-based line number, or 0 if the location is unknown.
         column:
           type: integer
           format: int32
-          description: "from 1; 0 when no place can be named"
+          description: The 1-based column number, or 0 if the location is unknown.
         message:
           type: string
-          description: what is wrong and the way out
+          description: A description of the problem and how to fix it.
     DaemonInfo:
-      description: "Where a daemon stands; answered by every node."
+      description: The status of a daemon. Every node serves this information.
       type: object
       required:
         - version
@@ -1551,83 +1628,85 @@ components:
         - managers
         - host
         - engineError
-        - troubles
+        - alarms
       properties:
         version:
           type: string
-          description: of the daemon
+          description: The daemon version.
         state:
           type: string
-          description: "`inactive`, `pending`, `loading`, `active` or `error`: the node's membership; a manager is `loading`
-            until it knows the cluster's state"
+          description: >-
+            The node's membership state: `inactive`, `pending`, `loading`, `active`, or `error`; a manager is `loading`
+            until it has loaded the cluster state.
         nodeId:
           type: string
-          description: "this node's id; empty outside a cluster"
+          description: This node's ID, or empty if it is not in a cluster.
         clusterId:
           type: string
-          description: empty outside a cluster
+          description: The cluster ID, or empty if this node is not in a cluster.
         role:
           type: string
-          description: "`worker` or `manager`; empty outside a cluster"
+          description: The node's role, `worker` or `manager`, or empty if this node is not in a cluster.
         address:
           type: string
-          description: "what this node advertises; empty outside a cluster"
+          description: This node's advertised address, or empty if it is not in a cluster.
         controlAvailable:
           type: boolean
-          description: "whether this node serves the cluster's state: a running manager"
+          description: Whether this node is a running manager that serves the cluster state.
         leader:
           type: boolean
-          description: whether it leads the managers
+          description: Whether this node is the leader.
         error:
           type: string
-          description: "why the last attempt to be a member failed; empty when nothing is wrong"
+          description: The error from the last attempt to join or rejoin the cluster, or empty if there was none.
         managers:
           type: array
           items:
             $ref: "#/components/schemas/DaemonInfoManager"
-          description: managers that this node knows of
+          description: The managers known to this node.
         host:
           $ref: "#/components/schemas/HostView"
-          description: what the host has
+          description: The host's resources and software versions.
         engineError:
           type: string
-          description: "why there is no container engine; empty when there is one"
+          description: The reason why the container engine is unavailable, or empty if it is available.
         cluster:
           oneOf:
-            - $ref: "#/components/schemas/DaemonInfoClusterNumbers"
+            - $ref: "#/components/schemas/DaemonInfoClusterStats"
             - type: "null"
-          description: "the cluster in numbers; null on nodes that do not serve its state"
+          description: Cluster statistics, or null if this node does not serve the cluster state.
         settings:
           oneOf:
             - $ref: "#/components/schemas/ClusterView"
             - type: "null"
-          description: "the cluster's settings; null on nodes that do not serve its state"
+          description: The cluster's settings, or null if this node does not serve the cluster state.
         raft:
           oneOf:
             - $ref: "#/components/schemas/DaemonInfoRaft"
             - type: "null"
-          description: "how managers watch each other; null on nodes that do not serve the cluster's state"
-        troubles:
+          description: The Raft timing settings, or null if this node does not serve the cluster state.
+        alarms:
           type: array
           items:
-            $ref: "#/components/schemas/DaemonInfoTrouble"
-          description: "of managers, this one and those that it hears from; empty on workers"
-    DaemonInfoTrouble:
-      description: What keeps a manager from its work until somebody does something about it.
+            $ref: "#/components/schemas/DaemonInfoAlarm"
+          description: >-
+            The alarms raised by this manager and by the managers that it is in contact with; empty on workers.
+    DaemonInfoAlarm:
+      description: A condition that prevents a manager from working and requires operator action.
       type: object
       required: [nodeId, hostname, message]
       properties:
         nodeId:
           type: string
-          description: of the manager
+          description: The manager's node ID.
         hostname:
           type: string
-          description: of the manager
+          description: The manager's hostname.
         message:
           type: string
-          description: "what is wrong, where, and the way out"
+          description: A description of the problem and how to fix it.
     DaemonInfoManager:
-      description: A manager and where its API is.
+      description: A manager's node ID and API address.
       type: object
       required: [nodeId, address]
       properties:
@@ -1636,29 +1715,29 @@ components:
         address:
           type: string
     DaemonInfoRaft:
-      description: How managers watch each other.
+      description: Raft timing settings.
       type: object
       required: [heartbeatInterval, electionTimeout]
       properties:
         heartbeatInterval:
           type: string
-          description: "how often the leader tells the others that it is there, for example `0.15s`"
+          description: The interval between the leader's heartbeats, for example `0.15s`.
         electionTimeout:
           type: string
-          description: after how much silence they begin to elect another one
-    DaemonInfoClusterNumbers:
-      description: The cluster in numbers.
+          description: How long followers wait without a heartbeat before they start an election.
+    DaemonInfoClusterStats:
+      description: Cluster statistics, including object counts.
       type: object
       required: [revision, term, nodes, managers, stacks, services, tasks]
       properties:
         revision:
           type: integer
           format: int64
-          description: "commits so far, as seen by this manager"
+          description: The latest revision applied on this manager.
         term:
           type: integer
           format: int64
-          description: of the leader that wrote last
+          description: The term of the leader that wrote the latest revision.
         nodes:
           type: integer
           format: int32
@@ -1675,7 +1754,7 @@ components:
           type: integer
           format: int32
     HostView:
-      description: "What a host has, as its agent reports it."
+      description: A host's resources and software versions, as reported by its agent.
       type: object
       required:
         - hostname
@@ -1692,78 +1771,79 @@ components:
       properties:
         hostname:
           type: string
-          description: as the engine or the kernel gives it
+          description: The hostname reported by the engine or the kernel.
         os:
           type: string
-          description: "for example `linux`"
+          description: The operating system, for example `linux`.
         architecture:
           type: string
-          description: "for example `x86_64`"
+          description: The CPU architecture, for example `x86_64`.
         nanoCpus:
           type: integer
           format: int64
-          description: billionths of a CPU
+          description: The CPU capacity, in billionths of a CPU.
         memoryBytes:
           type: integer
           format: int64
-          description: main memory
+          description: The total memory, in bytes.
         genericResources:
           type: object
           additionalProperties:
             type: integer
             format: int64
-          description: named amounts
+          description: The quantities of user-defined resources, by name.
         engineVersion:
           type: string
-          description: "of the container engine; empty when there is none"
+          description: The container engine's version, or empty if there is no engine.
         engineLabels:
           type: object
           additionalProperties:
             type: string
-          description: "labels of the engine's configuration"
+          description: The labels from the engine's configuration.
         plugins:
           type: array
           items:
             type: string
-          description: "`type/name`"
+          description: The engine's plugins, as `type/name`.
         runtime:
           type: string
-          description: "`docker`, or `simulated` where no containers run"
+          description: "The container runtime: `docker`, or `simulated` if the node does not run real containers."
         skepVersion:
           type: string
-          description: of the agent
-    SwarmInit:
-      description: "A new cluster. Empty texts and zero mean the daemon's defaults."
+          description: The agent's version.
+    SwarmInitRequest:
+      description: A request to create a cluster. Empty strings and zeros select the daemon's defaults.
       type: object
       properties:
         advertiseAddress:
           type: string
-          description: "where others reach this node: an address, an interface or a host name, with an optional port"
+          description: >-
+            The address advertised to other nodes: an IP address, interface name, or hostname, with an optional port.
         listenAddress:
           type: string
-          description: where the API and the sessions are served
+          description: The listen address for the API and agent sessions.
         dataPathAddress:
           type: string
-          description: address or interface of the overlay traffic
+          description: The address or interface for overlay traffic.
         forceNewCluster:
           type: boolean
-          description: whether to go on alone with the data of this manager
+          description: Whether to create a single-manager cluster from this manager's existing state.
         availability:
           type: string
-          description: "`active`, `pause` or `drain`"
+          description: "The initial availability of the node: `active`, `pause`, or `drain`."
         addressPool:
           type: string
-          description: CIDR from which networks get their subnets
+          description: The CIDR block from which network subnets are allocated.
         subnetSize:
           type: integer
           format: int32
-          description: prefix length of such a subnet
+          description: The prefix length of allocated subnets.
         dataPathPort:
           type: integer
           format: int32
-          description: UDP port of the containers' traffic between nodes
-    SwarmInitDone:
-      description: "The answer: this node's id, and what workers join with."
+          description: The UDP port for container traffic between nodes.
+    SwarmInitRequestResponse:
+      description: The response to an init request, containing this node's ID and the worker join token.
       type: object
       required: [nodeId, worker]
       properties:
@@ -1771,8 +1851,8 @@ components:
           type: string
         worker:
           $ref: "#/components/schemas/JoinToken"
-    SwarmJoin:
-      description: "To become a member. Empty texts mean the daemon's defaults."
+    SwarmJoinRequest:
+      description: A request to join a cluster. Empty strings select the daemon's defaults.
       type: object
       required: [remoteAddresses, token]
       properties:
@@ -1780,59 +1860,60 @@ components:
           type: array
           items:
             type: string
-          description: "managers, `host` or `host:port`; tried in order"
+          description: The manager addresses to try in order, as `host` or `host:port`.
         token:
           type: string
-          description: "the join token, which also decides the role"
+          description: The join token, which also determines the node's role.
         advertiseAddress:
           type: string
-          description: "as in SwarmInit"
+          description: >-
+            The address advertised to other nodes: an IP address, interface name, or hostname, with an optional port.
         listenAddress:
           type: string
-          description: "as in SwarmInit"
+          description: The listen address for the API and agent sessions.
         dataPathAddress:
           type: string
-          description: "as in SwarmInit"
+          description: The address or interface for overlay traffic.
         availability:
           type: string
-          description: "as in SwarmInit"
-    SwarmJoinDone:
-      description: "Never tells the token. */ @Override public String toString() { return \"SwarmJoin[\" + remoteAddresses + \"]\"; } /** The answer: `worker` or `manager`."
+          description: "The initial availability of the node: `active`, `pause`, or `drain`."
+    SwarmJoinRequestResponse:
+      description: The response to a join request.
       type: object
       required: [role]
       properties:
         role:
           type: string
-    SwarmLeave:
-      description: To leave the cluster.
+    SwarmLeaveRequest:
+      description: A request to leave the cluster.
       type: object
       properties:
         force:
           type: boolean
-          description: also when the cluster loses its quorum or its last manager by it
+          description: Whether to leave even if this breaks quorum or removes the last manager.
     JoinToken:
-      description: With what and where nodes join.
+      description: The token and manager address that a node needs to join the cluster.
       type: object
       required: [role, token, address]
       properties:
         role:
           type: string
-          description: "`worker` or `manager`"
+          description: "The role that the token grants: `worker` or `manager`."
         token:
           type: string
-          description: "`SWMTKN-1-…`"
+          description: The join token, in the form `SWMTKN-1-…`.
         address:
           type: string
-          description: "`host:port` of the manager that answered"
-    JoinTokenRotate:
-      description: "Never tells the token. */ @Override public String toString() { return \"JoinToken[\" + role + \" at \" + address + \"]\"; } /** To make a new token; the old one becomes worthless."
+          description: The `host:port` address of the manager that handled the request.
+    JoinTokenRotateRequest:
+      description: A request to rotate a join token. The old token becomes invalid.
       type: object
       required: [role]
       properties:
         role:
           type: string
     ApplyRequest:
-      description: "To make a stack as its files say, or the cluster as a set of manifests says, in one transaction."
+      description: A request to apply a stack's Compose files, or an apply set's manifests, in one transaction.
       type: object
       required: [files]
       properties:
@@ -1840,231 +1921,250 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/ApplyRequestFile"
-          description: "all manifests, at least one; of Compose files of one stack later ones change earlier ones"
+          description: >-
+            The manifests, at least one; among the Compose files of one stack, later files override earlier ones.
         directory:
           type: string
-          description: "absolute, on the client: where relative paths in the files of a stack start"
+          description: The absolute client directory against which relative paths in a stack's files are resolved.
         stack:
           type: string
-          description: "of a set: the name of the stack that the named Compose files make up; empty for the name of the first one's folder"
+          description: >-
+            For an apply set, the name of the stack formed by the explicitly named Compose files; empty to use the name
+            of the first file's directory.
         environment:
           type: object
           additionalProperties:
             type: string
-          description: "the variables that the manifests refer to and that are set; nothing else of the client's environment"
+          description: >-
+            The variables that the manifests refer to and that are set on the client; no other client variables are
+            sent.
         referenced:
           type: array
           items:
-            $ref: "#/components/schemas/ApplyRequestReferenced"
-          description: the files that the manifests refer to
+            $ref: "#/components/schemas/ApplyRequestReferencedFile"
+          description: The files that the manifests refer to.
         dryRun:
           type: boolean
-          description: whether only to say what would change
+          description: Whether to report the changes without applying them.
         prune:
           type: boolean
-          description: "of a set: whether what it brought before and the manifests no longer have goes"
+          description: For an apply set, whether to delete objects that it owns and that are no longer in the manifests.
         noPrune:
           type: boolean
-          description: "of a stack: whether what the files no longer have stays, and stays the stack's"
+          description: For a stack, whether objects that are no longer in the files are kept as part of the stack.
         strict:
           type: boolean
-          description: "of a stack: whether the files are read as the docker CLI reads them"
+          description: For a stack, whether to parse the files exactly as the docker CLI does.
         profiles:
           type: array
           items:
             type: string
-          description: "whose services to take besides those without a profile; `*` is all"
+          description: The profiles to enable in addition to services without a profile; `*` enables all profiles.
         resolveImage:
           type: string
-          description: "when registries are asked for the content of tags: `always`, which is also meant by an empty text, `changed` for services that are new or have another tag, or `never`"
+          description: >-
+            When to resolve image tags to digests: `always` (the default if empty), `changed` (only for new services and
+            changed tags), or `never`.
         logins:
           type: array
           items:
             $ref: "#/components/schemas/RegistryViewLogin"
-          description: "at registries, which the services keep whose images are there"
+          description: Registry credentials; each service stores the credentials for its image's registry.
     ApplyRequestFile:
-      description: A manifest.
+      description: A manifest file.
       type: object
       required: [name, text]
       properties:
         name:
           type: string
-          description: "as the user named it or the folder in which it was found, `-` for standard input; problems carry it"
+          description: >-
+            The file name used in error messages, based on the file or directory that the user specified; `-` for
+            standard input.
         text:
           type: string
-          description: the content
+          description: The file content.
         path:
           type: string
-          description: "of a set: absolute, on the client; relative paths in the manifest start in its folder"
+          description: >-
+            For an apply set, the absolute path on the client; relative paths in the manifest are resolved against its
+            directory.
         named:
           type: boolean
-          description: "of a set: whether the user named the file itself; Compose files that are named are one stack, those that are found in folders are one stack each"
-    ApplyRequestReferenced:
-      description: "A file that a manifest refers to, for example the content of a secret."
+          description: >-
+            For an apply set, whether the user specified this file explicitly. Explicitly specified Compose files are
+            merged into one stack, while each Compose file found in a directory is a separate stack.
+    ApplyRequestReferencedFile:
+      description: A file that a manifest refers to, such as the content of a secret.
       type: object
       required: [path, content]
       properties:
         path:
           type: string
-          description: "absolute, on the client"
+          description: The absolute path on the client.
         content:
           type: string
-          description: "base64 (RFC 4648)"
-    Changes:
-      description: "What a request changed, or would change."
+          description: The file content, encoded in base64 (RFC 4648).
+    ChangeReport:
+      description: The changes that a request applied, or would apply in a dry run.
       type: object
       required: [stack, set, revision, dryRun, changes, warnings]
       properties:
         stack:
           type: string
-          description: "the name of the stack that it was about; empty for anything else"
+          description: The name of the target stack, or empty if the request did not target a stack.
         set:
           type: string
-          description: "the name of the set of manifests that it was about; empty for anything else"
+          description: The name of the target apply set, or empty if the request did not target an apply set.
         revision:
           type: integer
           format: int64
-          description: "the commit; for a dry run the state that was looked at"
+          description: The revision of the commit; for a dry run, the revision of the state that was evaluated.
         dryRun:
           type: boolean
-          description: whether nothing was changed
+          description: Whether this was a dry run, in which case nothing was changed.
         changes:
           type: array
           items:
-            $ref: "#/components/schemas/ChangesObjectChange"
-          description: "in the order in which a reader expects them: what others need comes first"
+            $ref: "#/components/schemas/ChangeReportObjectChange"
+          description: The changes in display order, with dependencies before the objects that use them.
         warnings:
           type: array
           items:
             $ref: "#/components/schemas/ManifestProblem"
-          description: about the manifests
-    ChangesObjectChange:
-      description: What happened to one object.
+          description: Warnings about the manifests.
+    ChangeReportObjectChange:
+      description: The change to one object.
       type: object
-      required: [action, kind, name, id, stack, rolls, fields]
+      required: [action, kind, name, id, stack, replacesTasks, fields]
       properties:
         action:
           type: string
-          description: "`created`, `updated`, `unchanged`, `removed`, or `kept` for what the files no longer have and stays all the same"
+          description: >-
+            The action: `created`, `updated`, `unchanged`, `removed`, or `kept` for an object that is no longer in the
+            files but was not deleted.
         kind:
           type: string
-          description: "`cluster`, `node`, `network`, `secret`, `config`, `policy`, `notification` or `service`"
+          description: >-
+            The object's kind: `cluster`, `node`, `network`, `secret`, `config`, `policy`, `notification`, or `service`.
         name:
           type: string
-          description: of the object
+          description: The object's name.
         id:
           type: string
-          description: "of the object; empty when it does not exist yet"
+          description: The object's ID, or empty if it does not exist yet.
         stack:
           type: string
-          description: "that it belongs to; empty when it belongs to none or does not exist"
-        rolls:
+          description: The stack that the object belongs to, or empty if it has none or does not exist.
+        replacesTasks:
           type: boolean
-          description: "whether the service's tasks are replaced; otherwise it is changed in place"
+          description: Whether the service's tasks are replaced; if false, the service is updated in place.
         fields:
           type: array
           items:
-            $ref: "#/components/schemas/ChangesFieldChange"
-          description: "what is different afterwards, by path"
-    ChangesFieldChange:
-      description: "A field with another value. Of the content of a secret or config only the beginning of a keyed digest is told."
+            $ref: "#/components/schemas/ChangeReportFieldChange"
+          description: The changed fields, by path.
+    ChangeReportFieldChange:
+      description: >-
+        A change to one field. The content of a secret or config is represented only by a prefix of its keyed digest.
       type: object
       required: [path, before, after, setBy]
       properties:
         path:
           type: string
-          description: "as a Compose file has it, for example `deploy.replicas`"
+          description: The field's path in Compose syntax, for example `deploy.replicas`.
         before:
           type: string
-          description: empty when the field was not there
+          description: The old value, or empty if the field was not set.
         after:
           type: string
-          description: empty when the field will not be there
+          description: The new value, or empty if the field is removed.
         setBy:
           type: string
-          description: "what gave the field its value before, if not the last apply: a verb such as `scale`, or `hand` when that is not known any more; empty otherwise"
+          description: >-
+            The operation that set the old value if it was not the last apply, such as `scale`, or `manual` if the
+            operation is no longer known; otherwise empty.
     StackView:
-      description: A stack.
+      description: A stack, which is a group of services and their resources that are deployed together.
       type: object
       required: [id, name, services, revision, appliedAt, createdAt]
       properties:
         id:
           type: string
-          description: of the stack
+          description: The stack ID.
         name:
           type: string
-          description: of the stack
+          description: The stack name.
         services:
           type: integer
           format: int32
-          description: how many it has
+          description: The number of services in the stack.
         revision:
           type: integer
           format: int64
-          description: "counts its applies, from 1"
+          description: The stack's revision number, which starts at 1 and increases with each apply.
         appliedAt:
           type: string
           format: date-time
-          description: commit time of the last apply
+          description: The commit time of the last apply.
         createdAt:
           type: string
           format: date-time
-          description: commit time of the first apply
+          description: The commit time of the first apply.
     StackViewDetail:
-      description: A stack with its text.
+      description: A stack together with its manifest.
       type: object
       required: [stack, manifest]
       properties:
         stack:
           $ref: "#/components/schemas/StackView"
-          description: in short
+          description: The stack summary.
         manifest:
           type: string
-          description: the text that was applied last
+          description: The most recently applied manifest.
     StackViewRevision:
-      description: A state that a stack was brought to and can be rolled back to.
+      description: A revision of a stack, which can be used as a rollback target.
       type: object
-      required: [number, current, appliedAt, by, files, services, changes]
+      required: [number, current, appliedAt, appliedBy, files, services, changes]
       properties:
         number:
           type: integer
           format: int64
-          description: from 1
+          description: The revision number, starting at 1.
         current:
           type: boolean
-          description: whether it is the last one
+          description: Whether this is the latest revision.
         appliedAt:
           type: string
           format: date-time
-          description: when
-        by:
+          description: The time at which the revision was applied.
+        appliedBy:
           type: string
-          description: "who asked for it; empty when not known"
+          description: The caller that applied the revision, or empty if unknown.
         files:
           type: array
           items:
             type: string
-          description: "the names of the files that were applied; empty when not known"
+          description: The names of the applied files, or empty if unknown.
         services:
           type: integer
           format: int32
-          description: how many it had
+          description: The number of services in the revision.
         changes:
           type: string
-          description: what it changed
-    StackViewRollback:
-      description: To make a stack what it was.
+          description: A summary of the changes in the revision.
+    StackViewRollbackRequest:
+      description: A request to roll a stack back to an earlier revision.
       type: object
       properties:
         to:
           type: integer
           format: int64
-          description: "the number of the revision; 0 for the one before the last"
+          description: The target revision number, or 0 for the previous revision.
         dryRun:
           type: boolean
-          description: whether only to say what would change
+          description: Whether to report the changes without applying them.
     ServiceView:
-      description: A service.
+      description: A summary of a service and its status.
       type: object
       required:
         - id
@@ -2091,232 +2191,253 @@ components:
       properties:
         id:
           type: string
-          description: of the service
+          description: The service ID.
         name:
           type: string
-          description: of the service
+          description: The service name.
         stack:
           type: string
-          description: "the stack that it belongs to; empty when it belongs to none"
+          description: The stack that the service belongs to, or empty if none.
         mode:
           type: string
-          description: "`replicated`, `global`, `replicated-job` or `global-job`"
+          description: "The service mode: `replicated`, `global`, `replicated-job`, or `global-job`."
         running:
           type: integer
           format: int64
-          description: "tasks that run, on nodes that are not down"
+          description: The number of running tasks on nodes that are not down.
         desired:
           type: integer
           format: int64
-          description: tasks that shall run
+          description: >-
+            The desired number of running tasks. For a replicated job, this is the number of concurrent tasks. For a
+            global service or job, it is the number of nodes that have or should get a task, excluding nodes where the
+            job has completed.
         completed:
           type: integer
           format: int64
-          description: "tasks that ran to completion; of jobs only"
+          description: The number of completed tasks (jobs only).
         total:
           type: integer
           format: int64
-          description: "completions that are wanted; of replicated jobs only"
+          description: The required number of completions (replicated jobs only).
         maxPerNode:
           type: integer
           format: int32
-          description: 0 is unlimited
+          description: The maximum number of tasks per node, or 0 for no limit.
         reservedNanoCpus:
           type: integer
           format: int64
-          description: for each task
+          description: The CPU reservation per task, in billionths of a CPU.
         reservedMemoryBytes:
           type: integer
           format: int64
-          description: for each task
+          description: The memory reservation per task, in bytes.
         image:
           type: string
-          description: "as the user wrote it, with the digest that was found for the tag"
+          description: The image reference as specified, with the digest that was resolved for its tag.
         ports:
           type: array
           items:
             $ref: "#/components/schemas/PortView"
-          description: published ports
+          description: The published ports.
         labels:
           type: object
           additionalProperties:
             type: string
-          description: of the service
+          description: The service's labels.
         revision:
           type: integer
           format: int64
-          description: "counts the changes of its spec, from 1"
+          description: The spec revision number, starting at 1.
         monitorMillis:
           type: integer
           format: int64
-          description: how long a new task is watched before it counts as stable
+          description: How long a new task is monitored before it is considered stable, in milliseconds.
         waitingOn:
           type: string
-          description: "why something does not happen yet; empty when there is nothing to explain"
+          description: The reason why the service is not progressing, or empty if there is none.
         update:
           oneOf:
             - $ref: "#/components/schemas/ServiceViewUpdate"
             - type: "null"
-          description: "how far the latest change of the spec has come; null when it needed no new tasks"
+          description: The status of the latest update, or null if that update did not require new tasks.
         outcome:
           oneOf:
             - $ref: "#/components/schemas/ServiceViewOutcome"
             - type: "null"
-          description: "what became of the change that the query named with `change`; null without"
+          description: >-
+            The outcome of the change identified by the `change` query parameter, or null if the parameter is absent.
         removing:
           type: boolean
-          description: whether it is being removed
+          description: Whether the service is being removed.
         version:
           type: integer
           format: int64
-          description: of the last write of the spec
+          description: The cluster revision at which the spec was last written.
         createdAt:
           type: string
           format: date-time
-          description: commit time of the first write
+          description: The commit time of the service's creation.
         updatedAt:
           type: string
           format: date-time
-          description: commit time of the last write of the spec
+          description: The commit time of the last spec update.
     ServiceViewOutcome:
-      description: What became of one change of a spec, whatever happened since.
+      description: The outcome of one spec change, which remains available after later changes.
       type: object
-      required: [state, message, rolls]
+      required: [state, message, replacesTasks]
       properties:
         state:
           type: string
           enum: [current, completed, paused, failed, superseded]
-          description: "`current` while nothing has ended it, so that its tasks say how far it is; `completed` if it had been carried out when a later change came; `paused` if its tasks failed and the update goes no further by itself; `failed` if they failed and it went back or was given up; `superseded` if a later change took its place before it was carried out"
+          description: |
+            The state of the change:
+
+            - `current`: The change is still in effect, and its tasks show the progress.
+            - `completed`: The change finished before a later change was made.
+            - `paused`: Its tasks failed and the update is paused.
+            - `failed`: Its tasks failed and the update was rolled back or abandoned.
+            - `superseded`: A later change replaced it before it finished.
         message:
           type: string
-          description: "why it failed, or what took its place; empty otherwise"
-        rolls:
+          description: The reason for the failure or a description of the superseding change; otherwise empty.
+        replacesTasks:
           type: boolean
-          description: "whether it asked for other tasks; if not, it does not matter to it which revision they run"
+          description: Whether the change requires replacing tasks; if false, tasks of any revision satisfy it.
     ServiceViewDetail:
-      description: A service with its spec.
+      description: A service together with its spec.
       type: object
       required: [service, swarm, addresses]
       properties:
         service:
           $ref: "#/components/schemas/ServiceView"
-          description: in short
+          description: The service summary.
         swarm:
           type: object
-          description: |
-            all of it in the JSON of Docker's swarm mode, as `docker service inspect` prints it: `Spec` is what the user wants of
-            it, `PreviousSpec` what a rollback makes it. What swarm has no word for stands under `DependsOn`,
-            `TaskTemplate.Isolation` and `TaskTemplate.ContainerSpec.Engine`, and why something does not happen yet under
-            `WaitingOn`
+          description: >-
+            The full service in Docker Swarm's JSON format, as printed by `docker service inspect`. `Spec` is the
+            desired spec and `PreviousSpec` is the rollback target. Settings that Swarm does not have are in
+            `DependsOn`, `TaskTemplate.Isolation`, and `TaskTemplate.ContainerSpec.Engine`. `WaitingOn` contains the
+            reason why the service is not progressing.
         addresses:
           type: array
           items:
             $ref: "#/components/schemas/ServiceViewVirtualAddress"
-          description: "those that stand for all of its tasks, one for each of its networks; empty while it has none"
+          description: The service's virtual IP addresses, one per network; empty until they are allocated.
     ServiceViewVirtualAddress:
-      description: An address that stands for all tasks of a service.
+      description: A virtual IP address that load-balances across a service's tasks.
       type: object
       required: [networkId, network, address]
       properties:
         networkId:
           type: string
-          description: id of the network on which it is
+          description: The ID of the network that the address belongs to.
         network:
           type: string
-          description: name of that network
+          description: The name of that network.
         address:
           type: string
-          description: "with the prefix length of its block, for example `10.0.1.2/24`"
+          description: The address with its subnet's prefix length, for example `10.0.1.2/24`.
     ServiceViewUpdate:
-      description: How far a change of a spec has come.
+      description: The status of a rolling update.
       type: object
       required: [state, startedAt, message]
       properties:
         state:
           type: string
-          description: "`updating`, `paused`, `completed`, `rollback_started`, `rollback_paused` or `rollback_completed`"
+          description: >-
+            The state of the update: `updating`, `paused`, `completed`, `rollback_started`, `rollback_paused`, or
+            `rollback_completed`.
         startedAt:
           type: string
           format: date-time
-          description: when it began
+          description: The time at which the update started.
         completedAt:
           type: [string, "null"]
           format: date-time
-          description: "when nothing was left to do; null before"
+          description: The time at which the update completed, or null if it has not completed.
         message:
           type: string
-          description: for example `update completed`
-    ServiceViewNew:
-      description: To make a service, as `service create` does.
+          description: A status message, for example `update completed`.
+    ServiceViewCreateRequest:
+      description: A request to create a service, equivalent to `service create`.
       type: object
       required: [image]
       properties:
         image:
           type: string
-          description: of the containers
+          description: The container image.
         args:
           type: array
           items: { type: string }
-          description: replaces the image's command; empty keeps that
+          description: The arguments that override the image's command, or empty to keep it.
         flags:
           type: object
           additionalProperties: { type: array, items: { type: string } }
-          description: those of the docker CLI's `service create`, without their dashes, each with its values in order; a switch has `true`
+          description: >-
+            The docker CLI's `service create` flags, keyed by name without leading dashes, each with its values in
+            order; a boolean flag has the value `true`.
         logins:
           type: array
           items: { $ref: "#/components/schemas/RegistryViewLogin" }
-          description: at registries; the service keeps the one for its image
-    ServiceViewChange:
-      description: To change a service, as `service update` does. What no flag speaks of stays.
+          description: Registry credentials; the service stores the credentials for its image's registry.
+    ServiceViewUpdateRequest:
+      description: >-
+        A request to update a service, equivalent to `service update`. Settings that no flag refers to are left
+        unchanged.
       type: object
       properties:
         flags:
           type: object
           additionalProperties: { type: array, items: { type: string } }
-          description: those of the docker CLI's `service update`, as in `ServiceViewNew`
+          description: The docker CLI's `service update` flags, in the same format as in `ServiceViewCreateRequest`.
         logins:
           type: array
           items: { $ref: "#/components/schemas/RegistryViewLogin" }
-          description: "as in `ServiceViewNew`; without one the service keeps what it has"
+          description: >-
+            Registry credentials, as in `ServiceViewCreateRequest`; if there are none, the service keeps its stored
+            credentials.
     RegistryView:
-      description: A login at a registry that the cluster keeps; never with its password.
+      description: A registry login stored in the cluster. The password is never included.
       type: object
-      required: [registry, service, repository, givenAt]
+      required: [registry, service, repository, storedAt]
       properties:
         registry:
           type: string
-          description: "for example `registry.example.com:5000`"
+          description: The registry address, for example `registry.example.com:5000`.
         service:
           type: string
-          description: the one that it came with; empty if it is good for all
+          description: The service that the login is scoped to, or empty if it applies to all services.
         repository:
           type: string
-          description: of that service's image; empty if it is good for all
-        givenAt:
+          description: The repository of that service's image, or empty if the login applies to all services.
+        storedAt:
           type: string
           format: date-time
-          description: commit time
+          description: The commit time at which the login was stored.
     RegistryViewLogin:
-      description: A login that is given to the cluster.
+      description: Registry credentials that a client submits to the cluster.
       type: object
       required: [registry, credentials]
       properties:
         registry:
           type: string
-          description: "as Docker's clients write it: a host with its port, or an address"
+          description: "The registry in the format that Docker clients use: a host with its port, or a URL."
         credentials:
           type: string
-          description: "as engines take them in the header `X-Registry-Auth`: JSON with `username` and `password`, or an `identitytoken`, in base64 for URLs"
-    ServiceViewScale:
-      description: To change the number of replicas.
+          description: >-
+            The credentials in the format of the `X-Registry-Auth` header: base64url-encoded JSON with either `username`
+            and `password`, or `identitytoken`.
+    ServiceViewScaleRequest:
+      description: A request to change the number of replicas.
       type: object
       required: [replicas]
       properties:
         replicas:
           type: integer
           format: int64
-    ServiceViewScaled:
-      description: The service after it was scaled.
+    ServiceViewScaleResponse:
+      description: The response to a scale request.
       type: object
       required: [id, name, replicas, revision]
       properties:
@@ -2330,7 +2451,8 @@ components:
         revision:
           type: integer
           format: int64
-          description: "the commit that did it, or the state in which it was so already"
+          description: >-
+            The revision of the commit, or the current revision if the service already had that number of replicas.
     PortView:
       description: A published port.
       type: object
@@ -2338,57 +2460,58 @@ components:
       properties:
         protocol:
           type: string
-          description: "`tcp`, `udp` or `sctp`"
+          description: "The protocol: `tcp`, `udp`, or `sctp`."
         target:
           type: integer
           format: int32
-          description: inside the container
+          description: The port inside the container.
         published:
           type: integer
           format: int32
-          description: "outside; 0 while the system has not chosen one"
+          description: The externally reachable port, or 0 if it has not been allocated yet.
         mode:
           type: string
-          description: "`ingress` on every node, `host` on the task's own"
-    TaskLine:
-      description: A line that a task has written.
+          description: >-
+            The publish mode: `ingress` to publish on every node, or `host` to publish only on the task's node.
+    TaskLogLine:
+      description: One line of a task's container logs.
       type: object
-      required: [time, task, name, node, stream, details, text, goesOn]
+      required: [time, task, name, node, stream, details, text, partial]
       properties:
         time:
           type: string
-          description: "when, by the clock of its node, in UTC with nanoseconds"
+          description: The timestamp from the node's clock, in UTC with nanosecond precision.
         task:
           type: string
-          description: id of the task
+          description: The task ID.
         name:
           type: string
-          description: "`service.slot`, or the service's where the node is the slot"
+          description: "The task name: `service.slot`, or just the service name for a task of a global service."
         node:
           type: string
-          description: host name
+          description: The node's hostname.
         stream:
           type: string
-          description: "`stdout` or `stderr`"
+          description: "The output stream: `stdout` or `stderr`."
         details:
           type: string
-          description: "what the log driver was told to add, as `key=value,key=value`"
+          description: Extra attributes added by the log driver, as `key=value,key=value`.
         text:
           type: string
-          description: without its end
-        goesOn:
+          description: The line without its terminator.
+        partial:
           type: boolean
-          description: whether the line is so long that the next one of the task continues it
-    TaskLineMissing:
-      description: Logs that were asked for and are not there, or not to their end.
+          description: Whether this is a fragment of a long line that continues in the task's next entry.
+    TaskLogLineMissingLogsNotice:
+      description: A notice that some of the requested logs are unavailable or incomplete.
       type: object
       required: [message]
       properties:
         message:
           type: string
-          description: "which, and why"
+          description: A description of which logs are missing and why.
     TaskView:
-      description: A task.
+      description: A task, which is one instance of a service that runs in a container.
       type: object
       required:
         - id
@@ -2415,114 +2538,115 @@ components:
       properties:
         id:
           type: string
-          description: of the task
+          description: The task ID.
         name:
           type: string
-          description: "`service.slot`, or `service.node` where the node is the slot"
+          description: "The task name: `service.slot`, or `service.node` for a task of a global service."
         serviceId:
           type: string
-          description: of its service
+          description: The ID of the task's service.
         service:
           type: string
-          description: name of its service
+          description: The name of the task's service.
         stack:
           type: string
-          description: "the stack of its service; empty when it belongs to none"
+          description: The stack that the service belongs to, or empty if none.
         slot:
           type: integer
           format: int32
-          description: "from 1; 0 where the node is the slot"
+          description: The slot number, starting at 1; 0 for a task of a global service.
         nodeId:
           type: string
-          description: empty until it is scheduled
+          description: The ID of the assigned node, or empty until the task is scheduled.
         node:
           type: string
-          description: "host name; empty until it is scheduled"
+          description: The hostname of the assigned node, or empty until the task is scheduled.
         image:
           type: string
-          description: "as the user wrote it, with the digest that was found for the tag"
+          description: The image reference as specified, with the digest that was resolved for its tag.
         desired:
           type: string
-          description: the state that it shall reach
+          description: The desired state.
         state:
           type: string
-          description: the state that was reported last
+          description: The most recently reported state.
         since:
           type: string
           format: date-time
-          description: commit time of that report
+          description: The commit time of that status report.
         message:
           type: string
-          description: "what happened, for example `started`"
+          description: The status message, for example `started`.
         error:
           type: string
-          description: "why it failed; empty when it did not"
+          description: The error message, or empty if the task did not fail.
         waitingOn:
           type: string
-          description: "why nothing happens yet; empty when there is nothing to explain"
+          description: The reason why the task is not progressing, or empty if there is none.
         ports:
           type: array
           items:
             $ref: "#/components/schemas/PortView"
-          description: host ports that lead to it
+          description: The host ports that forward to the task.
         containerId:
           type: string
-          description: "of the engine; empty when there is no container"
+          description: The engine's container ID, or empty if there is no container.
         exitCode:
           type: integer
           format: int32
-          description: "of the container's last run"
+          description: The exit code of the container's last run.
         upToDate:
           type: boolean
-          description: "whether it runs what the service's present spec wants"
+          description: Whether the task matches the service's current spec.
         createdAt:
           type: string
           format: date-time
-          description: commit time of its creation
+          description: The commit time of the task's creation.
         misconfigured:
           type: boolean
-          description: "whether its node's engine refuses what the service asks for, so that another task like it would
-            end the same; not for troubles that may pass"
+          description: >-
+            Whether the engine rejected the service's configuration, so that a replacement task would fail in the same
+            way; false for transient errors.
     ExecRequest:
       type: object
-      description: A command to run in the container of a task, beside what runs there.
+      description: A request to run an additional command in a task's container.
       properties:
         command:
           type: array
           items: { type: string }
-          description: "the program and its arguments"
+          description: The executable and its arguments.
         input:
           type: boolean
-          description: "whether it gets what the client sends"
+          description: Whether to attach the client's input to the command's standard input.
         terminal:
           type: boolean
-          description: "whether it has a terminal"
+          description: Whether to allocate a pseudo-terminal.
         user:
           type: string
-          description: "name or id, with or without a group; empty for that of the container"
+          description: The user name or ID, optionally with a group; empty to use the container's user.
         directory:
           type: string
-          description: "where it runs; empty for that of the container"
+          description: The working directory; empty to use the container's working directory.
         environment:
           type: array
           items: { type: string }
-          description: "further variables, `NAME=value`"
+          description: Additional environment variables, as `NAME=value`.
     ExecView:
       type: object
-      description: A command in the container of a task, as it stands.
+      description: The status of a command executed in a task's container.
       properties:
         id:
           type: string
-          description: "names it"
+          description: The exec ID.
         running:
           type: boolean
-          description: "whether it runs now; not before its connection was opened"
+          description: Whether the command is running; false until its connection has been opened.
         exitCode:
           type: integer
           format: int32
-          description: "of the command; 0 while it runs"
+          description: The command's exit code, or 0 while it is running.
     NodeView:
-      description: A node.
+      description: A summary of a node and its status.
       type: object
       required:
         - id
@@ -2542,544 +2666,555 @@ components:
       properties:
         id:
           type: string
-          description: of the node
+          description: The node ID.
         hostname:
           type: string
-          description: of the host
+          description: The node's hostname.
         self:
           type: boolean
-          description: whether it is the node that answered
+          description: Whether this is the node that handled the request.
         role:
           type: string
-          description: "`worker` or `manager`"
+          description: "The node's role: `worker` or `manager`."
         availability:
           type: string
-          description: "`active`, `pause` or `drain`"
+          description: "The node's availability: `active`, `pause`, or `drain`."
         state:
           type: string
-          description: "`unknown`, `down`, `ready` or `disconnected`"
+          description: "The node's state: `unknown`, `down`, `ready`, or `disconnected`."
         message:
           type: string
-          description: "why it is in that state; empty when there is nothing to say"
+          description: The reason for the state, or empty if there is none.
         address:
           type: string
-          description: from which its session comes
+          description: The source address of the node's session.
         manager:
           oneOf:
             - $ref: "#/components/schemas/NodeViewManagerStatus"
             - type: "null"
-          description: null for workers
+          description: The manager status, or null for a worker.
         labels:
           type: object
           additionalProperties:
             type: string
-          description: that constraints read
+          description: The node labels, which placement constraints can match.
         host:
           $ref: "#/components/schemas/HostView"
-          description: what it has
+          description: The host's resources and software versions.
         tasks:
           type: integer
           format: int32
-          description: that are assigned to it and wanted
+          description: The number of tasks that are assigned to the node and are not being shut down.
         version:
           type: integer
           format: int64
-          description: of the last write of the spec
+          description: The revision at which the spec was last written.
         createdAt:
           type: string
           format: date-time
-          description: when it joined
+          description: The time at which the node joined.
         updatedAt:
           type: string
           format: date-time
-          description: commit time of the last write of the spec
+          description: The commit time of the last spec update.
     NodeViewManagerStatus:
-      description: What a manager is to the others.
+      description: The Raft status of a manager.
       type: object
-      required: [leader, reachability, address, trouble]
+      required: [leader, reachability, address, alarm]
       properties:
         leader:
           type: boolean
-          description: whether it leads
+          description: Whether the manager is the leader.
         reachability:
           type: string
-          description: whether the leader's log reaches it, `reachable`, `unreachable` or `unknown`
+          description: >-
+            Whether the leader can replicate its Raft log to the manager: `reachable`, `unreachable`, or `unknown`.
         address:
           type: string
-          description: "`host:port` of its API"
-        trouble:
+          description: The `host:port` address of the manager's API.
+        alarm:
           type: string
-          description: what keeps it from its work until somebody does something about it; empty if nothing is known
+          description: >-
+            A condition that prevents the manager from working and requires operator action, or empty if none is known.
     NodeViewDetail:
-      description: A node with what only its inspection tells.
+      description: A node with the additional details returned by inspect.
       type: object
       required: [node, trustRoot]
       properties:
         node:
           $ref: "#/components/schemas/NodeView"
-          description: in short
+          description: The node summary.
         trustRoot:
           type: string
-          description: PEM of the root that signed its certificate
+          description: The PEM-encoded root certificate that signed the node's certificate.
     NodeViewPatch:
-      description: A change of a node.
+      description: A partial update of a node.
       type: object
       properties:
         role:
           type: [string, "null"]
-          description: "`manager` or `worker`; null leaves it"
+          description: The new role, `manager` or `worker`, or null to leave the role unchanged.
         availability:
           type: [string, "null"]
-          description: "`active`, `pause` or `drain`; null leaves it"
+          description: The new availability, `active`, `pause`, or `drain`, or null to leave the availability unchanged.
         labelsAdd:
           type: object
           additionalProperties:
             type: string
-          description: labels to set
+          description: The labels to add or update.
         labelsRemove:
           type: array
           items:
             type: string
-          description: "keys to take away; a key that is not there is refused"
-    SetRemoval:
-      description: To take back what a set of manifests brought. Of nodes and the cluster only the labels go that the set owns.
+          description: The label keys to remove; the request is rejected if a key does not exist.
+    ApplySetDeleteRequest:
+      description: >-
+        A request to delete objects that were created by an apply set. For nodes and the cluster, only the labels that
+        the apply set owns are removed.
       type: object
       required: [objects]
       properties:
         objects:
           type: array
           items:
-            $ref: "#/components/schemas/SetRemovalItem"
-          description: "what shall go; what is not there is no error"
+            $ref: "#/components/schemas/ApplySetDeleteRequestItem"
+          description: The objects to delete; objects that do not exist are ignored.
         dryRun:
           type: boolean
-          description: whether only to say what would change
-    SetRemovalItem:
-      description: An object.
+          description: Whether to report the changes without applying them.
+    ApplySetDeleteRequestItem:
+      description: A reference to an object to delete.
       type: object
       required: [kind, name]
       properties:
         kind:
           type: string
-          description: "`stack`, `network`, `secret`, `config`, `policy`, `notification`, `node` or `cluster`"
+          description: >-
+            The object's kind: `stack`, `network`, `secret`, `config`, `policy`, `notification`, `node`, or `cluster`.
         name:
           type: string
-          description: "its name; of a node also its id"
-    SetView:
-      description: "A set of manifests: what was applied under its name."
+          description: The object's name; a node can also be specified by ID.
+    ApplySetView:
+      description: An apply set, which tracks the objects that were applied under one name.
       type: object
       required: [name, members, createdAt, updatedAt]
       properties:
         name:
           type: string
-          description: of the set
+          description: The apply set's name.
         members:
           type: array
           items:
-            $ref: "#/components/schemas/SetViewMember"
-          description: what it owns
+            $ref: "#/components/schemas/ApplySetViewMember"
+          description: The objects that the apply set owns.
         createdAt:
           type: string
           format: date-time
-          description: commit time of the first apply
+          description: The commit time of the first apply.
         updatedAt:
           type: string
           format: date-time
-          description: commit time of the last apply that changed what it owns
-    SetViewMember:
-      description: An object that a set owns.
+          description: The commit time of the last apply that changed the members.
+    ApplySetViewMember:
+      description: An object that an apply set owns.
       type: object
-      required: [kind, name, fields, leaving]
+      required: [kind, name, fields, pendingDeletion]
       properties:
         kind:
           type: string
-          description: "`stack`, `network`, `secret`, `config`, `policy`, `notification`, `node` or `cluster`"
+          description: >-
+            The object's kind: `stack`, `network`, `secret`, `config`, `policy`, `notification`, `node`, or `cluster`.
         name:
           type: string
-          description: "of the object; its id if it is gone"
+          description: The object's name, or its ID if it has been deleted.
         fields:
           type: array
           items:
             type: string
-          description: "what the set owns of a node or the cluster; empty for an object that it owns altogether"
-        leaving:
+          description: The owned fields of a node or the cluster; empty if the apply set owns the entire object.
+        pendingDeletion:
           type: boolean
-          description: whether it goes as soon as nothing uses it any more
+          description: Whether the object will be deleted as soon as it is no longer in use.
     NetworkView:
-      description: A network.
+      description: A network and its address allocation.
       type: object
-      required: [id, name, driver, attachable, internal, ipv6, options, subnets, labels, stack, version, createdAt, updatedAt, vni, pools, used, capacity, balancers, waitingOn]
+      required: [id, name, driver, attachable, internal, ipv6, options, subnets, labels, stack, version, createdAt, updatedAt, vni, pools, used, capacity, loadBalancers, waitingOn]
       properties:
         id:
           type: string
-          description: of the network
+          description: The network ID.
         name:
           type: string
-          description: of the network
+          description: The network name.
         driver:
           type: string
-          description: "for example `overlay`"
+          description: The network driver, for example `overlay`.
         attachable:
           type: boolean
-          description: whether plain containers may join
+          description: Whether standalone containers can attach to the network.
         internal:
           type: boolean
-          description: whether it has no way out
+          description: Whether external access is disabled.
         ipv6:
           type: boolean
-          description: whether it carries IPv6
+          description: Whether IPv6 is enabled.
         options:
           type: object
           additionalProperties:
             type: string
-          description: of the driver
+          description: The driver options.
         subnets:
           type: array
           items:
             type: string
-          description: "that the user chose; empty where the system chooses"
+          description: The user-specified subnets, or empty if the subnet is allocated automatically.
         labels:
           type: object
           additionalProperties:
             type: string
-          description: of the network
+          description: The network's labels.
         stack:
           type: string
-          description: "that it belongs to; empty if none"
+          description: The stack that the network belongs to, or empty if none.
         version:
           type: integer
           format: int64
-          description: of the last write of the spec
+          description: The revision at which the spec was last written.
         createdAt:
           type: string
           format: date-time
-          description: commit time of the first write
+          description: The commit time of the network's creation.
         updatedAt:
           type: string
           format: date-time
-          description: commit time of the last write
+          description: The commit time of the last update.
         vni:
           type: integer
           format: int32
-          description: "the number by which VXLAN tells it from others; 0 while it has none"
+          description: The VXLAN network identifier, or 0 if not yet allocated.
         pools:
           type: array
           items: { $ref: "#/components/schemas/NetworkViewPool" }
-          description: "the addresses that it has; empty while it has none"
+          description: The address pools, or empty if not yet allocated.
         used:
           type: integer
           format: int32
-          description: addresses that belong to somebody
+          description: The number of allocated addresses.
         capacity:
           type: integer
           format: int64
-          description: addresses that there are
-        balancers:
+          description: The total number of allocatable addresses.
+        loadBalancers:
           type: object
           additionalProperties: { type: string }
-          description: "the address of each node's balancer, by the node's id"
+          description: The address of each node's load balancer, by node ID.
         waitingOn:
           type: string
-          description: "why something of it is still missing; empty when nothing is"
+          description: The reason why allocation is incomplete, or empty if it is complete.
     NetworkViewPool:
-      description: A block of addresses.
+      description: An address pool of a network.
       type: object
       required: [subnet, gateway, range]
       properties:
         subnet:
           type: string
-          description: the block
+          description: The subnet in CIDR notation.
         gateway:
           type: string
-          description: the way out, the same address on every node
+          description: The gateway address, which is the same on every node.
         range:
           type: string
-          description: "the part from which addresses are given away; empty when it is the whole block"
-    NetworkViewNew:
-      description: A network to be made.
+          description: The range from which addresses are allocated, or empty for the entire subnet.
+    NetworkViewCreateRequest:
+      description: A request to create a network.
       type: object
       required: [name]
       properties:
         name:
           type: string
-          description: of the network
+          description: The network name.
         driver:
           type: string
-          description: "empty is `overlay`"
+          description: The network driver; empty means `overlay`.
         attachable:
           type: boolean
-          description: whether plain containers may join
+          description: Whether standalone containers can attach to the network.
         internal:
           type: boolean
-          description: whether it has no way out
+          description: Whether external access is disabled.
         ipv6:
           type: boolean
-          description: whether it carries IPv6
+          description: Whether IPv6 is enabled.
         options:
           type: object
           additionalProperties: { type: string }
-          description: of the driver
+          description: The driver options.
         subnets:
           type: array
           items: { type: string }
-          description: "CIDRs; empty lets the system choose"
+          description: The subnets in CIDR notation, or empty to allocate one automatically.
         gateways:
           type: array
           items: { type: string }
-          description: at most one in each subnet
+          description: The gateway addresses, at most one per subnet.
         ranges:
           type: array
           items: { type: string }
-          description: CIDRs, at most one in each subnet, from which addresses are given away
+          description: The CIDR ranges from which addresses are allocated, at most one per subnet.
         labels:
           type: object
           additionalProperties: { type: string }
-          description: of the network
+          description: The network's labels.
     NotificationView:
-      description: "A notification, with how it fares. Secrets are named, never shown."
+      description: A webhook notification and its delivery status. Secrets appear only by name.
       type: object
       required: [id, name, url, body, signingKey, ca, problem, version, createdAt, updatedAt]
       properties:
         id:
           type: string
-          description: of the notification
+          description: The notification ID.
         name:
           type: string
-          description: of the notification
+          description: The notification name.
         labels:
           type: object
           additionalProperties: { type: string }
-          description: of the notification
+          description: The notification's labels.
         url:
           type: string
-          description: "where messages go, as it was written"
+          description: The webhook URL, with placeholders unexpanded.
         kinds:
           type: array
           items: { type: string }
-          description: of the objects that it tells of; without any all
+          description: The object kinds to match; empty matches all.
         names:
           type: array
           items: { type: string }
-          description: of the objects that it tells of; without any all
+          description: The object names to match; empty matches all.
         reasons:
           type: array
           items: { type: string }
-          description: of the events that it tells of; without any all
+          description: The event reasons to match; empty matches all.
         body:
           type: object
-          description: "of its messages, as it was written"
+          description: The request body template.
         headers:
           type: object
           additionalProperties: { type: string }
-          description: "of its messages, as they were written"
+          description: The request header templates.
         signingKey:
           type: string
-          description: the secret under which messages are signed; empty if they are not
+          description: The name of the secret used to sign requests, or empty if requests are not signed.
         ca:
           type: string
-          description: certificates in PEM form of the authorities that may vouch for the receiver; empty for those that each manager knows
+          description: >-
+            The PEM-encoded CA certificates used to verify the receiver, or empty to use each manager's default trust
+            store.
         problem:
           type: string
-          description: why nothing is delivered; empty while all is well
+          description: The reason why delivery is failing, or empty if it is healthy.
         version:
           type: integer
           format: int64
-          description: of the last write
+          description: The revision of the last update.
         createdAt:
           type: string
           format: date-time
-          description: commit time of the first write
+          description: The commit time of the notification's creation.
         updatedAt:
           type: string
           format: date-time
-          description: commit time of the last write
+          description: The commit time of the last update.
     PolicyView:
-      description: "A policy, with what breaks it now."
+      description: A policy and its current violations.
       type: object
       required: [id, name, message, enforce, schema, version, createdAt, updatedAt]
       properties:
         id:
           type: string
-          description: of the policy
+          description: The policy ID.
         name:
           type: string
-          description: of the policy
+          description: The policy name.
         labels:
           type: object
           additionalProperties: { type: string }
-          description: of the policy
+          description: The policy's labels.
         message:
           type: string
-          description: for people whose service breaks it
+          description: The message shown to users whose service violates the policy.
         enforce:
           type: string
-          description: "`refuse` or `warn`"
+          description: "The enforcement mode: `refuse` or `warn`."
         appliesTo:
           type: object
           additionalProperties: { type: string }
-          description: "labels that a service must have to be held to it; without any all services are"
+          description: The labels that a service must have for the policy to apply; empty matches all services.
         schema:
           type: object
-          description: the JSON Schema over a service
+          description: The JSON Schema that services must satisfy.
         violations:
           type: array
           items: { $ref: "#/components/schemas/PolicyViewViolation" }
-          description: "what services have that it does not want, at most 1000"
+          description: The violations in existing services, at most 1,000.
         version:
           type: integer
           format: int64
-          description: of the last write
+          description: The revision of the last update.
         createdAt:
           type: string
           format: date-time
-          description: commit time of the first write
+          description: The commit time of the policy's creation.
         updatedAt:
           type: string
           format: date-time
-          description: commit time of the last write
+          description: The commit time of the last update.
     PolicyViewViolation:
-      description: A part of a service that a policy does not want.
+      description: A policy violation in a service.
       type: object
       required: [service, path, problem]
       properties:
         service:
           type: string
-          description: its name
+          description: The service name.
         path:
           type: string
-          description: "as a Compose file has it, for example `deploy.resources.limits.memory`; empty for the service as a whole"
+          description: >-
+            The path of the offending field in Compose syntax, for example `deploy.resources.limits.memory`; empty if
+            the violation applies to the whole service.
         problem:
           type: string
-          description: what is wrong there
+          description: A description of the violation.
     PayloadView:
-      description: "A secret or a config, without its content."
+      description: A secret or config, without its content.
       type: object
       required: [id, name, labels, stack, digest, sizeBytes, versions, version, createdAt, updatedAt]
       properties:
         id:
           type: string
-          description: of the object
+          description: The object's ID.
         name:
           type: string
-          description: of the object
+          description: The object's name.
         labels:
           type: object
           additionalProperties:
             type: string
-          description: of the object
+          description: The object's labels.
         stack:
           type: string
-          description: "that it belongs to; empty if none"
+          description: The stack that the object belongs to, or empty if none.
         digest:
           type: string
-          description: "keyed digest of the present content: equal contents have equal digests within a cluster"
+          description: The keyed digest of the current content; within a cluster, equal content has the same digest.
         sizeBytes:
           type: integer
           format: int64
-          description: size of the present content
+          description: The size of the current content, in bytes.
         versions:
           type: integer
           format: int32
-          description: "how many contents are kept, the present one included"
+          description: The number of retained versions, including the current one.
         templateDriver:
           type: string
-          description: the language of its placeholders; empty when it is taken as it is
+          description: The template language of the content, or empty if the content is not a template.
         version:
           type: integer
           format: int64
-          description: of the last write of the spec
+          description: The revision at which the spec was last written.
         createdAt:
           type: string
           format: date-time
-          description: commit time of the first write
+          description: The commit time of the object's creation.
         updatedAt:
           type: string
           format: date-time
-          description: commit time of the last write
-    PayloadViewNew:
-      description: To make a secret or a config.
+          description: The commit time of the last update.
+    PayloadViewCreateRequest:
+      description: A request to create a secret or config.
       type: object
       required: [name, content]
       properties:
         name:
           type: string
-          description: of the object
+          description: The object's name.
         labels:
           type: object
           additionalProperties: { type: string }
-          description: of the object
+          description: The object's labels.
         templateDriver:
           type: string
-          description: "`golang` for a content with placeholders; empty for none"
+          description: "The template driver: `golang` if the content is a template, otherwise empty."
         content:
           type: string
-          description: base64 (RFC 4648)
+          description: The content, encoded in base64 (RFC 4648).
     PayloadViewConfig:
-      description: A config with its content.
+      description: A config together with its content.
       type: object
       required: [config, content]
       properties:
         config:
           $ref: "#/components/schemas/PayloadView"
-          description: in short
+          description: The config summary.
         content:
           type: string
-          description: base64 (RFC 4648)
+          description: The content, encoded in base64 (RFC 4648).
     ClusterView:
-      description: "The cluster's settings."
+      description: The cluster's settings.
       type: object
       required: [id, name, labels, heartbeatPeriod, missedHeartbeats, taskHistoryLimit, addressPool, subnetSize, dataPathPort, certificateExpiry, version, createdAt, updatedAt]
       properties:
         id:
           type: string
-          description: of the cluster
+          description: The cluster ID.
         name:
           type: string
-          description: "always `default`"
+          description: The cluster name, which is always `default`.
         labels:
           type: object
           additionalProperties:
             type: string
-          description: of the cluster
+          description: The cluster's labels.
         heartbeatPeriod:
           type: string
-          description: "how often an agent reports that it is alive, for example `1s`"
+          description: The interval between agent heartbeats, for example `1s`.
         missedHeartbeats:
           type: integer
           format: int32
-          description: after how many missed ones a node counts as down
+          description: The number of missed heartbeats after which a node is marked down.
         taskHistoryLimit:
           type: integer
           format: int32
-          description: "tasks kept per slot; negative keeps all"
+          description: The number of tasks retained per slot; a negative value retains all tasks.
         addressPool:
           type: string
-          description: CIDR from which networks get their subnets
+          description: The CIDR block from which network subnets are allocated.
         subnetSize:
           type: integer
           format: int32
-          description: prefix length of such a subnet
+          description: The prefix length of allocated subnets.
         dataPathPort:
           type: integer
           format: int32
-          description: UDP port of the containers' traffic between nodes
+          description: The UDP port for container traffic between nodes.
         certificateExpiry:
           type: string
-          description: "validity of node certificates, for example `2160h`"
+          description: The validity period of node certificates, for example `2160h`.
         version:
           type: integer
           format: int64
-          description: of the last write of the settings
+          description: The revision at which the settings were last written.
         createdAt:
           type: string
           format: date-time
-          description: when the cluster was made
+          description: The time at which the cluster was created.
         updatedAt:
           type: string
           format: date-time
-          description: commit time of the last write
+          description: The commit time of the last update.
     ViewChange:
-      description: "What a commit did to an object that a client has, so that it need not ask for it again."
+      description: >-
+        An incremental update to an object, which lets a client keep its copy current without fetching the object again.
       type: object
       required: [op, kind, id, fields]
       properties:
@@ -3091,172 +3226,175 @@ components:
           enum: [node, service, stack, task]
         id:
           type: string
-          description: of the object
+          description: The object's ID.
         fields:
           type: object
-          description: "of its view (NodeView, ServiceView, StackView, TaskView): all when it was created, those that changed when it was updated, none when it was deleted. What a view counts of other objects is as old as the object's own last change"
+          description: >-
+            The fields of the object's view (`NodeView`, `ServiceView`, `StackView`, or `TaskView`): all fields for a
+            created object, the changed fields for an updated object, and none for a deleted object. Counts of other
+            objects are only as recent as the last change to this object.
     WatchEntry:
-      description: "One thing that happened, as the watch tells it."
+      description: One entry in a watch stream.
       type: object
-      required: [revision, at, op, kind, id, name, what, why, source]
+      required: [revision, at, op, kind, id, name, summary, reason, source]
       properties:
         revision:
           type: integer
           format: int64
-          description: the commit that carried it
+          description: The revision of the commit that contains the change.
         at:
           type: string
           format: date-time
-          description: commit time
+          description: The commit time.
         op:
           type: string
-          description: "`created`, `updated`, `deleted`, `waiting`, `event` or `term`"
+          description: "The type of change: `created`, `updated`, `deleted`, `waiting`, `event`, or `term`."
         kind:
           type: string
-          description: of the object
+          description: The object's kind.
         id:
           type: string
-          description: of the object
+          description: The object's ID.
         name:
           type: string
-          description: "of the object, for people; a task's is `service.slot`"
-        what:
+          description: The object's display name; for a task, `service.slot`.
+        summary:
           type: string
-          description: "changed, in a few words"
-        why:
+          description: A short summary of the change.
+        reason:
           type: string
-          description: "it changed; empty when nobody said"
+          description: The reason for the change, or empty if none was recorded.
         source:
           type: string
-          description: "the controller or verb that decided; of events only"
+          description: The controller or admission operation that caused the change (events only).
     UsageView:
       type: object
-      description: What nodes and tasks use
+      description: The current resource usage of nodes and tasks.
       required: [nodes, missing]
       properties:
         nodes:
-          description: Those that answered
+          description: The usage of the nodes that responded.
           type: array
           items: { $ref: "#/components/schemas/UsageViewNode" }
         missing:
-          description: The others
+          description: The nodes that did not respond.
           type: array
-          items: { $ref: "#/components/schemas/UsageViewMissing" }
+          items: { $ref: "#/components/schemas/UsageViewUnresponsiveNode" }
     UsageViewNode:
       type: object
-      description: What a node used in the seconds before it measured last
+      description: A node's resource usage during its latest measurement interval.
       required: [node, name, at, cores, cpu, memoryBytes, memoryTotalBytes, tasks]
       properties:
         node:
-          description: Its id
+          description: The node ID.
           type: string
         name:
-          description: Name of its host
+          description: The node's hostname.
           type: string
         at:
-          description: When it measured, by its own clock
+          description: The measurement time, according to the node's clock.
           type: string
           format: date-time
         cores:
-          description: That it has
+          description: The number of CPU cores.
           type: integer
           format: int32
         cpu:
-          description: Of the whole host, in cores
+          description: The CPU usage of the entire host, in cores.
           type: number
           format: double
         memoryBytes:
-          description: Of the whole host
+          description: The memory usage of the entire host.
           type: integer
           format: int64
         memoryTotalBytes:
-          description: That it has
+          description: The host's total memory.
           type: integer
           format: int64
         tasks:
-          description: Those that run there
+          description: The usage of the tasks that run on the node.
           type: array
           items: { $ref: "#/components/schemas/UsageViewTask" }
     UsageViewTask:
       type: object
-      description: What a task used in the same time
+      description: A task's resource usage during its node's latest measurement interval.
       required: [task, cpu, memoryBytes, receivedPerSecond, sentPerSecond]
       properties:
         task:
-          description: Its id
+          description: The task ID.
           type: string
         cpu:
-          description: In cores; 0.5 is half of one
+          description: The CPU usage, in cores. For example, 0.5 is half of one core.
           type: number
           format: double
         memoryBytes:
-          description: Without what the kernel can drop at any time
+          description: The memory usage, excluding reclaimable memory.
           type: integer
           format: int64
         memoryLimitBytes:
-          description: Null if there is none
+          description: The memory limit, or null if there is none.
           type: [integer, "null"]
           format: int64
         receivedPerSecond:
-          description: Bytes; 0 for a task on its host's own network
+          description: The network receive rate, in bytes per second, or 0 for a task on the host network.
           type: integer
           format: int64
         sentPerSecond:
-          description: Bytes, likewise
+          description: The network transmit rate, in bytes per second, or 0 for a task on the host network.
           type: integer
           format: int64
-    UsageViewMissing:
+    UsageViewUnresponsiveNode:
       type: object
-      description: A node that did not answer
+      description: A node that did not respond.
       required: [node, name, reason]
       properties:
         node:
-          description: Its id
+          description: The node ID.
           type: string
         name:
-          description: Name of its host
+          description: The node's hostname.
           type: string
         reason:
-          description: For people
+          description: A human-readable explanation.
           type: string
     TaskUsageView:
       type: object
-      description: What a task used in the last hour
-      required: [task, everySeconds, samples]
+      description: A task's resource usage over the last hour.
+      required: [task, intervalSeconds, samples]
       properties:
         task:
-          description: Its id
+          description: The task ID.
           type: string
-        everySeconds:
-          description: How far apart the samples are
+        intervalSeconds:
+          description: The interval between samples, in seconds.
           type: integer
           format: int32
         samples:
-          description: The oldest first; none if its node knows of none
+          description: The samples, oldest first; empty if the task's node has none.
           type: array
           items: { $ref: "#/components/schemas/TaskUsageViewSample" }
     TaskUsageViewSample:
       type: object
-      description: What it used since the sample before
+      description: A task's resource usage since the previous sample.
       required: [at, cpu, memoryBytes, receivedPerSecond, sentPerSecond]
       properties:
         at:
-          description: When that was measured, by the clock of the node
+          description: The measurement time, according to the node's clock.
           type: string
           format: date-time
         cpu:
-          description: In cores
+          description: The CPU usage, in cores.
           type: number
           format: double
         memoryBytes:
-          description: At that time, without what the kernel can drop at any time
+          description: The memory usage at the measurement time, excluding reclaimable memory.
           type: integer
           format: int64
         receivedPerSecond:
-          description: Bytes
+          description: The network receive rate, in bytes per second.
           type: integer
           format: int64
         sentPerSecond:
-          description: Bytes
+          description: The network transmit rate, in bytes per second.
           type: integer
           format: int64

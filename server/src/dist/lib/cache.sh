@@ -1,41 +1,47 @@
-# Sourced by the start scripts: may a program use the cache of loaded classes that the release has
-# for it? It holds classes as they were, so it must never meet other jars, or old code would run.
+# Sourced by the launcher scripts to decide whether the class cache in the release can be used. The
+# cache contains copies of the classes, so using it with different JARs would run stale code.
 #
-# The JVM tells a jar by its time and size (some builds of JDK 25 do not even look at those), and
-# copying may lose times. So all jars of a release have one time that is drawn from their contents:
-# no two releases share it, and if it is lost it can be found again. lib/skepd.jars lists them all,
-# lib/skep.jars the few that the command line has to look at.
+# The JVM identifies a JAR by its modification time and size (some JDK 25 builds do not check either),
+# and copying files can reset modification times. All JARs in a release therefore share one modification
+# time that is derived from their contents. It differs between releases and can be recomputed if it is
+# lost. lib/skepd.jars lists all JARs, and lib/skep.jars lists the subset that the CLI must check.
 
-list() { # time, size and name of each jar, a line each
+stat_jars() { # Prints the modification time, size, and name of each JAR, one per line.
   stat -L -c '%Y %s %n' "$@" 2>&1
 }
 
-draw_time() { # of jars, between 2000 and 2008, before anything that replaces newer times
+# Derives a timestamp from the contents of the given JARs. It falls between 2000 and 2008, early enough
+# to be unaffected by tools that clamp newer timestamps.
+content_mtime() {
   sum=$(cat "$@" | sha256sum) && echo $((946684800 + 0x${sum%"${sum#???????}"}))
 }
 
-restore_time() { # time and jars, in the working directory; prints why it cannot
+# Restores modification time $1 on the JARs in the remaining arguments, which are relative to the
+# working directory. Prints the reason if it fails.
+restore_mtime() {
   time=$1
   shift
   if ! [ -w "$1" ]; then
-    echo "The times of the files in $PWD are not those of the release: run skep version once as a" \
-      "user who may write there, or copy with times (cp -a)."
-  elif [ "$(draw_time "$@" 2> /dev/null)" != "$time" ] || ! touch -d "@$time" "$@"; then
-    echo "The jars in $PWD are not those of one release: install it anew."
+    echo "The modification times of the files in $PWD do not match the release: run 'skep version' once as a" \
+      "user with write access to that directory, or preserve timestamps when copying (cp -a)."
+  elif [ "$(content_mtime "$@" 2> /dev/null)" != "$time" ] || ! touch -d "@$time" "$@"; then
+    echo "The jars in $PWD do not match the release: reinstall skep."
   fi
 }
 
-choose_cache() { # program, lib, the JVM option for its cache; sets $cache to that, or to why not
+# Sets $cache to the JVM option $3 if the cache is usable, or else to a system property with the reason.
+# $1 is the program name (skep or skepd), and $2 is the lib directory.
+choose_cache() {
   cache=$3
-  names='' expected='' drawn=''
+  names='' expected='' release_mtime=''
   while read -r time size jar; do
-    drawn=$time names="$names $jar"
+    release_mtime=$time names="$names $jar"
     expected="$expected$time $size $jar
 "
   done < "$2/$1.jars"
-  # shellcheck disable=SC2086,SC2046  # names are words
-  if [ "$(cd "$2" && list $names)" != "${expected%?}" ]; then
-    reason=$(cd "$2" && restore_time "$drawn" $(cut -d' ' -f3 skepd.jars))
+  # shellcheck disable=SC2086,SC2046  # Word splitting is intended.
+  if [ "$(cd "$2" && stat_jars $names)" != "${expected%?}" ]; then
+    reason=$(cd "$2" && restore_mtime "$release_mtime" $(cut -d' ' -f3 skepd.jars))
     [ -z "$reason" ] || cache=-Dskep.uncached=$reason
   fi
 }

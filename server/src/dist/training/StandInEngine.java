@@ -13,12 +13,13 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Answers as much of Docker's API as a task's life takes, and runs nothing, so that a release can
- * be trained where there is no engine. The argument is the path of its socket. One thread does all.
+ * A fake Docker Engine that lets the class cache training run on machines without Docker. It
+ * implements only the API calls in a task's lifecycle and does not run containers. It is
+ * single-threaded and takes the path of its Unix socket as its only argument.
  */
 final class StandInEngine {
   private static final String DIGEST = "0123456789abcdef".repeat(4);
-  private static final Map<String, String> FACTS =
+  private static final Map<String, String> STATIC_RESPONSES =
       Map.of(
           "/_ping",
           "OK",
@@ -43,15 +44,15 @@ final class StandInEngine {
   private final Map<String, Container> containers = new HashMap<>();
   private final List<HttpServerResponse> listeners = new ArrayList<>();
 
-  /** Its labels are JSON. */
+  /** A fake container. {@code labels} is a serialized JSON object. */
   private record Container(String name, String labels, String status) {
-    String listed() {
+    String summaryJson() {
       return """
           {"Names": ["/%s"], "Labels": %s, "State": "%s"}"""
           .formatted(name, labels, status);
     }
 
-    String inspected() {
+    String inspectJson() {
       return """
           {"Id": "%s", "Name": "/%s", "Config": {"Labels": %s}, "State": {"Status": "%s",
            "StartedAt": "2026-01-01T00:00:00Z", "FinishedAt": "2026-01-01T00:01:00Z"}}"""
@@ -77,50 +78,53 @@ final class StandInEngine {
 
   private Router routes(Router router) {
     router.route().handler(BodyHandler.create(false));
-    FACTS.forEach((path, answer) -> router.route(path).handler(call -> call.end(answer)));
+    STATIC_RESPONSES.forEach(
+        (path, body) -> router.route(path).handler(context -> context.end(body)));
     router.get("/events").handler(this::listen);
     router.get("/containers/json").handler(this::list);
     router.post("/containers/create").handler(this::create);
-    router.route("/containers/:name/:verb").handler(call -> act(call, call.pathParam("verb")));
-    router.delete("/containers/:name").handler(call -> act(call, "remove"));
+    router
+        .route("/containers/:name/:verb")
+        .handler(context -> handleAction(context, context.pathParam("verb")));
+    router.delete("/containers/:name").handler(context -> handleAction(context, "remove"));
     return router;
   }
 
-  private void listen(RoutingContext call) {
-    call.response().setChunked(true).write("\n");
-    listeners.add(call.response());
+  private void listen(RoutingContext context) {
+    context.response().setChunked(true).write("\n");
+    listeners.add(context.response());
   }
 
-  private void list(RoutingContext call) {
-    call.end(
+  private void list(RoutingContext context) {
+    context.end(
         containers.values().stream()
-            .map(Container::listed)
+            .map(Container::summaryJson)
             .collect(Collectors.joining(",", "[", "]")));
   }
 
-  private void create(RoutingContext call) {
-    String name = call.request().getParam("name");
-    String labels = JsonWriter.compact(JsonReader.read(call.body().asString()).at("Labels"));
+  private void create(RoutingContext context) {
+    String name = context.request().getParam("name");
+    String labels = JsonWriter.compact(JsonReader.read(context.body().asString()).at("Labels"));
     containers.put(name, new Container(name, labels, "created"));
-    call.end(containers.get(name).inspected());
+    context.end(containers.get(name).inspectJson());
   }
 
-  private void act(RoutingContext call, String verb) {
-    Container container = containers.get(call.pathParam("name"));
+  private void handleAction(RoutingContext context, String verb) {
+    Container container = containers.get(context.pathParam("name"));
     if (container == null) {
-      call.response().setStatusCode(404).end("{\"message\": \"No such container\"}");
+      context.response().setStatusCode(404).end("{\"message\": \"No such container\"}");
       return;
     }
     switch (verb) {
-      case "start" -> change(container, "running", "start");
-      case "kill" -> change(container, "exited", "die");
+      case "start" -> setStatus(container, "running", "start");
+      case "kill" -> setStatus(container, "exited", "die");
       case "remove" -> containers.remove(container.name());
       default -> {}
     }
-    call.end(container.inspected());
+    context.end(container.inspectJson());
   }
 
-  private void change(Container container, String status, String action) {
+  private void setStatus(Container container, String status, String action) {
     containers.put(container.name(), new Container(container.name(), container.labels(), status));
     listeners.removeIf(HttpServerResponse::closed);
     listeners.forEach(listener -> listener.write(container.event(action)));

@@ -1,4 +1,4 @@
-# What most stacks have. No task gets a file: for that a node would mount a tmpfs on the host.
+# Covers common stack features. No task uses a secret or config, because that would mount a tmpfs on the host.
 name: training
 services:
   web:

@@ -1,92 +1,93 @@
-// Cases for the modules that know no page. What fails is returned.
-const { apply, clusterOf, countOf, mood, tasksOf } = await import('/dashboard/model.js');
-const { merged } = await import('/dashboard/events.js');
-const { lanesOf } = await import('/dashboard/rollout.js');
-const { ago, bytes, short } = await import('/dashboard/words.js');
+// Unit tests for the dashboard's JavaScript modules. DashboardTest runs this file in the browser as the body of
+// an async function, which returns the list of failures.
+const { applyChange, buildCluster, countTasks, statusClass, tasksOf } = await import('/dashboard/model.js');
+const { mergeEvents } = await import('/dashboard/events.js');
+const { buildLanes } = await import('/dashboard/rollout.js');
+const { formatAge, formatBytes, shortName } = await import('/dashboard/format.js');
 const { command } = await import('/dashboard/actions.js');
-const { eventsOf, follow, get, path } = await import('/dashboard/api.js');
-const { outside } = await import('/dashboard/apply.js');
-const { refOf } = await import('/dashboard/node.js');
-const { runs, Screen } = await import('/dashboard/screen.js');
-const { keyed } = await import('/dashboard/terminal.js');
+const { follow, get, parseEvents, path } = await import('/dashboard/api.js');
+const { findLocalReferences } = await import('/dashboard/apply.js');
+const { nodeRef } = await import('/dashboard/node.js');
+const { Screen, styleRuns } = await import('/dashboard/screen.js');
+const { encodeKey } = await import('/dashboard/terminal.js');
 
 const failures = [];
-const is = (what, found, expected) => {
-  if (JSON.stringify(found) !== JSON.stringify(expected)) {
-    failures.push(`${what}: ${JSON.stringify(found)} instead of ${JSON.stringify(expected)}`);
+const assertEqual = (description, actual, expected) => {
+  if (JSON.stringify(actual) !== JSON.stringify(expected)) {
+    failures.push(`${description}: got ${JSON.stringify(actual)}, but expected ${JSON.stringify(expected)}`);
   }
 };
 
-const task = (id, more) => ({ id, name: `web.${id}`, serviceId: 's', nodeId: 'n1', state: 'running', desired: 'running', createdAt: '2026-01-01T00:00:00Z', ...more });
+const task = (id, overrides) => ({ id, name: `web.${id}`, serviceId: 's', nodeId: 'n1', state: 'running', desired: 'running', createdAt: '2026-01-01T00:00:00Z', ...overrides });
 const service = { id: 's', name: 'web', mode: 'replicated', desired: 2 };
 const nodes = [{ id: 'n1', state: 'ready' }, { id: 'n2', state: 'ready' }];
-const cluster = clusterOf({ node: nodes, service: [service], task: [task('1'), task('2')] });
-const names = (node) => tasksOf(cluster.onNode, node, false).map((each) => each.id);
+const cluster = buildCluster({ node: nodes, service: [service], task: [task('1'), task('2')] });
+const taskIdsOn = (node) => tasksOf(cluster.tasksByNode, node, false).map((each) => each.id);
 
-apply(cluster, { op: 'updated', kind: 'task', id: '2', fields: { nodeId: 'n2' } });
-is('a task that moved is on one node', [names('n1'), names('n2')], [['1'], ['2']]);
-apply(cluster, { op: 'updated', kind: 'node', id: 'n2', fields: { state: 'down' } });
-is('what is on a node that is down does not run', countOf(cluster, service), { running: 1, wanted: 2 });
-apply(cluster, { op: 'created', kind: 'task', id: '3', fields: task('3', { state: 'pending' }) });
-apply(cluster, { op: 'created', kind: 'task', id: '3', fields: task('3', { state: 'pending' }) });
-apply(cluster, { op: 'deleted', kind: 'task', id: '1', fields: {} });
-apply(cluster, { op: 'deleted', kind: 'task', id: '1', fields: {} });
-apply(cluster, { op: 'updated', kind: 'task', id: '1', fields: { state: 'running' } });
-is('what is told twice happens once', names('n1'), ['3']);
-is('moods', [task('4', { desired: 'shutdown' }), task('5', { state: 'failed' }), task('6', { state: 'preparing' })].map(mood), ['leaving', 'bad', 'soon']);
+applyChange(cluster, { op: 'updated', kind: 'task', id: '2', fields: { nodeId: 'n2' } });
+assertEqual('a reassigned task is listed only on its new node', [taskIdsOn('n1'), taskIdsOn('n2')], [['1'], ['2']]);
+applyChange(cluster, { op: 'updated', kind: 'node', id: 'n2', fields: { state: 'down' } });
+assertEqual('tasks on a down node are not counted as running', countTasks(cluster, service), { running: 1, desired: 2 });
+applyChange(cluster, { op: 'created', kind: 'task', id: '3', fields: task('3', { state: 'pending' }) });
+applyChange(cluster, { op: 'created', kind: 'task', id: '3', fields: task('3', { state: 'pending' }) });
+applyChange(cluster, { op: 'deleted', kind: 'task', id: '1', fields: {} });
+applyChange(cluster, { op: 'deleted', kind: 'task', id: '1', fields: {} });
+applyChange(cluster, { op: 'updated', kind: 'task', id: '1', fields: { state: 'running' } });
+assertEqual('duplicate changes are idempotent', taskIdsOn('n1'), ['3']);
+assertEqual('maps task states to CSS classes', [task('4', { desired: 'shutdown' }), task('5', { state: 'failed' }), task('6', { state: 'preparing' })].map(statusClass), ['stopping', 'error', 'pending']);
 
-const fetched = globalThis.fetch;
-const answers = [new Response(new ReadableStream({ start: (body) => body.error(new Error('gone')) })), Response.json(['all'])];
-globalThis.fetch = async (url, options) => (url.endsWith('/broken') ? answers.shift() : fetched(url, options));
-is('an answer that breaks off is read again', await get('/broken'), ['all']);
-globalThis.fetch = fetched;
+const realFetch = globalThis.fetch;
+const responses = [new Response(new ReadableStream({ start: (body) => body.error(new Error('connection reset')) })), Response.json(['all'])];
+globalThis.fetch = async (url, options) => (url.endsWith('/broken') ? responses.shift() : realFetch(url, options));
+assertEqual('retries a GET request if the response is truncated', await get('/broken'), ['all']);
+globalThis.fetch = realFetch;
 
-const event = (revision) => ({ revision, id: 'a', what: 'TaskAssigned' });
-is('events are there once', merged([event(1), event(2)], [event(2), event(3)]).map((each) => each.revision), [1, 2, 3]);
+const event = (revision) => ({ revision, id: 'a', summary: 'TaskAssigned' });
+assertEqual('merging events removes duplicates', mergeEvents([event(1), event(2)], [event(2), event(3)]).map((each) => each.revision), [1, 2, 3]);
 
 const now = Date.parse('2026-01-01T00:01:40Z');
-const lanes = lanesOf(
+const lanes = buildLanes(
   [task('1', { name: 'web.1', state: 'shutdown', since: '2026-01-01T00:00:50Z' }), task('2', { name: 'web.1', createdAt: '2026-01-01T00:00:50Z' })],
   { startedAt: '2026-01-01T00:00:00Z' },
   now,
 );
-is('a slot has its old task and then its new one', lanes.map((lane) => lane.bars.map((bar) => [bar.start.toFixed(1), bar.end.toFixed(1)])), [[['0.1', '0.5'], ['0.5', '1.0']]]);
+assertEqual('a lane shows the old task followed by its replacement', lanes.map((lane) => lane.bars.map((bar) => [bar.start.toFixed(1), bar.end.toFixed(1)])), [[['0.1', '0.5'], ['0.5', '1.0']]]);
 
-is('lengths of time', [ago('2026-01-01T00:00:00Z', now), ago('2025-12-30T00:00:00Z', now)], ['1m', '2d']);
-is('sizes', [bytes(0), bytes(1536), bytes(8 * 2 ** 30)], ['0 B', '1.5 KiB', '8.0 GiB']);
-is('short names', [short('shop_web.3', 'shop'), short('web.3', ''), short('agent.7g2sa37avxml8zocalhmsfcyx', '')], ['web.3', 'web.3', 'agent']);
-is('commands for a shell', command('service', 'scale', "it's=1"), "skep service scale 'it'\\''s=1'");
-is('paths', path`/stacks/${'a/b?'}/tasks`, '/stacks/a%2Fb%3F/tasks');
+assertEqual('formats ages', [formatAge('2026-01-01T00:00:00Z', now), formatAge('2025-12-30T00:00:00Z', now)], ['1m', '2d']);
+assertEqual('formats byte sizes', [formatBytes(0), formatBytes(1536), formatBytes(8 * 2 ** 30)], ['0 B', '1.5 KiB', '8.0 GiB']);
+assertEqual('shortens task names', [shortName('shop_web.3', 'shop'), shortName('web.3', ''), shortName('agent.7g2sa37avxml8zocalhmsfcyx', '')], ['web.3', 'web.3', 'agent']);
+assertEqual('quotes command arguments for the shell', command('service', 'scale', "it's=1"), "skep service scale 'it'\\''s=1'");
+assertEqual('URL-encodes path segments', path`/stacks/${'a/b?'}/tasks`, '/stacks/a%2Fb%3F/tasks');
 
-const told = [];
+const replies = [];
 const screen = (...parts) => {
-  const made = new Screen(10, 3, (words) => told.push(words));
-  parts.forEach((part) => made.write(part));
-  return made;
+  const result = new Screen(10, 3, (reply) => replies.push(reply));
+  parts.forEach((part) => result.write(part));
+  return result;
 };
 const rows = (...parts) => screen(...parts).rows.map((row) => row.map((cell) => cell.text).join(''));
-is('a long line goes on in the next row, and the first rows leave', rows('0123456789ab\r\nc\r\nd'), ['ab', 'c', 'd']);
-is('a sequence may come in parts', rows('one\x1b', '[2', ';3Htwo'), ['one', '  two', '']);
-is('what is no sequence stops nothing', rows('a\x1b\x1b[Bb\x1b]0;title\x07c'), ['a', ' bc', '']);
-is('editors leave the screen as it was', rows('one\x1b[?1049h\x1b[Htwo\x1b[?1049l!'), ['one!', '', '']);
-is('rows are inserted and deleted within a region', rows('1\r\n2\r\n3\x1b[1;2r\x1b[H\x1b[Lnew\x1b[r\x1b[3H\x1b[M'), ['new', '1', '']);
-is('wide letters take two cells, accents none', [screen('漢e\u0301').column, rows('e\u0301x')[0]], [3, 'e\u0301x']);
-is('colours', runs(screen('\x1b[31mred\x1b[0m x\x1b[48;5;196m!').rows[0]), [['red', { ink: 1 }], [' x', {}], ['!', { ground: 'rgb(255,0,0)' }]]);
+assertEqual('wraps long lines and scrolls old rows off the screen', rows('0123456789ab\r\nc\r\nd'), ['ab', 'c', 'd']);
+assertEqual('handles an escape sequence that is split across writes', rows('one\x1b', '[2', ';3Htwo'), ['one', '  two', '']);
+assertEqual('ignores invalid and unsupported escape sequences', rows('a\x1b\x1b[Bb\x1b]0;title\x07c'), ['a', ' bc', '']);
+assertEqual('restores the primary buffer after leaving the alternate screen', rows('one\x1b[?1049h\x1b[Htwo\x1b[?1049l!'), ['one!', '', '']);
+assertEqual('inserts and deletes rows within the scroll region', rows('1\r\n2\r\n3\x1b[1;2r\x1b[H\x1b[Lnew\x1b[r\x1b[3H\x1b[M'), ['new', '1', '']);
+assertEqual('wide characters take two cells and combining marks take none', [screen('漢e\u0301').column, rows('e\u0301x')[0]], [3, 'e\u0301x']);
+assertEqual('applies foreground and background colors', styleRuns(screen('\x1b[31mred\x1b[0m x\x1b[48;5;196m!').rows[0]), [['red', { foreground: 1 }], [' x', {}], ['!', { background: 'rgb(255,0,0)' }]]);
 screen('ab\x1b[6n\x1b[c');
-is('programs that ask are answered', told, ['\x1b[1;3R', '\x1b[?1;2c']);
-const key = (name, more) => keyed({ key: name, shiftKey: false, altKey: false, ctrlKey: false, metaKey: false, ...more }, false);
-is('keys', [key('ArrowUp'), key('c', { ctrlKey: true }), key('b', { altKey: true }), key('Tab')], ['\x1b[A', '\x03', '\x1bb', '\t']);
-is('with Alt many keyboards write characters', [key('@', { altKey: true }), key('|', { altKey: true })], [undefined, undefined]);
-is('text and the way out are the browser\'s', [key('a'), key('Tab', { shiftKey: true })], [undefined, undefined]);
+assertEqual('responds to cursor position and device attribute queries', replies, ['\x1b[1;3R', '\x1b[?1;2c']);
+const key = (name, overrides) => encodeKey({ key: name, shiftKey: false, altKey: false, ctrlKey: false, metaKey: false, ...overrides }, false);
+assertEqual('encodes special keys', [key('ArrowUp'), key('c', { ctrlKey: true }), key('b', { altKey: true }), key('Tab')], ['\x1b[A', '\x03', '\x1bb', '\t']);
+assertEqual('treats symbols typed with Alt as text input', [key('@', { altKey: true }), key('|', { altKey: true })], [undefined, undefined]);
+assertEqual('leaves text input and Shift+Tab to the browser', [key('a'), key('Tab', { shiftKey: true })], [undefined, undefined]);
 
 const lines = ['image: a:${TAG}', 'command: echo $$HOME ./run', '- ./data:/data', '# $OLD', "volumes: ['~/a:/a', b:/b]", '- /srv:/srv', 'source: ../x', 'image: $TAG', '- type: bind', '  source: data', '- {type: bind, source: data}', '- type: volume', '  source: data', '- type: bind', '  source: /data'];
-is('what a file refers to outside', outside(lines.join('\n'), '').map((each) => each.line), [1, 3, 5, 7, 8, 10, 11]);
-const hosts = clusterOf({ node: [{ id: 'n1', hostname: 'a' }, { id: 'n2', hostname: 'a' }, { id: 'n3', hostname: 'b' }] });
-is('hosts with one name go by their ids', [...hosts.nodes.values()].map((node) => refOf(node, hosts)), ['n1', 'n2', 'b']);
+assertEqual('finds variables and relative paths in a Compose file', findLocalReferences(lines.join('\n'), '').map((each) => each.line), [1, 3, 5, 7, 8, 10, 11]);
+const hosts = buildCluster({ node: [{ id: 'n1', hostname: 'a' }, { id: 'n2', hostname: 'a' }, { id: 'n3', hostname: 'b' }] });
+assertEqual('identifies nodes by ID if their hostname is not unique', [...hosts.nodes.values()].map((node) => nodeRef(node, hosts)), ['n1', 'n2', 'b']);
 
-is('events of a message', eventsOf(':\n\nevent: a\ndata: {"b: c": 1}\n\nid: 7\nevent: b\ndata: []\n\n'), [{ event: 'a', data: '{"b: c": 1}' }, { id: '7', event: 'b', data: '[]' }]);
+assertEqual('parses server-sent events', parseEvents(':\n\nevent: a\ndata: {"b: c": 1}\n\nid: 7\nevent: b\ndata: []\n\n'), [{ event: 'a', data: '{"b: c": 1}' }, { id: '7', event: 'b', data: '[]' }]);
 
-const Stream = WebSocket;
+const RealWebSocket = WebSocket;
 const opened = [];
 globalThis.WebSocket = class {
   static CONNECTING = 0;
@@ -99,27 +100,27 @@ globalThis.WebSocket = class {
     this.isOpen = false;
   }
 };
-const see = (seen) => {
-  Object.defineProperty(document, 'hidden', { configurable: true, value: !seen });
+const setVisible = (visible) => {
+  Object.defineProperty(document, 'hidden', { configurable: true, value: !visible });
   document.dispatchEvent(new Event('visibilitychange'));
 };
-const open = () => opened.filter((stream) => stream.isOpen && stream.url.includes('mark=')).map((stream) => stream.url.at(-1));
+const openStreams = () => opened.filter((stream) => stream.isOpen && stream.url.includes('mark=')).map((stream) => stream.url.at(-1));
 let mark = 1;
-const end = follow(() => `/watch?mark=${mark++}`, {});
-is('a page follows', open(), ['1']);
-see(false);
-is('a page that nobody sees has no streams', open(), []);
-see(true);
-is('it goes on when it is seen', open(), ['2']);
-end();
-see(false);
-see(true);
-is('what has ended stays so', open(), []);
+const unsubscribe = follow(() => `/watch?mark=${mark++}`, {});
+assertEqual('opens a stream while the page is visible', openStreams(), ['1']);
+setVisible(false);
+assertEqual('closes the stream when the page is hidden', openStreams(), []);
+setVisible(true);
+assertEqual('reopens the stream when the page becomes visible', openStreams(), ['2']);
+unsubscribe();
+setVisible(false);
+setVisible(true);
+assertEqual('does not reopen a stream after unsubscribing', openStreams(), []);
 await new Promise((error) => follow(() => '/watch?mark=3', { error }, 50));
-is('after a silence the other side is gone', open(), []);
-// The page goes on with real ones.
-see(false);
-globalThis.WebSocket = Stream;
+assertEqual('closes the stream after the idle timeout', openStreams(), []);
+// Restore the real WebSocket and let the dashboard reconnect.
+setVisible(false);
+globalThis.WebSocket = RealWebSocket;
 delete document.hidden;
 document.dispatchEvent(new Event('visibilitychange'));
 return failures;

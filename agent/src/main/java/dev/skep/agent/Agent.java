@@ -1,19 +1,19 @@
 package dev.skep.agent;
 
-import dev.skep.agent.AssignmentCache.Kept;
-import dev.skep.agent.guard.Leases;
+import dev.skep.agent.AssignmentCache.CachedState;
+import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.session.AssignedTask;
 import dev.skep.api.session.NodeNetworks;
-import dev.skep.api.session.SessionMessage.Asked;
 import dev.skep.api.session.SessionMessage.Assignments;
-import dev.skep.api.session.SessionMessage.Granted;
-import dev.skep.api.session.SessionMessage.ImagesInQuestion;
-import dev.skep.api.session.SessionMessage.ImagesUnneeded;
+import dev.skep.api.session.SessionMessage.ImageUsageRequest;
+import dev.skep.api.session.SessionMessage.LeaseGrant;
+import dev.skep.api.session.SessionMessage.LeaseRequest;
 import dev.skep.api.session.SessionMessage.Networks;
+import dev.skep.api.session.SessionMessage.UnusedImages;
 import dev.skep.api.value.Ipv4;
 import dev.skep.net.DataPlane;
 import java.time.Duration;
@@ -28,316 +28,350 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs on a node what the managers assign to it. The session feeds {@link #assign} and drains the
- * {@link #outbox}; in between the agent works on its own, with or without managers.
+ * Runs the tasks that the managers assign to a node. The manager session calls {@link #assign} and
+ * drains the {@link #outbox}. The agent keeps working whether or not it is connected to a manager.
  *
- * <p>Nothing is touched before a manager has told the complete set or {@link Settings#restoreAfter}
- * has passed: until then the agent does not know what is wanted. After that it goes on from the
- * last assignments it remembers. Containers that no one assigned are removed only on a manager's
- * word.
+ * <p>After startup, the agent changes nothing until a manager has sent the complete assignment set
+ * or {@link Settings#restoreDelay} has elapsed, because it does not know the desired state yet.
+ * After that timeout it continues with the cached assignments. It removes unassigned containers
+ * only once a manager has confirmed that they are unassigned.
  *
- * <p>{@link #close} ends the agent and leaves its containers running; the next agent on the same
- * runtime adopts them. To leave nothing behind, assign the empty complete set and wait until {@link
- * #idle}.
+ * <p>{@link #close} stops the agent and leaves its containers running, and the next agent on the
+ * same runtime adopts them. To remove all containers, assign an empty complete set and wait until
+ * {@link #isIdle} returns true.
  */
 public final class Agent implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Agent.class);
 
-  /** How late it may be noticed that managers have been silent for too long. */
-  private static final Duration LEASES_EVERY = Duration.ofSeconds(1);
+  /**
+   * Interval between lease checks, which is also the maximum delay in detecting an expired lease.
+   */
+  private static final Duration LEASE_CHECK_INTERVAL = Duration.ofSeconds(1);
 
   private final Settings settings;
   private final ContainerRuntime runtime;
   private final AssignmentCache cache;
-  private final Outbox outbox;
-  private final Leases leases;
-  private final Life life;
-  private final NetworkKeeper networks;
-  private final Optional<ImageKeeper> images;
-  private final Effects effects;
+  private final StatusOutbox outbox;
+  private final LeaseManager leases;
+  private final AgentScheduler scheduler;
+  private final NetworkReconciler networks;
+  private final Optional<ImageGarbageCollector> images;
+  private final TaskExecutor taskExecutor;
   private final TaskWorkers workers;
   private ContainerRuntime.@Nullable Watch watch;
 
-  /** What an earlier agent was told. */
-  private volatile Kept remembered =
-      new Kept("", List.of(), Map.of(), NetworkKeeper.NOTHING, Map.of());
+  /** The state that the previous agent process saved in the assignment cache. */
+  private volatile CachedState cachedState =
+      new CachedState("", List.of(), Map.of(), NetworkReconciler.EMPTY, Map.of());
 
   /**
-   * What agents may differ in.
+   * Tunable settings of an agent.
    *
-   * @param lookEvery how often everything is looked at although nothing was noticed
-   * @param restoreAfter how long to wait for a manager after the start before the remembered
-   *     assignments count
-   * @param parallelTasks tasks worked on at a time; engines gain little above their CPUs
-   * @param parallelPulls images fetched at a time
-   * @param imageLimit how full the disk of the images may be, in percent, before unneeded ones go;
-   *     0 if they always stay
+   * @param resyncInterval the interval between full resyncs, which run even if no event arrived
+   * @param restoreDelay how long to wait for a manager after startup before using the cached
+   *     assignments
+   * @param parallelTasks the maximum number of tasks processed concurrently; values above the
+   *     engine's CPU count gain little
+   * @param parallelPulls the maximum number of concurrent image pulls
+   * @param imageGcThreshold the image disk usage, in percent, above which unused images are
+   *     removed; 0 disables removal
    */
   public record Settings(
-      Duration lookEvery,
-      Duration restoreAfter,
+      Duration resyncInterval,
+      Duration restoreDelay,
       int parallelTasks,
       int parallelPulls,
-      int imageLimit) {
-    /** A look every 15 s, 10 s for a manager, 8 tasks and 3 pulls at a time; all images stay. */
+      int imageGcThreshold) {
+    /**
+     * Returns the default settings: a resync every 15 s, a 10 s wait for a manager, 8 concurrent
+     * tasks, 3 concurrent pulls and no image garbage collection.
+     */
     public static Settings defaults() {
       return new Settings(Duration.ofSeconds(15), Duration.ofSeconds(10), 8, 3, 0);
     }
 
-    /** The same with another limit for images. */
-    public Settings withImageLimit(int percent) {
-      return new Settings(lookEvery, restoreAfter, parallelTasks, parallelPulls, percent);
+    /** Returns a copy with the given disk usage threshold for image garbage collection. */
+    public Settings withImageGcThreshold(int percent) {
+      return new Settings(resyncInterval, restoreDelay, parallelTasks, parallelPulls, percent);
     }
   }
 
   /**
-   * Where time and threads come from.
+   * The clock, timers and executor that an agent uses.
    *
-   * @param clock the time
-   * @param timers calls back later
-   * @param executor runs work that may block; virtual threads are meant
+   * @param clock the source of the current time
+   * @param timers schedules delayed callbacks
+   * @param executor runs blocking work; it should use virtual threads
    */
-  public record Machinery(InstantSource clock, Timers timers, Executor executor) {}
+  public record ExecutionContext(InstantSource clock, Timers timers, Executor executor) {}
 
   /**
-   * An agent that does nothing yet.
+   * Creates an agent, which stays inactive until {@link #start} is called.
    *
-   * @param cache remembers assignments across reboots
-   * @param outbox receives the reports
-   * @param leases of singletons, and who sees to it that they end
-   * @param dataPlane the kernel's part of the networks; it is not closed
+   * @param cache persists assignments across reboots
+   * @param outbox receives task status reports
+   * @param leases tracks the leases of singleton tasks and enforces their expiry
+   * @param dataPlane configures networks in the kernel; the agent does not close it
    */
   public Agent(
       Settings settings,
       ContainerRuntime runtime,
       AssignmentCache cache,
-      Outbox outbox,
-      Machinery machinery,
-      Leases leases,
+      StatusOutbox outbox,
+      ExecutionContext context,
+      LeaseManager leases,
       DataPlane dataPlane) {
     this.settings = settings;
     this.runtime = runtime;
     this.cache = cache;
     this.outbox = outbox;
     this.leases = leases;
-    this.life = new Life(machinery);
+    this.scheduler = new AgentScheduler(context);
     this.networks =
-        new NetworkKeeper(runtime, dataPlane, life, this::networksChanged, outbox::tell);
+        new NetworkReconciler(
+            runtime, dataPlane, scheduler, this::onNetworksChanged, outbox::wakeSender);
     PayloadStore payloads = new PayloadStore();
     this.images =
         runtime
             .images()
-            .map(shelf ->
-                new ImageKeeper(
-                    shelf, settings.imageLimit(), life, this::assigned, this::keep, outbox::tell));
-    this.effects =
-        new Effects(
+            .map(imageStore ->
+                new ImageGarbageCollector(
+                    imageStore,
+                    settings.imageGcThreshold(),
+                    scheduler,
+                    this::assigned,
+                    this::scheduleCacheSave,
+                    outbox::wakeSender));
+    this.taskExecutor =
+        new TaskExecutor(
             runtime,
             payloads,
             networks,
-            name -> images.ifPresent(keeper -> keeper.fetched(name)),
+            name -> images.ifPresent(collector -> collector.pulled(name)),
             settings);
-    this.workers = new TaskWorkers(effects, payloads, leases, outbox, life, this::keep);
+    this.workers =
+        new TaskWorkers(taskExecutor, payloads, leases, outbox, scheduler, this::scheduleCacheSave);
   }
 
-  /** Begins to watch the runtime and recalls the last assignments. */
+  /** Loads the cached assignments and starts watching the runtime. */
   public synchronized void start() {
-    Optional<Kept> kept = cache.load();
-    if (kept.isPresent()) {
-      remembered = kept.get();
-      networks.remember(remembered.networks());
-      workers.recall(remembered);
-      life.after(settings.restoreAfter(), this::goOnAlone);
+    Optional<CachedState> cached = cache.load();
+    if (cached.isPresent()) {
+      cachedState = cached.get();
+      networks.preload(cachedState.networks());
+      workers.loadCached(cachedState);
+      scheduler.schedule(settings.restoreDelay(), this::continueOffline);
     }
-    images.ifPresent(keeper -> keeper.start(remembered.images()));
-    watch = runtime.watch(new Notices());
-    life.every(settings.lookEvery(), workers::lookAgain);
-    life.every(LEASES_EVERY, workers::lookAtLeases);
-    life.every(settings.lookEvery(), networks::lookAgain);
+    images.ifPresent(collector -> collector.start(cachedState.images()));
+    watch = runtime.watch(new RuntimeEventHandler());
+    scheduler.schedulePeriodically(settings.resyncInterval(), workers::resync);
+    scheduler.schedulePeriodically(LEASE_CHECK_INTERVAL, workers::checkLeases);
+    scheduler.schedulePeriodically(settings.resyncInterval(), networks::resync);
   }
 
-  private final class Notices implements ContainerRuntime.Watcher {
+  private final class RuntimeEventHandler implements ContainerRuntime.Watcher {
     @Override
-    public void changed(Id task) {
-      networks.containersChanged();
-      workers.containerChanged(task);
+    public void onChanged(Id task) {
+      networks.onContainersChanged();
+      workers.onContainerChanged(task);
     }
 
     @Override
-    public void started(Id task) {
-      networks.containersChanged();
-      workers.containerStarted(task);
+    public void onStarted(Id task) {
+      networks.onContainersChanged();
+      workers.onContainerStarted(task);
     }
 
     @Override
-    public void lookAgain() {
-      workers.lookAgainAtAll();
+    public void onEventsLost() {
+      workers.reinspectAll();
     }
   }
 
-  /** No manager answered in time: what is remembered counts until one does. */
-  private void goOnAlone() {
-    boolean rebooted = !runtime.epoch().equals(remembered.epoch());
-    if (!workers.goOnAlone(rebooted)) {
+  /**
+   * Falls back to the cached assignments because no manager responded in time. The cached
+   * assignments stay in effect until a manager responds.
+   */
+  private void continueOffline() {
+    boolean rebooted = !runtime.epoch().equals(cachedState.epoch());
+    if (!workers.continueOffline(rebooted)) {
       return;
     }
     LOG.warn(
-        "no manager answered within {} s; going on with the {} tasks assigned last{}",
-        settings.restoreAfter().toSeconds(),
-        remembered.tasks().size(),
-        rebooted ? ", restoring those that the reboot ended" : "");
-    networks.recall(remembered.networks());
-    workers.nudgeAll();
+        "no manager responded within {} s; continuing with {} cached task assignments{}",
+        settings.restoreDelay().toSeconds(),
+        cachedState.tasks().size(),
+        rebooted ? " and restarting the tasks that the reboot interrupted" : "");
+    networks.restore(cachedState.networks());
+    workers.wakeAll();
   }
 
-  /** An agent that knows nothing yet must not replace what is kept. */
-  private void keep() {
-    if (workers.knowWhatIsWanted()) {
-      cache.saveSoon(life, this::present);
+  /**
+   * Schedules a cache update, unless the agent has no assignments yet and would overwrite the cache
+   * with empty state.
+   */
+  private void scheduleCacheSave() {
+    if (workers.hasDesiredState()) {
+      cache.scheduleSave(scheduler, this::currentState);
     }
   }
 
-  private Kept present() {
-    NodeNetworks told = networks.told();
-    return new Kept(
+  private CachedState currentState() {
+    NodeNetworks desired = networks.desiredState();
+    return new CachedState(
         runtime.epoch(),
         workers.assigned(),
         workers.statuses(),
-        told.revision() == 0 ? remembered.networks() : told,
-        images.map(ImageKeeper::fetched).orElse(Map.of()));
+        desired.revision() == 0 ? cachedState.networks() : desired,
+        images.map(ImageGarbageCollector::pulled).orElse(Map.of()));
   }
 
-  /** What is assigned to this node. */
+  /** Returns the tasks that are assigned to this node. */
   public Collection<AssignedTask> assigned() {
     return workers.assigned();
   }
 
   /**
-   * Takes what a manager assigned. A complete set replaces everything that was assigned before.
+   * Applies an assignment message from a manager. A complete set replaces all previous assignments.
    *
-   * @return whether it was taken; if not, an assignment before it was lost and the session has to
-   *     begin anew
+   * @return true if the message was applied, or false if an earlier message was lost and the
+   *     session must be restarted
    */
   public boolean assign(Assignments message) {
     return workers.assign(message);
   }
 
   /**
-   * Takes what a manager told of the node's networks.
+   * Applies a network update from a manager.
    *
-   * @return whether it was taken; if not, something before it was lost and the session has to begin
-   *     anew
-   * @throws IllegalArgumentException if it cannot be a change of what was told before
+   * @return true if the update was applied, or false if an earlier update was lost and the session
+   *     must be restarted
+   * @throws IllegalArgumentException if the update is not a valid diff against the previous state
    */
   public boolean networks(Networks message) {
-    boolean taken = networks.take(message);
-    keep();
-    return taken;
+    boolean accepted = networks.applyUpdate(message);
+    scheduleCacheSave();
+    return accepted;
   }
 
   /**
-   * Forgets all networks, because this node left its cluster. Those on which containers still run
-   * go when these do.
+   * Removes all cluster networks because this node has left the cluster. A network that still has
+   * running containers is removed after they exit.
    */
   public void leaveNetworks() {
     networks.leave();
   }
 
-  /** Whether a task here has name servers of its own, by one of its addresses on the networks. */
+  /** Returns whether the local task with the given network address has custom DNS servers. */
   public boolean hasNameservers(Ipv4 address) {
     return workers.assigned().stream()
         .filter(task -> !task.spec().container().dns().nameservers().isEmpty())
         .flatMap(task -> task.addresses().stream())
-        .anyMatch(on -> on.address().equals(address));
+        .anyMatch(attachment -> attachment.address().equals(address));
   }
 
-  /** Whether the engine and the kernel have none of the networks any more. */
+  /** Returns whether all cluster networks have been removed from the engine and the kernel. */
   public boolean hasLeftNetworks() {
     return networks.hasLeft();
   }
 
-  /** Revision of the newest networks that are in force here; 0 before the first. */
+  /** Returns the latest network revision applied on this node, or 0 if none has been applied. */
   public long networkRevision() {
     return networks.revision();
   }
 
-  /** Some tasks may have waited for them. */
-  private void networksChanged() {
-    workers.nudgeAll();
-  }
-
-  /** A session begins: nothing that was asked before is answered in it. */
-  public void sessionBegins() {
-    outbox.newSession();
-    leases.sessionBegins();
+  /** Wakes all task workers, because some may be waiting for a network. */
+  private void onNetworksChanged() {
+    workers.wakeAll();
   }
 
   /**
-   * What to ask the managers now, to be sent at once; empty when there is nothing to ask.
-   *
-   * @param due whether it is time to ask again about what was asked about
+   * Resets per-session state, because requests sent in an earlier session will not receive a
+   * response.
    */
-  public Optional<Asked> question(boolean due) {
-    return leases.question(due);
+  public void onSessionStart() {
+    outbox.newSession();
+    leases.onSessionStart();
   }
 
-  /** A manager's answer to a question. */
-  public void granted(Granted answer) {
-    leases.granted(answer).forEach(workers::nudge);
+  /**
+   * Returns the lease request to send to the managers, or empty if none is needed. The caller must
+   * send it immediately.
+   *
+   * @param due whether it is time to repeat the previous request
+   */
+  public Optional<LeaseRequest> pollLeaseRequest(boolean due) {
+    return leases.pollRequest(due);
   }
 
-  /** Which images may go, to be asked at once; empty when there is nothing to ask. */
-  public Optional<ImagesInQuestion> imagesInQuestion() {
-    return images.flatMap(ImageKeeper::question);
+  /** Handles a manager's response to a lease request. */
+  public void onLeasesGranted(LeaseGrant response) {
+    leases.onGranted(response).forEach(workers::wake);
   }
 
-  /** A manager's answer to that. */
-  public void unneeded(ImagesUnneeded answer) {
-    images.ifPresent(keeper -> keeper.unneeded(answer.images()));
+  /**
+   * Returns the pending query about which images can be removed, or empty if there is none. The
+   * caller must send it immediately.
+   */
+  public Optional<ImageUsageRequest> pollImageUsageQuery() {
+    return images.flatMap(ImageGarbageCollector::pollQuery);
   }
 
-  /** Reports on their way to the managers. */
-  public Outbox outbox() {
+  /**
+   * Handles a manager's response to an image usage query, which lists the images that are safe to
+   * remove.
+   */
+  public void onUnusedImages(UnusedImages response) {
+    images.ifPresent(collector -> collector.onUnusedImages(response.images()));
+  }
+
+  /** Returns the queue of status reports to be sent to the managers. */
+  public StatusOutbox outbox() {
     return outbox;
   }
 
-  /** What this node has of its assigned tasks; a task without any result yet is not listed. */
+  /**
+   * Returns the current status of each assigned task. Tasks that have no status yet are omitted.
+   */
   public Map<Id, Task.Status> statuses() {
     return workers.statuses();
   }
 
-  /** Whether nothing is assigned and nothing is left of what was, as the last look showed. */
-  public boolean idle() {
-    return workers.areIdle();
+  /** Returns whether no tasks are assigned and the last check found no leftover containers. */
+  public boolean isIdle() {
+    return workers.isIdle();
   }
 
   /**
-   * Why the node cannot do its work now, with the way out; empty when it can. The agent goes on
-   * trying by itself.
+   * Returns the error that currently prevents the node from running tasks, including a suggested
+   * fix, or empty if there is none. The agent keeps retrying automatically.
    */
   public Optional<String> problem() {
-    return effects.problem();
+    return taskExecutor.problem();
   }
 
-  /** What the host has; while the engine is away, what it told last or what the kernel tells. */
+  /**
+   * Returns the node description. While the engine is unavailable, returns the last known
+   * description or one built from kernel information.
+   */
   public Node.Description describe() {
-    return effects.describe();
+    return taskExecutor.describe();
   }
 
-  /** Ends the agent; containers go on running. The runtime is not closed. */
+  /** Stops the agent. Containers keep running, and the runtime is not closed. */
   @Override
   public void close() {
     synchronized (this) {
-      if (life.isOver()) {
+      if (scheduler.isStopped()) {
         return;
       }
-      life.end();
+      scheduler.stop();
       if (watch != null) {
         watch.close();
       }
     }
-    if (workers.knowWhatIsWanted()) {
-      cache.save(this::present);
+    if (workers.hasDesiredState()) {
+      cache.save(this::currentState);
     }
   }
 }

@@ -5,7 +5,7 @@ import dev.skep.api.codec.SessionCodec;
 import dev.skep.api.model.Task;
 import dev.skep.api.session.AssignedTask;
 import dev.skep.api.session.NetworkEdit;
-import dev.skep.api.session.NetworkLine;
+import dev.skep.api.session.NetworkStateLine;
 import dev.skep.api.session.NodeNetworks;
 import dev.skep.api.session.SessionMessage;
 import dev.skep.api.session.SessionMessage.Assignments;
@@ -38,42 +38,50 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The last assignments, what came of them, the node's networks and its images, in one file, without
- * any content of a secret or a config. It helps when no manager answers: after a reboot tasks can
- * be restored, and a task that ended is not run again. Losing the file loses nothing that a manager
- * cannot tell.
+ * Persists the node's latest assignments, task statuses, networks and pulled images in a single
+ * file. The file never contains secret or config data.
+ *
+ * <p>The agent uses the cache when no manager responds, so that it can restore tasks after a reboot
+ * without rerunning terminated ones. Losing the file is harmless, because a manager can send the
+ * state again.
  */
 public final class AssignmentCache {
   private static final Logger LOG = LoggerFactory.getLogger(AssignmentCache.class);
 
-  /** First byte of the file; another one means that another build wrote it. */
-  private static final int FORMAT = 1;
-
-  /** Far above any node's assignments; a larger file is damaged. */
-  private static final int MAX_PART_BYTES = 1 << 28;
-
-  /** A change is on disk at most this much later. */
-  private static final Duration DELAY = Duration.ofSeconds(1);
-
-  private final @Nullable Path file;
-  private final AtomicBoolean due = new AtomicBoolean();
+  /**
+   * Format version, stored in the first byte of the file. A different value means that an
+   * incompatible build wrote the file.
+   */
+  private static final int FORMAT_VERSION = 1;
 
   /**
-   * What is kept.
-   *
-   * @param epoch the runtime's epoch at that time
-   * @param tasks the assignments
-   * @param statuses what was reported of them
-   * @param networks what was told of the node's networks
-   * @param images when those that skep fetched were used last
+   * Maximum size of one section in bytes. This far exceeds any real node's assignments, so a larger
+   * section means that the file is corrupt.
    */
-  record Kept(
+  private static final int MAX_SECTION_BYTES = 1 << 28;
+
+  /** Maximum delay before a change is written to disk. */
+  private static final Duration SAVE_DELAY = Duration.ofSeconds(1);
+
+  private final @Nullable Path file;
+  private final AtomicBoolean saveScheduled = new AtomicBoolean();
+
+  /**
+   * The agent state stored in the cache file.
+   *
+   * @param epoch the runtime's boot epoch when the state was saved, used to detect a reboot
+   * @param tasks the assigned tasks
+   * @param statuses the last reported status of each task
+   * @param networks the node's networks as last received from a manager
+   * @param images the last-used time of each image that skep pulled
+   */
+  record CachedState(
       String epoch,
       List<AssignedTask> tasks,
       Map<Id, Task.Status> statuses,
       NodeNetworks networks,
       Map<String, Instant> images) {
-    Kept {
+    CachedState {
       tasks = List.copyOf(tasks);
       statuses = Map.copyOf(statuses);
       images = Map.copyOf(images);
@@ -84,144 +92,156 @@ public final class AssignmentCache {
     this.file = file;
   }
 
-  /** A cache in a file; its folder must exist. */
-  public static AssignmentCache in(Path file) {
+  /** Returns a cache backed by the given file. The parent directory must exist. */
+  public static AssignmentCache inFile(Path file) {
     return new AssignmentCache(file);
   }
 
-  /** A cache that keeps nothing, for nodes without a disk such as simulated ones. */
+  /** Returns a cache that stores nothing, for nodes without a disk, such as simulated nodes. */
   public static AssignmentCache none() {
     return new AssignmentCache(null);
   }
 
-  /** What was kept last; empty when there is nothing or it cannot be read. */
-  Optional<Kept> load() {
+  /** Returns the last saved state, or empty if the file is missing or unreadable. */
+  Optional<CachedState> load() {
     if (file == null || !Files.exists(file)) {
       return Optional.empty();
     }
-    try (DataInputStream in = new DataInputStream(Files.newInputStream(file))) {
-      int format = in.readUnsignedByte();
-      if (format != FORMAT) {
-        throw new IOException("format " + format + " is unknown");
+    try (DataInputStream input = new DataInputStream(Files.newInputStream(file))) {
+      int format = input.readUnsignedByte();
+      if (format != FORMAT_VERSION) {
+        throw new IOException("unknown format version " + format);
       }
-      String epoch = in.readUTF();
-      if (SessionCodec.decode(part(in)) instanceof Assignments assignments
-          && SessionCodec.decode(part(in)) instanceof Reports reports) {
+      String epoch = input.readUTF();
+      if (SessionCodec.decode(section(input)) instanceof Assignments assignments
+          && SessionCodec.decode(section(input)) instanceof Reports reports) {
         Map<Id, Task.Status> statuses =
             reports.tasks().stream()
                 .collect(Collectors.toMap(TaskReport::task, TaskReport::status));
-        NodeNetworks networks = networks(in);
-        return Optional.of(new Kept(epoch, assignments.put(), statuses, networks, images(in)));
+        NodeNetworks networks = networks(input);
+        return Optional.of(
+            new CachedState(epoch, assignments.put(), statuses, networks, images(input)));
       }
-      throw new IOException("it holds other messages");
+      throw new IOException("unexpected message type in cache file");
     } catch (IOException | IllegalArgumentException e) {
       LOG.warn(
-          "{} is ignored; the managers will tell the assignments again: {}", file, e.toString());
+          "ignoring unreadable assignment cache {}; the managers will resend the assignments: {}",
+          file,
+          e.toString());
       return Optional.empty();
-    }
-  }
-
-  /** Earlier versions kept none. */
-  private static NodeNetworks networks(DataInputStream in) throws IOException {
-    if (in.available() == 0) {
-      return NetworkKeeper.NOTHING;
-    }
-    if (SessionCodec.decode(part(in)) instanceof Networks told) {
-      List<NetworkLine> lines = NetworkEdit.apply(List.of(), told.edits());
-      return new NodeNetworks(told.revision(), told.port(), NetworkLine.overlays(lines));
-    }
-    throw new IOException("it holds other messages");
-  }
-
-  /** Earlier versions kept none. */
-  private static Map<String, Instant> images(DataInputStream in) throws IOException {
-    Map<String, Instant> images = new HashMap<>();
-    while (in.available() > 0) {
-      images.put(in.readUTF(), Instant.ofEpochSecond(in.readLong()));
-    }
-    return images;
-  }
-
-  /** Keeps what there is in a moment; changes that come in a burst are written once. */
-  void saveSoon(Life life, Supplier<Kept> present) {
-    if (!life.isOver() && !due.getAndSet(true)) {
-      life.after(DELAY, life.serial(() -> save(present))::request);
     }
   }
 
   /**
-   * Keeps what there is now in place of what was kept; readers see the one or the other, also after
-   * a crash.
+   * Reads the network section of the cache file. Files written by earlier versions do not contain
+   * this section.
    */
-  synchronized void save(Supplier<Kept> present) {
-    due.set(false);
-    if (file != null) {
-      write(file, present.get());
+  private static NodeNetworks networks(DataInputStream input) throws IOException {
+    if (input.available() == 0) {
+      return NetworkReconciler.EMPTY;
+    }
+    if (SessionCodec.decode(section(input)) instanceof Networks message) {
+      List<NetworkStateLine> lines = NetworkEdit.apply(List.of(), message.edits());
+      return new NodeNetworks(message.revision(), message.port(), NetworkStateLine.overlays(lines));
+    }
+    throw new IOException("unexpected message type in cache file");
+  }
+
+  /**
+   * Reads the image section of the cache file. Files written by earlier versions do not contain
+   * this section.
+   */
+  private static Map<String, Instant> images(DataInputStream input) throws IOException {
+    Map<String, Instant> images = new HashMap<>();
+    while (input.available() > 0) {
+      images.put(input.readUTF(), Instant.ofEpochSecond(input.readLong()));
+    }
+    return images;
+  }
+
+  /** Schedules a save after a short delay, so that a burst of changes results in a single write. */
+  void scheduleSave(AgentScheduler scheduler, Supplier<CachedState> stateSupplier) {
+    if (!scheduler.isStopped() && !saveScheduled.getAndSet(true)) {
+      scheduler.schedule(SAVE_DELAY, scheduler.newJob(() -> save(stateSupplier))::request);
     }
   }
 
-  private static void write(Path file, Kept kept) {
-    Path next = file.resolveSibling(file.getFileName() + ".next");
+  /**
+   * Saves the current state. The file is replaced atomically, so readers see either the old or the
+   * new state, even after a crash.
+   */
+  synchronized void save(Supplier<CachedState> stateSupplier) {
+    saveScheduled.set(false);
+    if (file != null) {
+      write(file, stateSupplier.get());
+    }
+  }
+
+  private static void write(Path file, CachedState state) {
+    Path tempFile = file.resolveSibling(file.getFileName() + ".next");
     try {
-      Files.deleteIfExists(next);
+      Files.deleteIfExists(tempFile);
       try (FileChannel out =
           FileChannel.open(
-              next,
+              tempFile,
               Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
               PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
-        ByteBuffer bytes = ByteBuffer.wrap(encode(kept));
+        ByteBuffer bytes = ByteBuffer.wrap(encode(state));
         while (bytes.hasRemaining()) {
           out.write(bytes);
         }
         out.force(true);
       }
-      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      Files.move(
+          tempFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     } catch (IOException e) {
       LOG.warn(
-          "{} cannot be written, so a reboot without managers would not restore tasks; check the"
-              + " disk: {}",
+          "cannot write assignment cache {}, so tasks will not be restored after a reboot if no"
+              + " manager is reachable; check the disk: {}",
           file,
           e.toString());
     }
   }
 
-  private static byte[] encode(Kept kept) throws IOException {
+  private static byte[] encode(CachedState state) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     DataOutputStream out = new DataOutputStream(bytes);
-    out.writeByte(FORMAT);
-    out.writeUTF(kept.epoch());
-    // Whoever starts without managers has no logins, and may do with the images that are there.
-    List<AssignedTask> tasks = kept.tasks().stream().map(task -> task.withLogin("")).toList();
-    part(out, new Assignments(0, true, tasks, List.of(), List.of()));
+    out.writeByte(FORMAT_VERSION);
+    out.writeUTF(state.epoch());
+    // Registry credentials are not cached. An agent that starts without a manager uses the images
+    // that are already on the node.
+    List<AssignedTask> tasks = state.tasks().stream().map(task -> task.withLogin("")).toList();
+    section(out, new Assignments(0, true, tasks, List.of(), List.of()));
     List<TaskReport> reports =
-        kept.statuses().entrySet().stream()
+        state.statuses().entrySet().stream()
             .map(entry -> new TaskReport(entry.getKey(), entry.getValue()))
             .toList();
-    part(out, new Reports(0, reports));
-    NodeNetworks networks = kept.networks();
-    List<NetworkEdit> all = List.of(new NetworkEdit(0, 0, NetworkLine.of(networks.overlays())));
-    part(out, new Networks(0, networks.revision(), networks.port(), all));
-    for (Map.Entry<String, Instant> image : kept.images().entrySet()) {
+    section(out, new Reports(0, reports));
+    NodeNetworks networks = state.networks();
+    List<NetworkEdit> all =
+        List.of(new NetworkEdit(0, 0, NetworkStateLine.of(networks.overlays())));
+    section(out, new Networks(0, networks.revision(), networks.port(), all));
+    for (Map.Entry<String, Instant> image : state.images().entrySet()) {
       out.writeUTF(image.getKey());
       out.writeLong(image.getValue().getEpochSecond());
     }
     return bytes.toByteArray();
   }
 
-  private static void part(DataOutputStream out, SessionMessage message) throws IOException {
+  private static void section(DataOutputStream out, SessionMessage message) throws IOException {
     byte[] bytes = SessionCodec.encode(message);
     out.writeInt(bytes.length);
     out.write(bytes);
   }
 
-  private static byte[] part(DataInputStream in) throws IOException {
-    int length = in.readInt();
-    if (length < 0 || length > MAX_PART_BYTES) {
-      throw new IOException("a part of " + length + " bytes cannot be");
+  private static byte[] section(DataInputStream input) throws IOException {
+    int length = input.readInt();
+    if (length < 0 || length > MAX_SECTION_BYTES) {
+      throw new IOException("invalid section length: " + length + " bytes");
     }
-    byte[] bytes = in.readNBytes(length);
+    byte[] bytes = input.readNBytes(length);
     if (bytes.length < length) {
-      throw new IOException("it ends early");
+      throw new IOException("cache file is truncated");
     }
     return bytes;
   }

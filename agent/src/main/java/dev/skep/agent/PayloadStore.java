@@ -17,22 +17,23 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Contents of secrets, configs and logins by digest, in memory only. */
+/** In-memory store of secret data, config data and registry credentials, keyed by digest. */
 final class PayloadStore {
   /**
-   * What is kept although no task refers to it now. A session carries a content once, so a later
-   * task of the same session may count on it; the bound keeps a long session from growing for ever.
+   * Maximum total size, in bytes, of secrets, configs and credentials that no task references. They
+   * are retained because a session sends each one only once and a later task may need it. The limit
+   * prevents unbounded memory growth in a long session.
    */
-  private static final long MAX_IDLE_BYTES = 32L << 20;
+  private static final long MAX_UNREFERENCED_BYTES = 32L << 20;
 
   private final Map<String, Bytes> contents = new LinkedHashMap<>();
 
-  /** Takes what a session carried. */
+  /** Stores the secrets, configs and registry credentials received from a manager. */
   synchronized void add(List<Payload> payloads) {
     payloads.forEach(payload -> contents.put(payload.digest(), payload.content()));
   }
 
-  /** Drops the oldest contents that none of the tasks refers to, until the rest is small enough. */
+  /** Evicts the oldest unreferenced payloads until their total size is within the limit. */
   synchronized void prune(Collection<AssignedTask> tasks) {
     Set<String> used =
         tasks.stream()
@@ -41,42 +42,52 @@ final class PayloadStore {
                     references(task.spec().container()).map(FileReference::digest),
                     Stream.of(task.login())))
             .collect(Collectors.toSet());
-    long idle =
+    long unreferencedBytes =
         contents.entrySet().stream()
             .filter(entry -> !used.contains(entry.getKey()))
             .mapToLong(entry -> entry.getValue().length())
             .sum();
     Iterator<Map.Entry<String, Bytes>> oldest = contents.entrySet().iterator();
-    while (idle > MAX_IDLE_BYTES && oldest.hasNext()) {
+    while (unreferencedBytes > MAX_UNREFERENCED_BYTES && oldest.hasNext()) {
       Map.Entry<String, Bytes> entry = oldest.next();
       if (!used.contains(entry.getKey())) {
-        idle -= entry.getValue().length();
+        unreferencedBytes -= entry.getValue().length();
         oldest.remove();
       }
     }
   }
 
-  /** What of a task's files is not here, in words; empty when all is. */
-  synchronized String missing(AssignedTask task) {
+  /**
+   * Describes the secrets, configs and credentials of a task that have not been received. Returns
+   * an empty string if none are missing.
+   */
+  synchronized String describeMissing(AssignedTask task) {
     ContainerSpec container = task.spec().container();
     if (container.secrets().isEmpty() && container.configs().isEmpty() && task.login().isEmpty()) {
       return "";
     }
     return Stream.of(
-            container.secrets().stream().filter(this::lacks).map(file -> "secret " + file.name()),
-            container.configs().stream().filter(this::lacks).map(file -> "config " + file.name()),
-            Stream.of("login for " + container.image()).filter(_ -> lacks(task.login())))
+            container.secrets().stream()
+                .filter(this::isMissing)
+                .map(file -> "secret " + file.name()),
+            container.configs().stream()
+                .filter(this::isMissing)
+                .map(file -> "config " + file.name()),
+            Stream.of("registry credentials for " + container.image())
+                .filter(_ -> isMissing(task.login())))
         .flatMap(Function.identity())
         .collect(Collectors.joining(", "));
   }
 
-  /** With what a task's image is fetched; empty if anybody may have it. */
-  synchronized Optional<Bytes> login(AssignedTask task) {
+  /**
+   * Returns the registry credentials for pulling the task's image, or empty for an anonymous pull.
+   */
+  synchronized Optional<Bytes> credentialsFor(AssignedTask task) {
     return Optional.ofNullable(contents.get(task.login()));
   }
 
-  /** The contents that a task refers to, by digest. */
-  synchronized Map<String, Bytes> of(AssignedTask task) {
+  /** Returns the secret and config data that a task references, keyed by digest. */
+  synchronized Map<String, Bytes> payloadsFor(AssignedTask task) {
     Map<String, Bytes> found = new HashMap<>();
     references(task.spec().container())
         .forEach(file -> {
@@ -88,12 +99,15 @@ final class PayloadStore {
     return found;
   }
 
-  /** A reference without a digest was never resolved, so waiting for it would be in vain. */
-  private boolean lacks(FileReference file) {
-    return lacks(file.digest());
+  /**
+   * Returns whether the data of a secret or config has not arrived yet. A reference without a
+   * digest was never resolved, so no data is expected and it does not count as missing.
+   */
+  private boolean isMissing(FileReference file) {
+    return isMissing(file.digest());
   }
 
-  private boolean lacks(String digest) {
+  private boolean isMissing(String digest) {
     return !digest.isEmpty() && !contents.containsKey(digest);
   }
 

@@ -1,13 +1,13 @@
 package dev.skep.agent;
 
-import dev.skep.agent.guard.Standing;
-import dev.skep.agent.runtime.Handle;
-import dev.skep.agent.runtime.Sighting;
-import dev.skep.agent.task.Action;
-import dev.skep.agent.task.Goal;
-import dev.skep.agent.task.Observed;
-import dev.skep.agent.task.Situation;
-import dev.skep.agent.task.Situation.Failure;
+import dev.skep.agent.fencing.LeaseStatus;
+import dev.skep.agent.runtime.ContainerHandle;
+import dev.skep.agent.runtime.ContainerSummary;
+import dev.skep.agent.task.ObservedContainer;
+import dev.skep.agent.task.TaskAction;
+import dev.skep.agent.task.TaskContext;
+import dev.skep.agent.task.TaskContext.Failure;
+import dev.skep.agent.task.TaskGoal;
 import dev.skep.api.model.Task;
 import dev.skep.api.session.AssignedTask;
 import dev.skep.api.value.TaskState;
@@ -15,40 +15,50 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the agent knows of one task: what is wanted, what was reported, what was seen last and what
- * was tried. Safe for any thread; nothing here decides or acts.
+ * The agent's state for one task: its assignment, last reported status, last observed container
+ * state and attempted actions. This class is thread-safe. It only holds state and makes no
+ * decisions.
  */
 final class TaskRecord {
   private @Nullable AssignedTask assigned;
-  private Handle handle;
-  private Task.Status reached = Task.Status.of(TaskState.ASSIGNED, "");
-  private Observed observed = new Observed.Absent();
+  private ContainerHandle handle;
+  private Task.Status lastStatus = Task.Status.of(TaskState.ASSIGNED, "");
+  private ObservedContainer observed = new ObservedContainer.Absent();
 
-  /** The engine's id of the container that this agent has made; empty before that. */
-  private String made = "";
+  /**
+   * ID of the container that this agent process created, or an empty string if it has not created
+   * one.
+   */
+  private String createdContainerId = "";
 
-  /** Whether nothing is known to have happened to the container since it was seen last. */
-  private boolean current;
+  /**
+   * Whether the last observed container state is still current, meaning that no container event has
+   * arrived since the inspection.
+   */
+  private boolean observationValid;
 
-  /** Whether this agent starts it, of which the runtime will tell. */
-  private boolean starts;
+  /**
+   * Whether this agent is starting the container and therefore expects a start event from the
+   * runtime.
+   */
+  private boolean expectsStartEvent;
 
   private @Nullable Failure failure;
-  private @Nullable Instant signalled;
+  private @Nullable Instant signaledAt;
   private boolean interrupted;
   private boolean released;
-  private Standing standing = Standing.free();
+  private LeaseStatus leaseStatus = LeaseStatus.unrestricted();
 
-  /** Of a container that nobody assigned so far. */
-  TaskRecord(Handle handle) {
+  /** Creates a record for a task that has no assignment yet. */
+  TaskRecord(ContainerHandle handle) {
     this.handle = handle;
   }
 
-  /** What is wanted from now on; null when the task is not listed any more. */
+  /** Sets the task's assignment. Null means that the task is no longer assigned. */
   synchronized void assign(@Nullable AssignedTask task) {
     assigned = task;
     if (task != null) {
-      handle = Handle.of(task);
+      handle = ContainerHandle.of(task);
     }
   }
 
@@ -56,163 +66,188 @@ final class TaskRecord {
     return assigned;
   }
 
-  synchronized Handle handle() {
+  synchronized ContainerHandle handle() {
     return handle;
   }
 
-  /** Whether a container shall be made or kept running. */
-  synchronized boolean wantsContainer() {
-    return assigned != null && Goal.of(assigned.desired()) != Goal.STOP;
+  /** Returns whether the task's container should be created or kept running. */
+  synchronized boolean needsContainer() {
+    return assigned != null && TaskGoal.of(assigned.desired()) != TaskGoal.STOP;
   }
 
-  /** Whether it shall run and has not ended. */
-  synchronized boolean wantsToRun() {
+  /** Returns whether the task's desired state is running and it has not terminated. */
+  synchronized boolean shouldRun() {
     return assigned != null
-        && Goal.of(assigned.desired()) == Goal.RUN
-        && !reached.state().terminal();
+        && TaskGoal.of(assigned.desired()) == TaskGoal.RUN
+        && !lastStatus.state().isTerminal();
   }
 
-  /** The engine's id of its container, as seen last; empty when there is none. */
-  synchronized String container() {
-    return observed instanceof Observed.Present present ? present.container() : "";
+  /** Returns the ID of the last observed container, or an empty string if there is none. */
+  synchronized String containerId() {
+    return observed instanceof ObservedContainer.Present present ? present.container() : "";
   }
 
   synchronized boolean hasProcess() {
-    return observed instanceof Observed.Running;
-  }
-
-  /** What leases mean for it now. What was cut off once stays so: its end is under way. */
-  synchronized void stands(Standing now) {
-    boolean ends = !standing.cutOff().isEmpty() && !(observed instanceof Observed.Created);
-    standing = ends ? standing : now;
-  }
-
-  /** What was reported last. */
-  synchronized Task.Status reached() {
-    return reached;
-  }
-
-  synchronized void reached(Task.Status status) {
-    reached = status;
-  }
-
-  /** The host went down under this task: it begins again unless it had ended. */
-  synchronized void interrupt() {
-    if (!reached.state().terminal()) {
-      interrupted = true;
-      current = false;
-      failure = null;
-      reached = Task.Status.of(TaskState.ASSIGNED, "");
-    }
-  }
-
-  /** An earlier agent was to end it: if it has ended, it did so as it was told. */
-  synchronized void wasToStop(Instant at) {
-    signalled = at;
-  }
-
-  /** Nobody has made a container for it yet, so there is no need to look. */
-  synchronized void isNew() {
-    current = true;
-  }
-
-  /** Whether what was seen last still counts. */
-  synchronized boolean isCurrent() {
-    return current;
-  }
-
-  /** What was seen last may be over, and a start that is under way may not be this agent's. */
-  synchronized void outdated() {
-    current = false;
-    starts = false;
-  }
-
-  /** A look begins; what is told from now on may be missing in it. */
-  synchronized void look() {
-    current = true;
+    return observed instanceof ObservedContainer.Running;
   }
 
   /**
-   * The runtime tells that the container was started. The agent looks after each start of its own,
-   * so that one is no news.
-   *
-   * @return whether it is news
+   * Updates the lease status. A fenced task stays fenced, because its container is already being
+   * stopped.
    */
-  synchronized boolean started() {
-    boolean news = !starts;
-    starts = false;
-    current &= !news;
-    return news;
+  synchronized void updateLeaseStatus(LeaseStatus status) {
+    boolean isFenced =
+        !leaseStatus.fenceReason().isEmpty() && !(observed instanceof ObservedContainer.Created);
+    leaseStatus = isFenced ? leaseStatus : status;
   }
 
-  /** An action is about to be carried out. */
-  synchronized void begin(Action action) {
-    starts |= action instanceof Action.Start;
+  /** Returns the last reported status. */
+  synchronized Task.Status lastStatus() {
+    return lastStatus;
   }
 
-  /** This agent has made the container, with all that belongs to it. */
-  synchronized void made(Observed found) {
-    made = found instanceof Observed.Present present ? present.container() : "";
+  synchronized void lastStatus(Task.Status status) {
+    lastStatus = status;
+  }
+
+  /**
+   * Marks the task as interrupted by a host shutdown, so that it starts again unless it had already
+   * terminated.
+   */
+  synchronized void interrupt() {
+    if (!lastStatus.state().isTerminal()) {
+      interrupted = true;
+      observationValid = false;
+      failure = null;
+      lastStatus = Task.Status.of(TaskState.ASSIGNED, "");
+    }
+  }
+
+  /**
+   * Records that the previous agent process was stopping this task, so that an exit counts as a
+   * requested shutdown.
+   */
+  synchronized void markStopRequested(Instant at) {
+    signaledAt = at;
+  }
+
+  /** Marks the task as new. It cannot have a container yet, so no inspection is needed. */
+  synchronized void markNew() {
+    observationValid = true;
+  }
+
+  /** Returns whether the last observed container state is still current. */
+  synchronized boolean isObservationValid() {
+    return observationValid;
+  }
+
+  /**
+   * Marks the last observed container state as stale. The next start event is then treated as
+   * external.
+   */
+  synchronized void invalidateObservation() {
+    observationValid = false;
+    expectsStartEvent = false;
+  }
+
+  /**
+   * Marks the start of an inspection. Events that arrive after this point may not be reflected in
+   * its result.
+   */
+  synchronized void beginInspection() {
+    observationValid = true;
+  }
+
+  /**
+   * Handles a container start event. The agent inspects the container whenever it starts one
+   * itself, so those events are ignored.
+   *
+   * @return true if the agent did not start the container itself
+   */
+  synchronized boolean onStartEvent() {
+    boolean unexpected = !expectsStartEvent;
+    expectsStartEvent = false;
+    observationValid &= !unexpected;
+    return unexpected;
+  }
+
+  /** Records that an action is about to be executed. */
+  synchronized void beginAction(TaskAction action) {
+    expectsStartEvent |= action instanceof TaskAction.Start;
+  }
+
+  /** Records that this agent has finished creating the container and its associated resources. */
+  synchronized void recordCreated(ObservedContainer found) {
+    createdContainerId =
+        found instanceof ObservedContainer.Present present ? present.container() : "";
     observed(found);
   }
 
-  /** A look found this. */
-  synchronized void observed(Observed found) {
-    boolean sameLife =
-        found instanceof Observed.Ended
-            || found instanceof Observed.Running && observed instanceof Observed.Running;
+  /** Stores the result of an inspection. */
+  synchronized void observed(ObservedContainer found) {
+    boolean sameRun =
+        found instanceof ObservedContainer.Exited
+            || found instanceof ObservedContainer.Running
+                && observed instanceof ObservedContainer.Running;
     observed = found;
-    if (!sameLife) {
-      signalled = null;
-    }
-  }
-
-  /** Whether a sighting of its container, null when there was none, tells something new. */
-  synchronized boolean isSurprisedBy(@Nullable Sighting sighting) {
-    return sighting == null ? observed instanceof Observed.Present : sighting.differsFrom(observed);
-  }
-
-  synchronized void failed(Failure reason) {
-    failure = reason;
-    outdated();
-  }
-
-  /** An action was carried out, at a time. */
-  synchronized void done(Action action, Instant at) {
-    switch (action) {
-      case Action.Create ignored -> {
-        // What there is now was told with it.
-        interrupted = false;
-        released = false;
-      }
-      // The end of the process is an event.
-      case Action.Signal ignored -> signalled = at;
-      case Action.Release ignored -> released = true;
-      case Action.Report report -> reached = report.status();
-      case Action.Start _, Action.Kill _, Action.Remove _ -> current = false;
-      case Action.Forget _, Action.Rest _ -> {}
+    if (!sameRun) {
+      signaledAt = null;
     }
   }
 
   /**
-   * All of it, to decide upon.
-   *
-   * @param waitingFor what is missing before its container can be made; empty when nothing
+   * Returns whether a container list entry differs from the last observed container state. A null
+   * entry means that the container was not listed.
    */
-  synchronized Situation situation(String waitingFor) {
-    return new Situation(
-        assigned == null ? Goal.DISCARD : Goal.of(assigned.desired()),
-        reached,
+  synchronized boolean differsFrom(@Nullable ContainerSummary summary) {
+    return summary == null
+        ? observed instanceof ObservedContainer.Present
+        : summary.differsFrom(observed);
+  }
+
+  synchronized void recordFailure(Failure reason) {
+    failure = reason;
+    invalidateObservation();
+  }
+
+  /** Records that an action completed at the given time. */
+  synchronized void completeAction(TaskAction action, Instant at) {
+    switch (action) {
+      case TaskAction.Create ignored -> {
+        // The create call has already recorded the new container state.
+        interrupted = false;
+        released = false;
+      }
+      // The runtime sends an event when the process exits.
+      case TaskAction.Signal ignored -> signaledAt = at;
+      case TaskAction.RemoveFiles ignored -> released = true;
+      case TaskAction.Report report -> lastStatus = report.status();
+      case TaskAction.Start _, TaskAction.Kill _, TaskAction.Remove _ -> observationValid = false;
+      case TaskAction.StopTracking _, TaskAction.Idle _ -> {}
+    }
+  }
+
+  /**
+   * Returns a snapshot of this record as input for the task state machine.
+   *
+   * @param waitingFor the dependencies that must arrive before the container can be created, or an
+   *     empty string if there are none
+   */
+  synchronized TaskContext toContext(String waitingFor) {
+    return new TaskContext(
+        assigned == null ? TaskGoal.DISCARD : TaskGoal.of(assigned.desired()),
+        lastStatus,
         observed,
         failure,
         waitingFor,
-        signalled,
-        handle.grace(),
+        signaledAt,
+        handle.stopGracePeriod(),
         interrupted,
-        observed instanceof Observed.Created created && !created.container().equals(made),
+        observed instanceof ObservedContainer.Created created
+            && !created.container().equals(createdContainerId),
         released,
-        standing.held(),
-        observed instanceof Observed.Present ? standing.cutOff() : "",
-        standing.atOnce());
+        leaseStatus.holdReason(),
+        observed instanceof ObservedContainer.Present ? leaseStatus.fenceReason() : "",
+        leaseStatus.killImmediately());
   }
 }

@@ -1,15 +1,15 @@
 package dev.skep.agent;
 
-import dev.skep.agent.guard.Leases;
-import dev.skep.agent.guard.Standing;
-import dev.skep.agent.runtime.Handle;
+import dev.skep.agent.fencing.LeaseManager;
+import dev.skep.agent.fencing.LeaseStatus;
+import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.agent.task.Action;
-import dev.skep.agent.task.Situation;
-import dev.skep.agent.task.Situation.Failure;
-import dev.skep.agent.task.TaskRules;
+import dev.skep.agent.task.TaskAction;
+import dev.skep.agent.task.TaskContext;
+import dev.skep.agent.task.TaskContext.Failure;
+import dev.skep.agent.task.TaskStateMachine;
 import dev.skep.api.Id;
-import dev.skep.api.model.EngineOptions.Pull;
+import dev.skep.api.model.EngineOptions.PullPolicy;
 import dev.skep.api.model.Task;
 import dev.skep.api.session.AssignedTask;
 import dev.skep.api.value.TaskState;
@@ -23,66 +23,74 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings one task where it shall be: observes, asks {@link TaskRules}, carries the answer out, and
- * again. {@link #nudge} may be called at any time by anyone; the work itself is done by one thread
- * at a time.
+ * Drives one task toward its desired state. In a loop, it observes the container, gets the next
+ * action from {@link TaskStateMachine} and executes it. {@link #wake} may be called from any thread
+ * at any time, but only one thread runs the loop at a time.
  */
 final class TaskWorker {
   private static final Logger LOG = LoggerFactory.getLogger(TaskWorker.class);
 
-  /** A life has far fewer steps; more mean that rules and runtime contradict each other. */
+  /**
+   * Maximum number of steps in one reconciliation. A task's whole lifecycle needs far fewer, so
+   * exceeding this limit means that the task is not converging.
+   */
   private static final int MAX_STEPS = 64;
 
-  private static final Duration FIRST_RETRY = Duration.ofMillis(500);
-  private static final Duration LAST_RETRY = Duration.ofSeconds(15);
+  private static final Duration INITIAL_RETRY_DELAY = Duration.ofMillis(500);
+  private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(15);
 
-  /** Most steps on the way to a running task are over sooner, and then nobody hears of them. */
-  private static final Duration LASTING = Duration.ofMillis(500);
+  /**
+   * Delay before an intermediate task state is reported. Most startup states end within this delay
+   * and are never reported.
+   */
+  private static final Duration REPORT_DELAY = Duration.ofMillis(500);
 
-  /** After so many doublings the first delay has passed the last one. */
+  /**
+   * Maximum number of times the retry delay is doubled, which is enough to reach the maximum delay.
+   */
   private static final int MAX_DOUBLINGS = 5;
 
   private final Id id;
   private final TaskRecord record;
-  private final Effects effects;
-  private final Leases leases;
-  private final Life life;
+  private final TaskExecutor taskExecutor;
+  private final LeaseManager leases;
+  private final AgentScheduler scheduler;
   private final BiConsumer<Id, Task.Status> report;
-  private final Consumer<TaskWorker> forget;
-  private final Serial work;
+  private final Consumer<TaskWorker> onFinished;
+  private final CoalescingJob reconcileJob;
 
-  /** Held while a report leaves, so that none overtakes another. */
-  private final Object telling = new Object();
+  /** Lock held while a report is sent, to keep reports in order. */
+  private final Object reportLock = new Object();
 
-  /** What is still to be reported; guarded by {@link #telling}. */
-  private Task.@Nullable Status untold;
+  /** The status that has not been reported yet. Guarded by {@link #reportLock}. */
+  private Task.@Nullable Status pendingStatus;
 
-  // These are guarded by this.
-  private @Nullable Instant alarm;
-  private @Nullable Thread fetching;
+  // The following fields are guarded by this object's monitor.
+  private @Nullable Instant nextWakeup;
+  private @Nullable Thread pullThread;
   private int failedAttempts;
 
   /**
-   * A worker for the task of a container, which nobody assigned so far.
+   * Creates a worker for the task that owns the given container. The task has no assignment yet.
    *
-   * @param report takes what becomes of the task
-   * @param forget called when nothing is left of a task that is not listed
+   * @param report receives the task's status changes
+   * @param onFinished called when an unassigned task has been completely cleaned up
    */
   TaskWorker(
-      Handle handle,
-      Effects effects,
-      Leases leases,
-      Life life,
+      ContainerHandle handle,
+      TaskExecutor taskExecutor,
+      LeaseManager leases,
+      AgentScheduler scheduler,
       BiConsumer<Id, Task.Status> report,
-      Consumer<TaskWorker> forget) {
+      Consumer<TaskWorker> onFinished) {
     this.id = handle.task();
     this.record = new TaskRecord(handle);
-    this.effects = effects;
+    this.taskExecutor = taskExecutor;
     this.leases = leases;
-    this.life = life;
+    this.scheduler = scheduler;
     this.report = report;
-    this.forget = forget;
-    this.work = life.serial(this::work);
+    this.onFinished = onFinished;
+    this.reconcileJob = scheduler.newJob(this::reconcile);
   }
 
   Id id() {
@@ -93,235 +101,249 @@ final class TaskWorker {
     return record;
   }
 
-  /** What the task shall become from now on; null when it is not listed any more. */
+  /** Sets the task's assignment. Null means that the task is no longer assigned. */
   synchronized void assign(@Nullable AssignedTask task) {
     record.assign(task);
-    // A pull for a task that shall end would hold the end up for minutes.
-    if (fetching != null && !record.wantsContainer()) {
-      fetching.interrupt();
+    // Cancel a running pull, which could otherwise delay the task's shutdown by minutes.
+    if (pullThread != null && !record.needsContainer()) {
+      pullThread.interrupt();
     }
   }
 
-  /** The container is not as it was, or may not be: look, and do what is to be done. */
-  void containerChanged() {
-    record.outdated();
-    nudge();
+  /**
+   * Inspects the container again and reconciles the task, because the container may have changed.
+   */
+  void onContainerChanged() {
+    record.invalidateObservation();
+    wake();
   }
 
-  /** The container was started. */
-  void containerStarted() {
-    if (record.started()) {
-      nudge();
+  /** Handles a start event for the task's container. */
+  void onContainerStarted() {
+    if (record.onStartEvent()) {
+      wake();
     }
   }
 
-  /** Something that counts for the task may have changed: do what is to be done. */
-  void nudge() {
-    if (!life.isOver()) {
-      work.request();
+  /** Requests a reconciliation because one of the task's inputs may have changed. */
+  void wake() {
+    if (!scheduler.isStopped()) {
+      reconcileJob.request();
     }
   }
 
-  private void work() {
-    effects.begin();
+  private void reconcile() {
+    taskExecutor.acquirePermit();
     try {
       advance();
       synchronized (this) {
         failedAttempts = 0;
       }
     } catch (RuntimeFailure | RuntimeException e) {
-      record.outdated();
-      // An agent that ends takes its runtime along, so whatever fails then says nothing.
-      if (!life.isOver()) {
-        explain(e);
-        retry();
+      record.invalidateObservation();
+      // The runtime is closed when the agent stops, so errors after that point are ignored.
+      if (!scheduler.isStopped()) {
+        logFailure(e);
+        scheduleRetry();
       }
     } finally {
-      effects.end();
-      tell();
+      taskExecutor.releasePermit();
+      flushStatus();
     }
   }
 
   /**
-   * A step that lasts is told, and every state in which the task stays: each report is a commit
-   * that all managers write to their disks.
+   * Reports running and terminal states immediately, and intermediate states only if they persist.
+   * Every report is a Raft commit that all managers write to disk.
    */
-  private void reached(Task.Status status) {
-    synchronized (telling) {
-      if (untold == null) {
-        life.after(LASTING, this::tell);
+  private void updateStatus(Task.Status status) {
+    synchronized (reportLock) {
+      if (pendingStatus == null) {
+        scheduler.schedule(REPORT_DELAY, this::flushStatus);
       }
-      untold = status;
+      pendingStatus = status;
     }
     if (!TaskState.RUNNING.isAfter(status.state())) {
-      tell();
+      flushStatus();
     }
   }
 
-  private void tell() {
-    synchronized (telling) {
-      if (untold != null && record.assigned() != null) {
-        report.accept(id, untold);
+  private void flushStatus() {
+    synchronized (reportLock) {
+      if (pendingStatus != null && record.assigned() != null) {
+        report.accept(id, pendingStatus);
       }
-      untold = null;
+      pendingStatus = null;
     }
   }
 
-  private void explain(Exception failure) {
+  private void logFailure(Exception failure) {
     switch (failure) {
-      case RuntimeFailure.Unavailable away -> effects.failed(away);
-      case RuntimeFailure.Refused refused ->
-          LOG.warn("task {}: {}", record.handle().name(), refused.text());
-      default -> LOG.error("task {}: a fault in the agent", record.handle().name(), failure);
+      case RuntimeFailure.Unavailable unavailable -> taskExecutor.recordFailure(unavailable);
+      case RuntimeFailure.Rejected rejected ->
+          LOG.warn("task {}: {}", record.handle().name(), rejected.message());
+      default -> LOG.error("task {}: internal agent error", record.handle().name(), failure);
     }
   }
 
   private void advance() throws RuntimeFailure {
     boolean killed = false;
     for (int step = 0; step < MAX_STEPS; step++) {
-      if (life.isOver()) {
+      if (scheduler.isStopped()) {
         return;
       }
-      if (!record.isCurrent()) {
-        record.look();
-        record.observed(effects.observe(record.handle()));
+      if (!record.isObservationValid()) {
+        record.beginInspection();
+        record.observed(taskExecutor.observe(record.handle()));
       }
-      Action action = TaskRules.next(situation(), life.now());
-      if (action instanceof Action.Rest rest) {
-        if (rest.until() != null) {
-          wakeAt(rest.until());
+      TaskAction action = TaskStateMachine.next(buildContext(), scheduler.now());
+      if (action instanceof TaskAction.Idle idle) {
+        if (idle.until() != null) {
+          wakeAt(idle.until());
         }
         return;
       }
-      if (action instanceof Action.Forget) {
-        forget.accept(this);
+      if (action instanceof TaskAction.StopTracking) {
+        onFinished.accept(this);
         return;
       }
-      if (action instanceof Action.Kill && killed) {
-        // It is dying; its end will be an event, and should that get lost, this looks again.
-        wakeAt(life.now().plus(FIRST_RETRY));
+      if (action instanceof TaskAction.Kill && killed) {
+        // The container is being killed and its exit will trigger an event. Check again in case
+        // that event is lost.
+        wakeAt(scheduler.now().plus(INITIAL_RETRY_DELAY));
         return;
       }
-      killed = action instanceof Action.Kill;
-      carryOut(action);
+      killed = action instanceof TaskAction.Kill;
+      execute(action);
     }
-    throw new IllegalStateException("no rest after " + MAX_STEPS + " steps: " + situation());
+    throw new IllegalStateException(
+        "task did not reach a stable state after " + MAX_STEPS + " steps: " + buildContext());
   }
 
-  private Situation situation() {
+  private TaskContext buildContext() {
     AssignedTask task = record.assigned();
-    record.stands(standing(task));
-    return record.situation(task == null ? "" : effects.missing(task));
+    record.updateLeaseStatus(updateLease(task));
+    return record.toContext(task == null ? "" : taskExecutor.describeMissing(task));
   }
 
-  private Standing standing(@Nullable AssignedTask task) {
-    if (task != null && record.wantsToRun()) {
-      leases.watch(task, record.container().isEmpty());
-      return leases.standing(task, record.container());
+  private LeaseStatus updateLease(@Nullable AssignedTask task) {
+    if (task != null && record.shouldRun()) {
+      leases.track(task, record.containerId().isEmpty());
+      return leases.status(task, record.containerId());
     }
-    leases.letGo(id);
+    leases.stopRenewing(id);
     if (!record.hasProcess()) {
-      leases.ended(id);
+      leases.remove(id);
     }
-    return Standing.free();
+    return LeaseStatus.unrestricted();
   }
 
-  private void carryOut(Action action) throws RuntimeFailure {
-    record.begin(action);
+  private void execute(TaskAction action) throws RuntimeFailure {
+    record.beginAction(action);
     switch (action) {
-      case Action.Report report -> reached(report.status());
-      case Action.Create ignored -> {
+      case TaskAction.Report report -> updateStatus(report.status());
+      case TaskAction.Create ignored -> {
         if (!create()) {
           return;
         }
       }
-      case Action.Start ignored -> effects.start(record.handle()).ifPresent(record::failed);
-      case Action.Signal ignored -> effects.runtime().signal(record.handle());
-      case Action.Kill ignored -> effects.runtime().kill(record.handle());
-      case Action.Release ignored -> effects.runtime().release(record.handle());
-      case Action.Remove ignored -> effects.runtime().remove(record.handle());
-      case Action.Forget ignored -> throw new IllegalStateException("forgetting is no effect");
-      case Action.Rest ignored -> throw new IllegalStateException("resting is no effect");
+      case TaskAction.Start ignored ->
+          taskExecutor.start(record.handle()).ifPresent(record::recordFailure);
+      case TaskAction.Signal ignored -> taskExecutor.runtime().signal(record.handle());
+      case TaskAction.Kill ignored -> taskExecutor.runtime().kill(record.handle());
+      case TaskAction.RemoveFiles ignored -> taskExecutor.runtime().removeFiles(record.handle());
+      case TaskAction.Remove ignored -> taskExecutor.runtime().remove(record.handle());
+      case TaskAction.StopTracking ignored ->
+          throw new IllegalStateException("the forget action cannot be executed on the runtime");
+      case TaskAction.Idle ignored ->
+          throw new IllegalStateException("the idle action cannot be executed on the runtime");
     }
-    record.done(action, life.now());
+    record.completeAction(action, scheduler.now());
   }
 
-  /** Whether it was tried: the task may have been called off meanwhile. */
+  /**
+   * Attempts to create the container. Returns false if no attempt was made because the task was
+   * canceled.
+   */
   private boolean create() throws RuntimeFailure {
     AssignedTask task = record.assigned();
     if (task == null) {
       return false;
     }
-    if (task.spec().container().engine().pull() == Pull.ALWAYS) {
+    if (task.spec().container().engine().pull() == PullPolicy.ALWAYS) {
       return createAfterPull(task);
     }
-    // Most images are there, and the runtime says so by making the container.
-    Optional<Failure> failure = effects.create(task, "", record::made);
-    if (failure.isPresent() && effects.lacksImage(task)) {
+    // The image is usually present, so try to create the container first and pull only if that
+    // fails.
+    Optional<Failure> failure = taskExecutor.create(task, "", record::recordCreated);
+    if (failure.isPresent() && taskExecutor.needsPull(task)) {
       return createAfterPull(task);
     }
-    failure.ifPresent(record::failed);
+    failure.ifPresent(record::recordFailure);
     return true;
   }
 
   private boolean createAfterPull(AssignedTask task) throws RuntimeFailure {
-    Optional<String> note = fetch(task);
-    if (note.isEmpty() || !record.wantsContainer()) {
+    Optional<String> pullError = pullImage(task);
+    if (pullError.isEmpty() || !record.needsContainer()) {
       return false;
     }
-    effects.create(task, note.get(), record::made).ifPresent(record::failed);
+    taskExecutor
+        .create(task, pullError.get(), record::recordCreated)
+        .ifPresent(record::recordFailure);
     return true;
   }
 
   /**
-   * What went wrong, in words, or an empty text; nothing when the task was called off meanwhile.
+   * Pulls the task's image. Returns the error message, an empty string on success, or an empty
+   * optional if the task was canceled.
    */
-  private Optional<String> fetch(AssignedTask task) throws RuntimeFailure {
+  private Optional<String> pullImage(AssignedTask task) throws RuntimeFailure {
     synchronized (this) {
-      if (!record.wantsContainer()) {
+      if (!record.needsContainer()) {
         return Optional.empty();
       }
-      fetching = Thread.currentThread();
+      pullThread = Thread.currentThread();
     }
-    tell();
+    flushStatus();
     try {
-      return Optional.of(effects.fetch(task));
+      return Optional.of(taskExecutor.pullImage(task));
     } catch (InterruptedException e) {
       return Optional.empty();
     } finally {
       synchronized (this) {
-        fetching = null;
-        // An interrupt was meant for the pull alone.
+        pullThread = null;
+        // Clear the interrupt flag, which was only intended to cancel the pull.
         Thread.interrupted();
       }
     }
   }
 
-  private void retry() {
+  private void scheduleRetry() {
     Duration delay;
     synchronized (this) {
-      delay = FIRST_RETRY.multipliedBy(1L << Math.min(failedAttempts, MAX_DOUBLINGS));
+      delay = INITIAL_RETRY_DELAY.multipliedBy(1L << Math.min(failedAttempts, MAX_DOUBLINGS));
       failedAttempts++;
     }
-    wakeAt(life.now().plus(delay.compareTo(LAST_RETRY) < 0 ? delay : LAST_RETRY));
+    wakeAt(scheduler.now().plus(delay.compareTo(MAX_RETRY_DELAY) < 0 ? delay : MAX_RETRY_DELAY));
   }
 
-  private void wakeAt(Instant when) {
+  private void wakeAt(Instant time) {
     synchronized (this) {
-      if (alarm != null && !alarm.isAfter(when)) {
+      if (nextWakeup != null && !nextWakeup.isAfter(time)) {
         return;
       }
-      alarm = when;
+      nextWakeup = time;
     }
-    life.at(when, () -> rung(when));
+    scheduler.scheduleAt(time, () -> onWakeup(time));
   }
 
-  private void rung(Instant when) {
+  private void onWakeup(Instant time) {
     synchronized (this) {
-      if (when.equals(alarm)) {
-        alarm = null;
+      if (time.equals(nextWakeup)) {
+        nextWakeup = null;
       }
     }
-    containerChanged();
+    onContainerChanged();
   }
 }

@@ -1,10 +1,10 @@
 package dev.skep.agent;
 
-import dev.skep.agent.AssignmentCache.Kept;
-import dev.skep.agent.guard.Leases;
-import dev.skep.agent.runtime.Handle;
+import dev.skep.agent.AssignmentCache.CachedState;
+import dev.skep.agent.fencing.LeaseManager;
+import dev.skep.agent.runtime.ContainerHandle;
+import dev.skep.agent.runtime.ContainerSummary;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.agent.runtime.Sighting;
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
 import dev.skep.api.session.AssignedTask;
@@ -24,272 +24,290 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Every task that the node has to do with, and its worker: those on the managers' list, and those
- * of which something is still left. Workers are nudged when something may not be as they know it.
- * None does anything before it is known what is wanted.
+ * Holds a worker for every task on this node, including unassigned tasks that still need cleanup. A
+ * worker is woken whenever its task may have changed. No worker acts until the desired state is
+ * known.
  */
 final class TaskWorkers {
   private static final Logger LOG = LoggerFactory.getLogger(TaskWorkers.class);
 
-  private final Effects effects;
+  private final TaskExecutor taskExecutor;
   private final PayloadStore payloads;
-  private final Leases leases;
-  private final Outbox outbox;
-  private final Life life;
-  private final Runnable changed;
+  private final LeaseManager leases;
+  private final StatusOutbox outbox;
+  private final AgentScheduler scheduler;
+  private final Runnable onChanged;
   private final Map<Id, TaskWorker> workers = new ConcurrentHashMap<>();
-  private final Serial look;
-  private volatile Wanted wanted = Wanted.UNKNOWN;
+  private final CoalescingJob scanJob;
+  private volatile AssignmentSource assignmentSource = AssignmentSource.UNKNOWN;
 
-  /** Whether everything was looked at since a manager told everything. */
-  private volatile boolean looked;
+  /** Whether a full container scan has completed since the last complete assignment set arrived. */
+  private volatile boolean scanned;
 
   private long lastNumber;
 
-  /** Whence it is known what is wanted. */
-  private enum Wanted {
+  /** The source of the current assignments. */
+  private enum AssignmentSource {
     UNKNOWN,
-    /** An earlier agent was told it; what nobody assigned stays. */
-    REMEMBERED,
-    /** A manager told it, so that everything else may go. */
-    TOLD
+    /** The assignments come from the cache. Unassigned containers are left alone. */
+    CACHE,
+    /** The assignments come from a manager. Unassigned containers may be removed. */
+    MANAGER
   }
 
   /**
-   * Knows no task yet.
+   * Creates an empty set of workers.
    *
-   * @param changed called when another assignment or another status counts
+   * @param onChanged called when an assignment or a task status changes
    */
   TaskWorkers(
-      Effects effects,
+      TaskExecutor taskExecutor,
       PayloadStore payloads,
-      Leases leases,
-      Outbox outbox,
-      Life life,
-      Runnable changed) {
-    this.effects = effects;
+      LeaseManager leases,
+      StatusOutbox outbox,
+      AgentScheduler scheduler,
+      Runnable onChanged) {
+    this.taskExecutor = taskExecutor;
     this.payloads = payloads;
     this.leases = leases;
     this.outbox = outbox;
-    this.life = life;
-    this.changed = changed;
-    this.look = life.serial(this::lookAtEverything);
+    this.scheduler = scheduler;
+    this.onChanged = onChanged;
+    this.scanJob = scheduler.newJob(this::scanContainers);
   }
 
   /**
-   * Takes what a manager assigned. A complete set replaces everything that was assigned before.
+   * Applies an assignment message from a manager. A complete set replaces all previous assignments.
    *
-   * @return whether it follows what came before
+   * @return false if the message is out of sequence
    */
   boolean assign(Assignments message) {
-    List<TaskWorker> concerned = new ArrayList<>();
+    List<TaskWorker> affected = new ArrayList<>();
     synchronized (this) {
-      boolean follows = wanted == Wanted.TOLD && message.number() == lastNumber + 1;
-      if (!message.complete() && !follows) {
+      boolean inSequence =
+          assignmentSource == AssignmentSource.MANAGER && message.number() == lastNumber + 1;
+      if (!message.complete() && !inSequence) {
         return false;
       }
       lastNumber = message.number();
       payloads.add(message.payloads());
-      looked &= !message.complete();
-      message.put().forEach(task -> concerned.add(take(task)));
-      concerned.addAll(unlist(message));
+      scanned &= !message.complete();
+      message.put().forEach(task -> affected.add(assignTask(task)));
+      affected.addAll(unassignRemoved(message));
       payloads.prune(assigned());
-      wanted = Wanted.TOLD;
+      assignmentSource = AssignmentSource.MANAGER;
     }
-    // New contents may be what others wait for.
-    (message.payloads().isEmpty() ? concerned : workers.values()).forEach(TaskWorker::nudge);
+    // Any task may be waiting for a newly received secret or config, so wake all workers in that
+    // case.
+    (message.payloads().isEmpty() ? affected : workers.values()).forEach(TaskWorker::wake);
     if (message.complete()) {
-      lookAgain();
+      resync();
     }
-    changed.run();
+    onChanged.run();
     return true;
   }
 
-  private TaskWorker take(AssignedTask task) {
-    // Whatever has a container here has a worker once everything was looked at.
-    boolean isNew = looked && wanted == Wanted.TOLD && !workers.containsKey(task.id());
-    TaskWorker worker = worker(Handle.of(task));
+  private TaskWorker assignTask(AssignedTask task) {
+    // After a full scan, every local container has a worker, so a task without a worker has no
+    // container.
+    boolean isNew =
+        scanned && assignmentSource == AssignmentSource.MANAGER && !workers.containsKey(task.id());
+    TaskWorker worker = worker(ContainerHandle.of(task));
     worker.assign(task);
     if (isNew) {
-      worker.record().isNew();
+      worker.record().markNew();
     }
-    Task.Status reached = worker.record().reached();
-    if (wanted != Wanted.TOLD && reached.state().isAfter(TaskState.ASSIGNED)) {
-      // Known from before the start; a manager may never have heard of it. Where this agent goes on
-      // alone, the worker may have got further since.
-      outbox.putIfAbsent(task.id(), reached);
+    Task.Status lastStatus = worker.record().lastStatus();
+    if (assignmentSource != AssignmentSource.MANAGER
+        && lastStatus.state().isAfter(TaskState.ASSIGNED)) {
+      // This status predates the agent's restart, so the managers may never have received it. If
+      // the agent has been running offline, the worker may already have queued a newer one.
+      outbox.putIfAbsent(task.id(), lastStatus);
     }
     return worker;
   }
 
-  /** Takes off the list what a message takes off it; returns the workers of these tasks. */
-  private List<TaskWorker> unlist(Assignments message) {
+  /**
+   * Clears the assignment of every task removed by the message and returns the affected workers.
+   */
+  private List<TaskWorker> unassignRemoved(Assignments message) {
     Set<Id> put = message.put().stream().map(AssignedTask::id).collect(Collectors.toSet());
     Set<Id> removed = Set.copyOf(message.removed());
-    List<TaskWorker> unlisted =
+    List<TaskWorker> unassigned =
         workers.values().stream()
             .filter(worker ->
                 removed.contains(worker.id()) || (message.complete() && !put.contains(worker.id())))
             .toList();
-    for (TaskWorker worker : unlisted) {
+    for (TaskWorker worker : unassigned) {
       worker.assign(null);
       outbox.drop(worker.id());
     }
-    return unlisted;
+    return unassigned;
   }
 
-  private TaskWorker worker(Handle handle) {
+  private TaskWorker worker(ContainerHandle handle) {
     return workers.computeIfAbsent(
         handle.task(),
-        task -> new TaskWorker(handle, effects, leases, life, this::report, this::forget));
+        task ->
+            new TaskWorker(
+                handle, taskExecutor, leases, scheduler, this::report, this::removeWorker));
   }
 
   private void report(Id task, Task.Status status) {
     outbox.put(task, status);
-    changed.run();
+    onChanged.run();
   }
 
-  /** Nothing is left of a task; if it is not listed either, that was it. */
-  private synchronized void forget(TaskWorker worker) {
+  /** Drops the worker of a task that has been cleaned up, unless the task is assigned. */
+  private synchronized void removeWorker(TaskWorker worker) {
     if (worker.record().assigned() == null) {
       workers.remove(worker.id(), worker);
     }
   }
 
-  /** Recalls what an earlier agent was told, without doing anything about it. */
-  synchronized void recall(Kept kept) {
-    for (AssignedTask task : kept.tasks()) {
-      TaskWorker worker = worker(Handle.of(task));
+  /** Loads the cached assignments without acting on them. */
+  synchronized void loadCached(CachedState cached) {
+    for (AssignedTask task : cached.tasks()) {
+      TaskWorker worker = worker(ContainerHandle.of(task));
       worker.assign(task);
-      Optional.ofNullable(kept.statuses().get(task.id())).ifPresent(worker.record()::reached);
-      if (!worker.record().wantsContainer()) {
-        worker.record().wasToStop(life.now());
+      Optional.ofNullable(cached.statuses().get(task.id())).ifPresent(worker.record()::lastStatus);
+      if (!worker.record().needsContainer()) {
+        worker.record().markStopRequested(scheduler.now());
       }
-      if (worker.record().wantsToRun()) {
-        // Its lease goes on: it is asked about as soon as there is a manager.
-        leases.watch(task, false);
+      if (worker.record().shouldRun()) {
+        // Track the existing lease, so that it is renewed as soon as a manager is reachable.
+        leases.track(task, false);
       }
     }
   }
 
   /**
-   * What was recalled counts, unless a manager has told more.
+   * Activates the cached assignments, unless a manager has already sent assignments.
    *
-   * @param rebooted whether the host went down under it
-   * @return whether it counts now
+   * @param rebooted whether the host has rebooted since the cache was saved
+   * @return true if the cached assignments were activated
    */
-  synchronized boolean goOnAlone(boolean rebooted) {
-    if (knowWhatIsWanted()) {
+  synchronized boolean continueOffline(boolean rebooted) {
+    if (hasDesiredState()) {
       return false;
     }
-    wanted = Wanted.REMEMBERED;
+    assignmentSource = AssignmentSource.CACHE;
     if (rebooted) {
       workers.values().forEach(worker -> worker.record().interrupt());
     }
     return true;
   }
 
-  /** Whether it is known what is wanted, from a manager or from memory. */
-  boolean knowWhatIsWanted() {
-    return wanted != Wanted.UNKNOWN;
-  }
-
-  /** Something of which any task may have waited is there. */
-  void nudgeAll() {
-    if (knowWhatIsWanted()) {
-      workers.values().forEach(TaskWorker::nudge);
-    }
-  }
-
-  /** A task's container is not as it was. */
-  void containerChanged(Id task) {
-    tell(task, TaskWorker::containerChanged);
-  }
-
-  /** A task's container was started. */
-  void containerStarted(Id task) {
-    tell(task, TaskWorker::containerStarted);
-  }
-
-  /** Something else that counts for a task has changed. */
-  void nudge(Id task) {
-    tell(task, TaskWorker::nudge);
-  }
-
-  private void tell(Id task, Consumer<TaskWorker> news) {
-    @Nullable TaskWorker worker = workers.get(task);
-    if (worker != null && knowWhatIsWanted()) {
-      news.accept(worker);
-    }
-  }
-
-  /** A lease that ends, and managers that stay silent, are no event that anybody tells of. */
-  void lookAtLeases() {
-    leases.watched().stream().filter(leases::isCutOff).forEach(task -> nudge(task.id()));
+  /** Returns whether the desired state is known, from either a manager or the cache. */
+  boolean hasDesiredState() {
+    return assignmentSource != AssignmentSource.UNKNOWN;
   }
 
   /**
-   * Notices may have been lost. What ran may have been started again, as another process with other
-   * ports, which no list of containers shows.
+   * Wakes all workers, because a dependency that any task may be waiting for has become available.
    */
-  void lookAgainAtAll() {
-    if (knowWhatIsWanted()) {
+  void wakeAll() {
+    if (hasDesiredState()) {
+      workers.values().forEach(TaskWorker::wake);
+    }
+  }
+
+  /** Handles a change to a task's container. */
+  void onContainerChanged(Id task) {
+    notifyWorker(task, TaskWorker::onContainerChanged);
+  }
+
+  /** Handles the start of a task's container. */
+  void onContainerStarted(Id task) {
+    notifyWorker(task, TaskWorker::onContainerStarted);
+  }
+
+  /** Wakes a task's worker because an input other than its container has changed. */
+  void wake(Id task) {
+    notifyWorker(task, TaskWorker::wake);
+  }
+
+  private void notifyWorker(Id task, Consumer<TaskWorker> notification) {
+    @Nullable TaskWorker worker = workers.get(task);
+    if (worker != null && hasDesiredState()) {
+      notification.accept(worker);
+    }
+  }
+
+  /**
+   * Wakes the workers of tasks whose leases have expired. Expiry does not generate an event, so it
+   * must be polled.
+   */
+  void checkLeases() {
+    leases.trackedTasks().stream().filter(leases::isFenced).forEach(task -> wake(task.id()));
+  }
+
+  /**
+   * Inspects every running container again, because events may have been lost. The container list
+   * is not sufficient, because it does not show that a container was restarted with a new process
+   * and different ports.
+   */
+  void reinspectAll() {
+    if (hasDesiredState()) {
       workers.values().stream()
           .filter(worker -> worker.record().hasProcess())
-          .forEach(TaskWorker::containerChanged);
+          .forEach(TaskWorker::onContainerChanged);
     }
-    lookAgain();
+    resync();
   }
 
-  /** Compares all containers with what the workers know. */
-  void lookAgain() {
-    look.request();
+  /** Requests a full container scan to detect changes that the workers have not observed. */
+  void resync() {
+    scanJob.request();
   }
 
-  private void lookAtEverything() {
-    if (life.isOver() || !knowWhatIsWanted()) {
+  private void scanContainers() {
+    if (scheduler.isStopped() || !hasDesiredState()) {
       return;
     }
     try {
-      surprisedBy(effects.list()).forEach(TaskWorker::containerChanged);
+      findOutdatedWorkers(taskExecutor.list()).forEach(TaskWorker::onContainerChanged);
     } catch (RuntimeFailure e) {
-      effects.failed(e);
+      taskExecutor.recordFailure(e);
     } catch (RuntimeException e) {
-      // An agent that ends takes its runtime along.
-      if (!life.isOver()) {
-        LOG.error("looking at everything: a fault in the agent", e);
+      // The runtime is closed when the agent stops, so errors are expected at that point.
+      if (!scheduler.isStopped()) {
+        LOG.error("internal agent error while scanning containers", e);
       }
     }
   }
 
-  /** The workers whose tasks look different from what they know, strangers included. */
-  private synchronized List<TaskWorker> surprisedBy(Map<Id, Sighting> seen) {
-    if (wanted == Wanted.TOLD) {
-      seen.values().forEach(sighting -> worker(sighting.handle()));
-      looked = true;
+  /**
+   * Returns the workers whose last observed container state is out of date. Creates and includes
+   * workers for untracked containers.
+   */
+  private synchronized List<TaskWorker> findOutdatedWorkers(Map<Id, ContainerSummary> containers) {
+    if (assignmentSource == AssignmentSource.MANAGER) {
+      containers.values().forEach(summary -> worker(summary.handle()));
+      scanned = true;
     }
     return workers.values().stream()
-        .filter(worker -> worker.record().isSurprisedBy(seen.get(worker.id())))
+        .filter(worker -> worker.record().differsFrom(containers.get(worker.id())))
         .toList();
   }
 
-  /** Whether nothing is listed and nothing is left of what was, as the last look showed. */
-  boolean areIdle() {
-    return looked && workers.isEmpty();
+  /** Returns whether no tasks are assigned and the last scan found no leftover containers. */
+  boolean isIdle() {
+    return scanned && workers.isEmpty();
   }
 
-  /** What is listed. */
+  /** Returns the assigned tasks. */
   List<AssignedTask> assigned() {
     return workers.values().stream()
         .flatMap(worker -> Optional.ofNullable(worker.record().assigned()).stream())
         .toList();
   }
 
-  /** The last statuses of listed tasks; one without any result yet is left out. */
+  /** Returns the latest status of each assigned task. Tasks that have no status yet are omitted. */
   Map<Id, Task.Status> statuses() {
     Map<Id, Task.Status> statuses = new HashMap<>();
     for (TaskWorker worker : workers.values()) {
-      Task.Status status = worker.record().reached();
+      Task.Status status = worker.record().lastStatus();
       if (worker.record().assigned() != null && status.state().isAfter(TaskState.ASSIGNED)) {
         statuses.put(worker.id(), status);
       }

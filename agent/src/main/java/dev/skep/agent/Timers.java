@@ -7,18 +7,26 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Calls back later. Nobody cancels: a call that came too late for its purpose does nothing. */
+/**
+ * Schedules delayed callbacks. Callbacks cannot be canceled, so one that is no longer needed must
+ * do nothing when it runs.
+ */
 @FunctionalInterface
 public interface Timers {
-  /** Runs something quick at a time, or as soon as possible if it has passed. */
-  void at(Instant when, Runnable quick);
+  /**
+   * Runs a non-blocking callback at the given time, or as soon as possible if that time has passed.
+   */
+  void scheduleAt(Instant time, Runnable callback);
 
-  /** Timers on a scheduler, which many agents may share; after its shutdown nothing is called. */
-  static Timers on(ScheduledExecutorService scheduler, InstantSource clock) {
-    return (when, quick) -> {
-      long delay = Math.max(0, Duration.between(clock.instant(), when).toNanos());
+  /**
+   * Returns timers backed by the given scheduler, which several agents may share. No callbacks run
+   * after the scheduler shuts down.
+   */
+  static Timers backedBy(ScheduledExecutorService scheduler, InstantSource clock) {
+    return (time, callback) -> {
+      long delay = Math.max(0, Duration.between(clock.instant(), time).toNanos());
       try {
-        scheduler.schedule(quick, delay, TimeUnit.NANOSECONDS);
+        scheduler.schedule(callback, delay, TimeUnit.NANOSECONDS);
       } catch (RejectedExecutionException e) {
         if (!scheduler.isShutdown()) {
           throw e;

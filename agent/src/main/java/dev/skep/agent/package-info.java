@@ -1,18 +1,24 @@
 /**
- * The node agent: desired ⟷ observed → actions. {@link dev.skep.agent.Agent} is told what its node
- * shall run, looks at what there is, and acts until both agree; what came of it goes back as
- * reports in the {@link dev.skep.agent.Outbox}.
+ * The node agent, which reconciles a node's containers with its assigned tasks. {@link
+ * dev.skep.agent.Agent} receives the assignments, observes the containers and acts until the two
+ * match. It queues the resulting status reports in the {@link dev.skep.agent.StatusOutbox}.
  *
- * <p>From the top down: {@code Agent} talks to the session, {@code TaskWorkers} knows all tasks and
- * wakes the {@code TaskWorker} of each that may have something to do, and that one observes, asks
- * {@link dev.skep.agent.task.TaskRules} and has {@code Effects} carry the answer out. {@code
- * NetworkKeeper} does the same for the node's networks, on which containers wait.
+ * <p>{@code Agent} is the interface to the manager session. {@code TaskWorkers} tracks all tasks
+ * and wakes the {@code TaskWorker} of each task that may need attention. The worker observes the
+ * container, gets the next action from {@link dev.skep.agent.task.TaskStateMachine} and passes it
+ * to {@code TaskExecutor}. {@code NetworkReconciler} reconciles the node's networks, which must
+ * exist before containers are created.
  *
- * <p>What always holds: there is no database. Containers carry labels, so after a crash they are
- * found and adopted, and the file of the {@link dev.skep.agent.AssignmentCache} may be lost without
- * harm. At most one thread works on a task at a time, everything that reacts to a notice would also
- * happen without it at the next look, and losing the managers or the engine stops nothing that
- * runs. Contents of secrets and configs stay in memory and on a tmpfs.
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>The agent has no database. Containers are labeled, so the agent finds and adopts them after
+ *       a crash, and the {@link dev.skep.agent.AssignmentCache} file can safely be lost.
+ *   <li>At most one thread works on a task at a time.
+ *   <li>Every action that an event triggers would also be triggered by the next periodic resync.
+ *   <li>Losing the connection to the managers or the engine does not stop running containers.
+ *   <li>Secret and config data is stored only in memory and on a tmpfs.
+ * </ul>
  */
 @NullMarked
 package dev.skep.agent;

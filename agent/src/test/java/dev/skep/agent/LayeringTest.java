@@ -14,7 +14,7 @@ class LayeringTest {
           .importPackages("dev.skep.agent");
 
   @Test
-  void one_class_knows_the_transport_to_the_engine() {
+  void onlyDockerEngineDependsOnDockerJava() {
     noClasses()
         .that()
         .doNotHaveFullyQualifiedName("dev.skep.agent.docker.DockerEngine")
@@ -25,7 +25,7 @@ class LayeringTest {
   }
 
   @Test
-  void the_rules_of_a_task_know_no_runtime_no_thread_and_no_clock() {
+  void taskPackageDoesNotDependOnRuntimeThreadsOrClock() {
     noClasses()
         .that()
         .resideInAPackage("dev.skep.agent.task")
@@ -43,7 +43,7 @@ class LayeringTest {
   }
 
   @Test
-  void runtimes_do_not_know_the_agent() {
+  void runtimesDoNotDependOnAgent() {
     noClasses()
         .that()
         .resideInAnyPackage(

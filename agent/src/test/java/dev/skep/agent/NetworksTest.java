@@ -1,18 +1,18 @@
 package dev.skep.agent;
 
-import static dev.skep.agent.Tasks.all;
+import static dev.skep.agent.Tasks.fullAssignment;
 import static dev.skep.agent.Tasks.onNetwork;
 import static dev.skep.agent.Tasks.overlay;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.agent.AssignmentCache.Kept;
+import dev.skep.agent.AssignmentCache.CachedState;
 import dev.skep.agent.runtime.SimulatedRuntime;
-import dev.skep.agent.runtime.SimulatedRuntime.Behaviour;
+import dev.skep.agent.runtime.SimulatedRuntime.Behavior;
 import dev.skep.api.model.ContainerSpec.Dns;
 import dev.skep.api.session.AssignedTask;
 import dev.skep.api.session.NetworkEdit;
-import dev.skep.api.session.NetworkLine;
+import dev.skep.api.session.NetworkStateLine;
 import dev.skep.api.session.NodeNetworks;
 import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.session.SessionMessage.Networks;
@@ -28,7 +28,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The networks of a node, and the tasks that wait for them. */
+/** Tests how the agent configures a node's networks and how tasks wait for them. */
 class NetworksTest {
   private static final Map<String, Instant> IMAGES = Map.of("app:1", Instant.ofEpochSecond(7));
 
@@ -37,166 +37,170 @@ class NetworksTest {
 
   private final SimulatedNode node = new SimulatedNode();
 
-  private static Networks told(long number, long revision, Overlay... overlays) {
-    List<NetworkLine> lines = NetworkLine.of(List.of(overlays));
+  private static Networks networksMessage(long number, long revision, Overlay... overlays) {
+    List<NetworkStateLine> lines = NetworkStateLine.of(List.of(overlays));
     return new Networks(number, revision, 4789, List.of(new NetworkEdit(0, 0, lines)));
   }
 
-  private static List<String> programmed(SimulatedNode node) {
-    return node.dataPlane.programmed().map(NodeNetworks::overlays).orElse(List.of()).stream()
+  private static List<String> appliedNetworks(SimulatedNode node) {
+    return node.dataPlane.applied().map(NodeNetworks::overlays).orElse(List.of()).stream()
         .map(Overlay::name)
         .toList();
   }
 
   @Test
-  void a_task_waits_until_its_networks_are_in_force() {
+  void taskWaitsUntilItsNetworksAreApplied() {
     AssignedTask task = onNetwork(1, FRONT, BACK);
-    node.agent.assign(all(task));
+    node.agent.assign(fullAssignment(task));
     assertThat(node.status(task).message()).isEqualTo("waiting for network front, back");
 
-    node.agent.networks(told(1, 7, FRONT));
+    node.agent.networks(networksMessage(1, 7, FRONT));
     assertThat(node.status(task).message()).isEqualTo("waiting for network back");
     assertThat(node.agent.networkRevision()).isEqualTo(7);
 
-    node.agent.networks(told(2, 8, BACK));
+    node.agent.networks(networksMessage(2, 8, BACK));
     assertThat(node.state(task)).isEqualTo("running");
   }
 
   @Test
-  void what_the_kernel_refuses_is_told_and_tried_again() {
+  void reportsAndRetriesDataPlaneFailure() {
     AssignedTask task = onNetwork(1, FRONT);
-    node.dataPlane.fail("no VXLAN here");
-    node.agent.networks(told(1, 7, FRONT));
-    node.agent.assign(all(task));
+    node.dataPlane.fail("VXLAN is not supported");
+    node.agent.networks(networksMessage(1, 7, FRONT));
+    node.agent.assign(fullAssignment(task));
 
-    assertThat(node.status(task).message()).isEqualTo("waiting for network front: no VXLAN here");
+    assertThat(node.status(task).message())
+        .isEqualTo("waiting for network front: VXLAN is not supported");
     assertThat(node.agent.networkRevision()).isZero();
 
     node.dataPlane.fail("");
-    node.pass(Duration.ofSeconds(1));
+    node.advance(Duration.ofSeconds(1));
 
     assertThat(node.state(task)).isEqualTo("running");
     assertThat(node.agent.networkRevision()).isEqualTo(7);
   }
 
   @Test
-  void a_network_that_the_kernel_refuses_holds_up_only_its_own_tasks() {
+  void networkRejectedByKernelBlocksOnlyItsOwnTasks() {
     AssignedTask front = onNetwork(1, FRONT);
     AssignedTask back = onNetwork(2, BACK);
-    node.dataPlane.refuse(Map.of(BACK.id(), "its number is taken"));
-    node.agent.networks(told(1, 7, FRONT, BACK));
-    node.agent.assign(all(front, back));
+    node.dataPlane.reject(Map.of(BACK.id(), "VNI is already in use"));
+    node.agent.networks(networksMessage(1, 7, FRONT, BACK));
+    node.agent.assign(fullAssignment(front, back));
 
     assertThat(node.state(front)).isEqualTo("running");
     assertThat(node.status(back).message())
-        .isEqualTo("waiting for network back: its number is taken");
+        .isEqualTo("waiting for network back: VNI is already in use");
     assertThat(node.agent.networkRevision()).isEqualTo(7);
 
-    node.dataPlane.refuse(Map.of());
-    node.pass(Duration.ofSeconds(1));
+    node.dataPlane.reject(Map.of());
+    node.advance(Duration.ofSeconds(1));
 
     assertThat(node.state(back)).isEqualTo("running");
   }
 
   @Test
-  void a_network_that_has_to_wait_holds_up_its_tasks_and_nothing_else() {
-    AssignedTask waits = onNetwork(1, FRONT);
-    AssignedTask runs = onNetwork(2, BACK);
-    node.runtime.delay(Map.of(FRONT.id(), "something is in its way"));
-    node.agent.networks(told(1, 7, FRONT, BACK));
-    node.agent.assign(all(waits, runs));
+  void delayedNetworkBlocksOnlyItsOwnTasks() {
+    AssignedTask waiting = onNetwork(1, FRONT);
+    AssignedTask running = onNetwork(2, BACK);
+    node.runtime.delayNetworks(Map.of(FRONT.id(), "conflicts with an old network"));
+    node.agent.networks(networksMessage(1, 7, FRONT, BACK));
+    node.agent.assign(fullAssignment(waiting, running));
 
-    assertThat(programmed(node)).containsExactly("back");
-    assertThat(node.state(runs)).isEqualTo("running");
-    assertThat(node.status(waits).message())
-        .isEqualTo("waiting for network front: something is in its way");
+    assertThat(appliedNetworks(node)).containsExactly("back");
+    assertThat(node.state(running)).isEqualTo("running");
+    assertThat(node.status(waiting).message())
+        .isEqualTo("waiting for network front: conflicts with an old network");
 
-    node.runtime.delay(Map.of());
-    node.pass(Duration.ofSeconds(1));
+    node.runtime.delayNetworks(Map.of());
+    node.advance(Duration.ofSeconds(1));
 
-    assertThat(node.state(waits)).isEqualTo("running");
+    assertThat(node.state(waiting)).isEqualTo("running");
   }
 
   @Test
-  void a_part_of_the_networks_changes_nothing_until_the_rest_has_come() {
-    node.agent.networks(told(1, 7, FRONT));
-    assertThat(node.agent.networks(told(1, 0, BACK))).isTrue();
-    assertThat(programmed(node)).containsExactly("front");
+  void partialNetworkUpdateIsNotAppliedUntilComplete() {
+    node.agent.networks(networksMessage(1, 7, FRONT));
+    assertThat(node.agent.networks(networksMessage(1, 0, BACK))).isTrue();
+    assertThat(appliedNetworks(node)).containsExactly("front");
 
-    assertThat(node.agent.networks(told(3, 9))).as("after a gap").isFalse();
-    assertThat(node.agent.networks(told(2, 9))).isTrue();
-    assertThat(programmed(node)).containsExactly("back");
+    assertThat(node.agent.networks(networksMessage(3, 9))).as("after a gap").isFalse();
+    assertThat(node.agent.networks(networksMessage(2, 9))).isTrue();
+    assertThat(appliedNetworks(node)).containsExactly("back");
   }
 
   @Test
-  void after_a_reboot_without_managers_tasks_come_back_with_their_networks(
-      @TempDir Path directory) {
-    AssignmentCache cache = AssignmentCache.in(directory.resolve("assignments"));
+  void restoresTasksAndNetworksAfterRebootWithoutManagers(@TempDir Path directory) {
+    AssignmentCache cache = AssignmentCache.inFile(directory.resolve("assignments"));
     AssignedTask task = onNetwork(1, FRONT);
-    SimulatedNode before = new SimulatedNode(any -> Behaviour.OBEDIENT, cache);
-    before.agent.networks(told(1, 7, FRONT));
-    before.agent.assign(all(task));
+    SimulatedNode before = new SimulatedNode(any -> Behavior.DEFAULT, cache);
+    before.agent.networks(networksMessage(1, 7, FRONT));
+    before.agent.assign(fullAssignment(task));
     before.agent.close();
 
     SimulatedNode after =
         new SimulatedNode(
             new SimulatedRuntime(SimulatedRuntime.host("host1", 1, 1, "test")), cache);
-    assertThat(after.dataPlane.recalled().map(NodeNetworks::overlays))
-        .as("names at once")
+    assertThat(after.dataPlane.preloaded().map(NodeNetworks::overlays))
+        .as("DNS records are loaded immediately")
         .contains(List.of(FRONT));
-    assertThat(programmed(after)).isEmpty();
-    after.pass(Duration.ofSeconds(10));
+    assertThat(appliedNetworks(after)).isEmpty();
+    after.advance(Duration.ofSeconds(10));
 
     assertThat(after.state(task)).isEqualTo("running");
-    assertThat(programmed(after)).containsExactly("front");
+    assertThat(appliedNetworks(after)).containsExactly("front");
   }
 
   @Test
-  void a_file_of_a_version_that_kept_no_networks_is_read(@TempDir Path directory)
-      throws IOException {
+  void readsOlderCacheFileWithoutNetworksSection(@TempDir Path directory) throws IOException {
     Path file = directory.resolve("assignments");
-    AssignmentCache cache = AssignmentCache.in(file);
-    cache.save(
-        () -> new Kept("boot", List.of(Tasks.task(1)), Map.of(), NetworkKeeper.NOTHING, IMAGES));
-    assertThat(cache.load().map(Kept::images)).contains(IMAGES);
-    byte[] now = Files.readAllBytes(file);
-    ByteBuffer parts = ByteBuffer.wrap(now);
+    AssignmentCache cache = AssignmentCache.inFile(file);
+    cache.save(() ->
+        new CachedState("boot", List.of(Tasks.task(1)), Map.of(), NetworkReconciler.EMPTY, IMAGES));
+    assertThat(cache.load().map(CachedState::images)).contains(IMAGES);
+    byte[] currentFormat = Files.readAllBytes(file);
+    ByteBuffer parts = ByteBuffer.wrap(currentFormat);
     parts.position(1 + Short.BYTES + "boot".length());
     for (int part = 0; part < 2; part++) {
       int length = parts.getInt();
       parts.position(parts.position() + length);
     }
-    assertThat(parts.hasRemaining()).as("a part with networks").isTrue();
-    assertThat(new String(now, ISO_8859_1)).as("a task on no network").doesNotContain("addresses");
+    assertThat(parts.hasRemaining()).as("the file has a networks section").isTrue();
+    assertThat(new String(currentFormat, ISO_8859_1))
+        .as("a task without networks has no addresses field")
+        .doesNotContain("addresses");
 
-    Files.write(file, Arrays.copyOf(now, parts.position()));
+    Files.write(file, Arrays.copyOf(currentFormat, parts.position()));
 
     assertThat(cache.load())
         .contains(
-            new Kept("boot", List.of(Tasks.task(1)), Map.of(), NetworkKeeper.NOTHING, Map.of()));
+            new CachedState(
+                "boot", List.of(Tasks.task(1)), Map.of(), NetworkReconciler.EMPTY, Map.of()));
   }
 
   @Test
-  void a_task_with_name_servers_of_its_own_is_known_by_its_addresses() {
-    AssignedTask plain = onNetwork(1, FRONT, BACK);
-    AssignedTask choosing =
+  void looksUpCustomDnsServersByTaskAddress() {
+    AssignedTask defaultDns = onNetwork(1, FRONT, BACK);
+    AssignedTask customDns =
         onNetwork(
             Tasks.task(
                 2, container -> container.dns(new Dns(List.of("1.1.1.1"), List.of(), List.of()))),
             FRONT,
             BACK);
-    node.agent.assign(all(plain, choosing));
+    node.agent.assign(fullAssignment(defaultDns, customDns));
 
-    assertThat(choosing.addresses()).allMatch(on -> node.agent.hasNameservers(on.address()));
-    assertThat(plain.addresses()).noneMatch(on -> node.agent.hasNameservers(on.address()));
+    assertThat(customDns.addresses())
+        .allMatch(attachment -> node.agent.hasNameservers(attachment.address()));
+    assertThat(defaultDns.addresses())
+        .noneMatch(attachment -> node.agent.hasNameservers(attachment.address()));
   }
 
   @Test
-  void who_leaves_the_cluster_keeps_no_network() {
-    node.agent.networks(told(1, 7, FRONT));
+  void leavingClusterRemovesAllNetworks() {
+    node.agent.networks(networksMessage(1, 7, FRONT));
 
     node.agent.leaveNetworks();
 
-    assertThat(programmed(node)).isEmpty();
+    assertThat(appliedNetworks(node)).isEmpty();
   }
 }

@@ -24,52 +24,57 @@ class PayloadStoreTest {
   private final PayloadStore store = new PayloadStore();
 
   @Test
-  void what_is_missing_is_named() {
-    assertThat(store.missing(TASK)).isEqualTo("secret db, config app");
+  void listsMissingSecretsAndConfigs() {
+    assertThat(store.describeMissing(TASK)).isEqualTo("secret db, config app");
 
     store.add(List.of(payload("db", "x")));
-    assertThat(store.missing(TASK)).isEqualTo("config app");
+    assertThat(store.describeMissing(TASK)).isEqualTo("config app");
 
     store.add(List.of(payload("app", "y")));
-    assertThat(store.missing(TASK)).isEmpty();
-    assertThat(store.of(TASK))
+    assertThat(store.describeMissing(TASK)).isEmpty();
+    assertThat(store.payloadsFor(TASK))
         .containsOnlyKeys("digest-db", "digest-app")
         .containsEntry("digest-db", Bytes.utf8("x"));
   }
 
   @Test
-  void a_task_waits_for_the_login_with_which_its_image_is_fetched() {
+  void taskWaitsForRegistryCredentials() {
     AssignedTask task = Tasks.task(1).withLogin("digest-ann");
-    assertThat(store.missing(task)).isEqualTo("login for " + task.spec().container().image());
+    assertThat(store.describeMissing(task))
+        .isEqualTo("registry credentials for " + task.spec().container().image());
 
     store.add(List.of(payload("ann", "x")));
     store.prune(List.of(task));
 
-    assertThat(store.missing(task)).isEmpty();
-    assertThat(store.login(task)).contains(Bytes.utf8("x"));
-    assertThat(store.of(task)).as("it is no file of the container").isEmpty();
-    assertThat(store.login(Tasks.task(2))).isEmpty();
+    assertThat(store.describeMissing(task)).isEmpty();
+    assertThat(store.credentialsFor(task)).contains(Bytes.utf8("x"));
+    assertThat(store.payloadsFor(task))
+        .as("credentials are not mounted into the container")
+        .isEmpty();
+    assertThat(store.credentialsFor(Tasks.task(2))).isEmpty();
   }
 
   @Test
-  void nobody_waits_for_a_reference_that_was_never_resolved() {
+  void unresolvedReferenceIsNotReportedAsMissing() {
     FileReference unresolved = new FileReference("db", null, "", "db", "0", "0", 0444, "");
 
-    assertThat(store.missing(Tasks.task(1, container -> container.secrets(List.of(unresolved)))))
+    assertThat(
+            store.describeMissing(
+                Tasks.task(1, container -> container.secrets(List.of(unresolved)))))
         .isEmpty();
   }
 
   @Test
-  void what_a_session_carried_stays_while_it_is_small_although_no_task_refers_to_it() {
+  void retainsUnreferencedPayloadsBelowSizeLimit() {
     store.add(List.of(payload("db", "x"), payload("app", "y")));
 
     store.prune(List.of());
 
-    assertThat(store.missing(TASK)).isEmpty();
+    assertThat(store.describeMissing(TASK)).isEmpty();
   }
 
   @Test
-  void what_no_task_refers_to_does_not_grow_for_ever() {
+  void evictsOldestUnreferencedPayloadsAboveSizeLimit() {
     store.add(List.of(payload("db", "x"), payload("app", "y")));
     for (int number = 0; number < 40; number++) {
       store.add(List.of(new Payload("digest-" + number, Bytes.of(new byte[MIB]))));
@@ -78,9 +83,10 @@ class PayloadStoreTest {
     FileReference oldest = file("0", "a", "0", "0", 0444);
     FileReference newest = file("39", "b", "0", "0", 0444);
 
-    assertThat(store.missing(TASK)).isEmpty();
+    assertThat(store.describeMissing(TASK)).isEmpty();
     assertThat(
-            store.missing(Tasks.task(2, container -> container.secrets(List.of(oldest, newest)))))
+            store.describeMissing(
+                Tasks.task(2, container -> container.secrets(List.of(oldest, newest)))))
         .isEqualTo("secret 0");
   }
 }

@@ -1,9 +1,9 @@
 package dev.skep.agent;
 
-import dev.skep.agent.guard.Leases;
+import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.SimulatedDataPlane;
 import dev.skep.agent.runtime.SimulatedRuntime;
-import dev.skep.agent.runtime.SimulatedRuntime.Behaviour;
+import dev.skep.agent.runtime.SimulatedRuntime.Behavior;
 import dev.skep.api.model.Task;
 import dev.skep.api.session.AssignedTask;
 import dev.skep.api.session.SessionMessage.TaskReport;
@@ -17,27 +17,30 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.function.Function;
 
-/** An agent on a simulated runtime with a clock that is moved by hand, in one thread. */
+/**
+ * A single-threaded test fixture that runs an agent on a simulated runtime with a manually advanced
+ * clock.
+ */
 final class SimulatedNode {
   final SimulatedRuntime runtime;
   final SimulatedDataPlane dataPlane = new SimulatedDataPlane();
   Agent agent;
 
   private final Map<dev.skep.api.Id, List<String>> history = new HashMap<>();
-  private final PriorityQueue<Alarm> alarms =
-      new PriorityQueue<>(Comparator.comparing(Alarm::when));
+  private final PriorityQueue<PendingTimer> timers =
+      new PriorityQueue<>(Comparator.comparing(PendingTimer::when));
   private Instant now = Instant.parse("2026-01-01T00:00:00Z");
 
-  private record Alarm(Instant when, Runnable quick) {}
+  private record PendingTimer(Instant when, Runnable callback) {}
 
   SimulatedNode() {
-    this(task -> Behaviour.OBEDIENT, AssignmentCache.none());
+    this(task -> Behavior.DEFAULT, AssignmentCache.none());
   }
 
-  SimulatedNode(Function<AssignedTask, Behaviour> behaviours, AssignmentCache cache) {
+  SimulatedNode(Function<AssignedTask, Behavior> behaviors, AssignmentCache cache) {
     this(
         new SimulatedRuntime(
-            SimulatedRuntime.host("host1", 2_000_000_000L, 1L << 30, "test"), behaviours),
+            SimulatedRuntime.host("host1", 2_000_000_000L, 1L << 30, "test"), behaviors),
         cache);
   }
 
@@ -46,48 +49,52 @@ final class SimulatedNode {
     this.agent = newAgent(cache);
   }
 
-  /** Drops the agent as a kill would, and starts another one on the same runtime. */
+  /**
+   * Discards the agent as if its process had been killed, and starts a new one on the same runtime.
+   */
   void replaceAgent(AssignmentCache cache) {
     agent.close();
-    alarms.clear();
+    timers.clear();
     history.clear();
     agent = newAgent(cache);
   }
 
   private Agent newAgent(AssignmentCache cache) {
-    Agent made =
+    Agent created =
         new Agent(
             Agent.Settings.defaults(),
             runtime,
             cache,
-            new Outbox(() -> {}),
-            new Agent.Machinery(
-                () -> now, (when, quick) -> alarms.add(new Alarm(when, quick)), Runnable::run),
-            Leases.unguarded(() -> now.toEpochMilli()),
+            new StatusOutbox(() -> {}),
+            new Agent.ExecutionContext(
+                () -> now,
+                (when, callback) -> timers.add(new PendingTimer(when, callback)),
+                Runnable::run),
+            LeaseManager.withoutWatchdog(() -> now.toEpochMilli()),
             dataPlane);
-    made.start();
-    return made;
+    created.start();
+    return created;
   }
 
-  /** Lets time pass. */
-  void pass(Duration time) {
+  /** Advances the clock and fires any timers that are due. */
+  void advance(Duration time) {
     Instant end = now.plus(time);
-    while (!alarms.isEmpty() && !alarms.peek().when().isAfter(end)) {
-      Alarm next = alarms.remove();
+    while (!timers.isEmpty() && !timers.peek().when().isAfter(end)) {
+      PendingTimer next = timers.remove();
       now = next.when().isAfter(now) ? next.when() : now;
-      next.quick().run();
+      next.callback().run();
     }
     now = end;
   }
 
-  /** The last report of a task, as {@code state: error}. */
+  /** Returns the task's most recent report, formatted as {@code state: error}. */
   String state(AssignedTask task) {
     drain();
     List<String> reports = history.getOrDefault(task.id(), List.of());
     return reports.isEmpty() ? "" : reports.getLast();
   }
 
-  /** Every status that has come out of the outbox for a task. */
+  /** Returns every status that the outbox has sent for the task. */
   List<String> reports(AssignedTask task) {
     drain();
     return history.getOrDefault(task.id(), List.of());
@@ -96,7 +103,7 @@ final class SimulatedNode {
   Task.Status status(AssignedTask task) {
     Task.Status status = agent.statuses().get(task.id());
     if (status == null) {
-      throw new AssertionError("no status of " + task.name());
+      throw new AssertionError("no status for task " + task.name());
     }
     return status;
   }
@@ -109,14 +116,14 @@ final class SimulatedNode {
           for (TaskReport report : message.tasks()) {
             history
                 .computeIfAbsent(report.task(), task -> new ArrayList<>())
-                .add(text(report.status()));
+                .add(format(report.status()));
           }
-          agent.outbox().acknowledged(message.number());
+          agent.outbox().acknowledge(message.number());
           drain();
         });
   }
 
-  private static String text(Task.Status status) {
-    return status.state().word() + (status.error().isEmpty() ? "" : ": " + status.error());
+  private static String format(Task.Status status) {
+    return status.state().wireName() + (status.error().isEmpty() ? "" : ": " + status.error());
   }
 }

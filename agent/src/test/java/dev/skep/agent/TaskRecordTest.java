@@ -2,10 +2,10 @@ package dev.skep.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.agent.runtime.Handle;
-import dev.skep.agent.task.Action;
-import dev.skep.agent.task.Observed;
-import dev.skep.agent.task.Observed.Health;
+import dev.skep.agent.runtime.ContainerHandle;
+import dev.skep.agent.task.ObservedContainer;
+import dev.skep.agent.task.ObservedContainer.Health;
+import dev.skep.agent.task.TaskAction;
 import dev.skep.api.model.Task;
 import dev.skep.api.value.TaskState;
 import java.time.Instant;
@@ -13,83 +13,83 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** When a container is looked at again. */
+/** Tests when a task's container must be inspected again. */
 class TaskRecordTest {
   private static final Instant NOW = Instant.EPOCH;
 
-  private final TaskRecord record = new TaskRecord(Handle.of(Tasks.task(1)));
+  private final TaskRecord record = new TaskRecord(ContainerHandle.of(Tasks.task(1)));
 
   @BeforeEach
   void assign() {
     record.assign(Tasks.task(1));
   }
 
-  private void carryOut(Action action) {
-    record.begin(action);
-    record.done(action, NOW);
+  private void execute(TaskAction action) {
+    record.beginAction(action);
+    record.completeAction(action, NOW);
   }
 
-  private void see() {
-    record.look();
-    record.observed(new Observed.Running("c", 1, Health.NONE, List.of()));
-  }
-
-  @Test
-  void a_task_of_which_nothing_is_known_is_looked_at_and_a_new_one_is_not() {
-    assertThat(record.isCurrent()).isFalse();
-    record.isNew();
-    assertThat(record.isCurrent()).isTrue();
+  private void observeRunning() {
+    record.beginInspection();
+    record.observed(new ObservedContainer.Running("c", 1, Health.NONE, List.of()));
   }
 
   @Test
-  void what_was_seen_counts_until_something_happens_also_during_the_look() {
-    see();
-    assertThat(record.isCurrent()).isTrue();
-
-    record.look();
-    record.outdated();
-    record.observed(new Observed.Running("c", 1, Health.NONE, List.of()));
-
-    assertThat(record.isCurrent()).isFalse();
+  void skipsInitialInspectionOnlyForNewTask() {
+    assertThat(record.isObservationValid()).isFalse();
+    record.markNew();
+    assertThat(record.isObservationValid()).isTrue();
   }
 
   @Test
-  void making_a_container_tells_what_there_is_and_starting_it_does_not() {
-    record.isNew();
-    carryOut(new Action.Create());
-    assertThat(record.isCurrent()).isTrue();
-    carryOut(new Action.Start());
-    assertThat(record.isCurrent()).isFalse();
+  void eventDuringInspectionInvalidatesObservation() {
+    observeRunning();
+    assertThat(record.isObservationValid()).isTrue();
+
+    record.beginInspection();
+    record.invalidateObservation();
+    record.observed(new ObservedContainer.Running("c", 1, Health.NONE, List.of()));
+
+    assertThat(record.isObservationValid()).isFalse();
   }
 
   @Test
-  void the_event_of_an_own_start_is_no_news_however_late_it_comes() {
-    record.isNew();
-    carryOut(new Action.Start());
-    see();
-    carryOut(new Action.Report(Task.Status.of(TaskState.RUNNING, "started")));
-
-    assertThat(record.started()).isFalse();
-    assertThat(record.isCurrent()).isTrue();
-
-    assertThat(record.started()).as("somebody else's").isTrue();
-    assertThat(record.isCurrent()).isFalse();
+  void observationIsValidAfterCreateButNotAfterStart() {
+    record.markNew();
+    execute(new TaskAction.Create());
+    assertThat(record.isObservationValid()).isTrue();
+    execute(new TaskAction.Start());
+    assertThat(record.isObservationValid()).isFalse();
   }
 
   @Test
-  void a_start_by_somebody_else_is_news_after_an_own_one_has_failed() {
-    record.begin(new Action.Start());
-    record.outdated();
+  void ignoresLateEventForStartIssuedByAgent() {
+    record.markNew();
+    execute(new TaskAction.Start());
+    observeRunning();
+    execute(new TaskAction.Report(Task.Status.of(TaskState.RUNNING, "started")));
 
-    assertThat(record.started()).isTrue();
+    assertThat(record.onStartEvent()).isFalse();
+    assertThat(record.isObservationValid()).isTrue();
+
+    assertThat(record.onStartEvent()).as("the second start is external").isTrue();
+    assertThat(record.isObservationValid()).isFalse();
   }
 
   @Test
-  void whoever_was_asked_to_stop_is_looked_at_when_it_ends_and_what_was_killed_at_once() {
-    see();
-    carryOut(new Action.Signal());
-    assertThat(record.isCurrent()).isTrue();
-    carryOut(new Action.Kill());
-    assertThat(record.isCurrent()).isFalse();
+  void detectsExternalStartAfterOwnStartFailed() {
+    record.beginAction(new TaskAction.Start());
+    record.invalidateObservation();
+
+    assertThat(record.onStartEvent()).isTrue();
+  }
+
+  @Test
+  void invalidatesObservationOnKillButNotOnStopSignal() {
+    observeRunning();
+    execute(new TaskAction.Signal());
+    assertThat(record.isObservationValid()).isTrue();
+    execute(new TaskAction.Kill());
+    assertThat(record.isObservationValid()).isFalse();
   }
 }

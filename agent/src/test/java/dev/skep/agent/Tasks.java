@@ -5,7 +5,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.ContainerSpecBuilder;
-import dev.skep.api.model.Isolation;
+import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.TaskSpec;
@@ -21,24 +21,26 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** Tasks and assignments to test with. */
+/** Factory methods for the tasks and assignments used in tests. */
 public final class Tasks {
   public static final Id NODE = new Id(7, 7);
   private static final Id SERVICE = new Id(1, 1);
 
   private Tasks() {}
 
-  /** A task of the service {@code web} that shall run. */
+  /** Returns a task of the service {@code web} whose desired state is running. */
   public static AssignedTask task(int number) {
     return task(number, container -> container);
   }
 
-  /** A task with something about its container. */
+  /** Returns a task with a customized container spec. */
   public static AssignedTask task(int number, UnaryOperator<ContainerSpecBuilder> container) {
     return task(number, container, List.of(), List.of(), TaskSpec.Resources.none());
   }
 
-  /** A task with something about its container, its networks, ports and resources. */
+  /**
+   * Returns a task with a customized container spec and the given networks, ports and resources.
+   */
   public static AssignedTask task(
       int number,
       UnaryOperator<ContainerSpecBuilder> container,
@@ -50,10 +52,10 @@ public final class Tasks {
             container.apply(ContainerSpec.of("busybox:1")).build(),
             resources,
             TaskSpec.RestartPolicy.defaults(),
-            TaskSpec.Placement.anywhere(),
+            TaskSpec.Placement.unconstrained(),
             networks,
             0,
-            Isolation.keep());
+            IsolationPolicy.keep());
     return new AssignedTask(
         new Id(100, number),
         SERVICE,
@@ -68,7 +70,7 @@ public final class Tasks {
         "");
   }
 
-  /** A network of the cluster, whose subnet is 10.77.number.0/24. */
+  /** Returns an overlay network with the subnet {@code 10.77.<number>.0/24}. */
   public static Overlay overlay(int number, String name) {
     Network.Subnet subnet = Network.Subnet.of(Cidr.parse("10.77." + number + ".0/24"));
     return new Overlay(
@@ -84,42 +86,45 @@ public final class Tasks {
         List.of());
   }
 
-  /** The same network without a way out, and for packets of 1400 bytes at most. */
-  public static Overlay internal(Overlay open) {
+  /** Returns a copy of the network that is internal and has an MTU of 1400. */
+  public static Overlay internal(Overlay overlay) {
     return new Overlay(
-        open.id(),
-        open.name(),
-        open.vni(),
-        open.subnets(),
-        open.balancer(),
+        overlay.id(),
+        overlay.name(),
+        overlay.vni(),
+        overlay.subnets(),
+        overlay.loadBalancer(),
         true,
-        open.plain(),
+        overlay.standaloneBlock(),
         1400,
-        open.endpoints(),
-        open.services());
+        overlay.endpoints(),
+        overlay.services());
   }
 
-  /** The same network with addresses for plain containers. */
-  public static Overlay attachable(Overlay closed, String plain) {
+  /** Returns a copy of the network with an address block for standalone containers. */
+  public static Overlay attachable(Overlay overlay, String standaloneBlock) {
     return new Overlay(
-        closed.id(),
-        closed.name(),
-        closed.vni(),
-        closed.subnets(),
-        closed.balancer(),
-        closed.internal(),
-        Cidr.parse(plain),
-        closed.mtu(),
-        closed.endpoints(),
-        closed.services());
+        overlay.id(),
+        overlay.name(),
+        overlay.vni(),
+        overlay.subnets(),
+        overlay.loadBalancer(),
+        overlay.internal(),
+        Cidr.parse(standaloneBlock),
+        overlay.mtu(),
+        overlay.endpoints(),
+        overlay.services());
   }
 
-  /** A task on networks; its addresses there end with 100 and its number. */
+  /**
+   * Returns a task attached to the given networks. On each network, the last octet of its address
+   * is 100 plus the task number.
+   */
   public static AssignedTask onNetwork(int number, Overlay... networks) {
     return onNetwork(task(number), networks);
   }
 
-  /** The same task on networks. */
+  /** Returns a copy of the task that is attached to the networks. */
   public static AssignedTask onNetwork(AssignedTask task, Overlay... networks) {
     return new AssignedTask(
         task.id(),
@@ -145,28 +150,28 @@ public final class Tasks {
         "");
   }
 
-  /** A secret or config of the given name, whose digest is made of it. */
+  /** Returns a reference to a secret or config. Its digest is derived from the name. */
   public static FileReference file(String name, String target, String uid, String gid, int mode) {
     return new FileReference(name, new Id(2, 2), "digest-" + name, target, uid, gid, mode, "");
   }
 
-  /** Its content. */
+  /** Returns the data of the secret or config with the given name. */
   public static Payload payload(String name, String content) {
     return new Payload("digest-" + name, Bytes.utf8(content));
   }
 
-  /** The complete set. */
-  public static Assignments all(AssignedTask... tasks) {
-    return all(List.of(), tasks);
+  /** Returns a full assignment message with the given tasks. */
+  public static Assignments fullAssignment(AssignedTask... tasks) {
+    return fullAssignment(List.of(), tasks);
   }
 
-  /** The complete set with contents. */
-  public static Assignments all(List<Payload> payloads, AssignedTask... tasks) {
+  /** Returns a full assignment message with the given payloads and tasks. */
+  public static Assignments fullAssignment(List<Payload> payloads, AssignedTask... tasks) {
     return new Assignments(1, true, List.of(tasks), List.of(), payloads);
   }
 
-  /** An increment. */
-  public static Assignments also(long number, AssignedTask... tasks) {
+  /** Returns an incremental assignment message with the given sequence number. */
+  public static Assignments incrementalAssignment(long number, AssignedTask... tasks) {
     return new Assignments(number, false, List.of(tasks), List.of(), List.of());
   }
 }

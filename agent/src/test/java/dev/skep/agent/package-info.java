@@ -1,4 +1,4 @@
-/** Tests of the agent. */
+/** Tests for the node agent. */
 @NullMarked
 package dev.skep.agent;
 

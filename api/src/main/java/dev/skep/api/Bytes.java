@@ -6,11 +6,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * An immutable sequence of bytes with value equality. Its text form tells only the length, so that
- * a payload never reaches a log by accident.
+ * An immutable byte sequence with value equality. {@link #toString} prints only the length, so
+ * secret data cannot be logged by accident.
  */
 public final class Bytes {
-  /** No bytes. */
+  /** The empty byte sequence. */
   public static final Bytes EMPTY = new Bytes(new byte[0]);
 
   private final byte[] value;
@@ -19,23 +19,23 @@ public final class Bytes {
     this.value = value;
   }
 
-  /** A copy of the given array. */
+  /** Returns an instance that contains a copy of the given array. */
   @JsonCreator
   public static Bytes of(byte[] value) {
     return value.length == 0 ? EMPTY : new Bytes(value.clone());
   }
 
-  /** The UTF-8 form of a text. */
+  /** Returns the UTF-8 encoding of a string. */
   public static Bytes utf8(String text) {
     return new Bytes(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** The number of bytes. */
+  /** Returns the number of bytes. */
   public int length() {
     return value.length;
   }
 
-  /** A fresh array with the content. */
+  /** Returns a copy of the bytes in a new array. */
   @JsonValue
   public byte[] toArray() {
     return value.clone();

@@ -11,58 +11,61 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A 128-bit identifier, printed as swarm prints its own: 25 characters of lower-case base 36.
+ * A 128-bit identifier in Docker Swarm's format: 25 lowercase base-36 characters.
  *
- * <p>Every 128-bit value fits in 25 such characters; shorter numbers are padded with zeros, so that
- * the order of the texts is the (unsigned) order of the values.
+ * <p>Every 128-bit value fits in 25 characters. Smaller values are padded with leading zeros, so
+ * the strings sort in the same order as the unsigned values.
  *
  * @param high the upper 64 bits
  * @param low the lower 64 bits
  */
 public record Id(long high, long low) implements Comparable<Id> {
-  /** The length of the printed form. */
+  /** Number of characters in the string representation of an ID. */
   public static final int TEXT_LENGTH = 25;
 
   private static final int RADIX = 36;
 
-  /** Digits that are printed at a time: so many that their value times 2^32 still fits a long. */
-  private static final int GROUP = 5;
+  /**
+   * Number of digits formatted per division. It is small enough that the value of a digit group
+   * multiplied by 2^32 fits in a long.
+   */
+  private static final int DIGITS_PER_GROUP = 5;
 
-  private static final long GROUP_VALUES = 36 * 36 * 36 * 36 * 36;
+  private static final long GROUP_RADIX = 36 * 36 * 36 * 36 * 36;
 
   /**
-   * Reads the printed form.
+   * Parses the string representation of an ID.
    *
-   * @throws IllegalArgumentException if the text is not 25 characters of base 36 or exceeds 128
-   *     bits
+   * @throws IllegalArgumentException if the string is not 25 base-36 characters or its value
+   *     exceeds 128 bits
    */
   @JsonCreator
   public static Id parse(String text) {
     if (text.length() != TEXT_LENGTH) {
       throw new IllegalArgumentException(
-          "an id has %s characters of base 36, not %s: %s"
+          "invalid ID: expected %s base-36 characters, got %s: %s"
               .formatted(TEXT_LENGTH, text.length(), text));
     }
     BigInteger value = new BigInteger(text, RADIX);
     if (value.signum() < 0 || value.bitLength() > Long.SIZE * 2) {
-      throw new IllegalArgumentException("an id has at most 128 bits: " + text);
+      throw new IllegalArgumentException("invalid ID: value exceeds 128 bits: " + text);
     }
     return new Id(value.shiftRight(Long.SIZE).longValue(), value.longValue());
   }
 
-  /** A new identifier from the given source of randomness. */
+  /** Generates a random ID with the given generator. */
   public static Id random(RandomGenerator random) {
     return new Id(random.nextLong(), random.nextLong());
   }
 
   /**
-   * An identifier that follows from what it is made for. Planners are pure, so they may not draw a
-   * random number; the same decision on the same state gives the same id, which also makes a
-   * repeated plan harmless.
+   * Derives an ID deterministically from its inputs. Planners use this method because they are pure
+   * functions and cannot use random numbers. Identical inputs always produce the same ID, so
+   * applying a plan twice is harmless.
    *
-   * @param parent the object on whose behalf the new one is made
-   * @param purpose what it is made for, so that two uses of one parent never meet
-   * @param numbers whatever tells this occasion from others, for example a slot and a revision
+   * @param parent the ID of the parent object
+   * @param purpose a label that prevents collisions between different uses of the same parent
+   * @param numbers values that make this ID unique, such as a slot number and a revision
    */
   public static Id derive(Id parent, String purpose, long... numbers) {
     byte[] text = purpose.getBytes(StandardCharsets.UTF_8);
@@ -81,7 +84,7 @@ public record Id(long high, long low) implements Comparable<Id> {
     try {
       return MessageDigest.getInstance("SHA-256").digest(input);
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
+      throw new IllegalStateException("SHA-256 is not available on this Java platform", e);
     }
   }
 
@@ -91,7 +94,9 @@ public record Id(long high, long low) implements Comparable<Id> {
     return upper != 0 ? upper : Long.compareUnsigned(low, other.low);
   }
 
-  /** Compares by value, in the way that costs least: every look-up comes here. */
+  /**
+   * Compares by value. This method is written by hand for speed because every map lookup calls it.
+   */
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof Id id && low == id.low && high == id.high;
@@ -99,7 +104,8 @@ public record Id(long high, long low) implements Comparable<Id> {
 
   @Override
   public int hashCode() {
-    // Ids are uniformly distributed already; folding keeps the persistent maps shallow.
+    // IDs are already uniformly distributed. XOR folding preserves that and keeps the persistent
+    // maps shallow.
     long folded = high ^ low;
     return (int) (folded ^ (folded >>> 32));
   }
@@ -107,15 +113,16 @@ public record Id(long high, long low) implements Comparable<Id> {
   @Override
   @JsonValue
   public String toString() {
-    // Logs, snapshots and maps of texts print millions of ids; BigInteger takes ten times as long.
+    // Log output, snapshots, and string-keyed maps format millions of IDs, and BigInteger is ten
+    // times slower.
     long[] limbs = {
       high >>> Integer.SIZE, Integer.toUnsignedLong((int) high),
       low >>> Integer.SIZE, Integer.toUnsignedLong((int) low)
     };
     byte[] text = new byte[TEXT_LENGTH];
-    for (int end = TEXT_LENGTH; end > 0; end -= GROUP) {
+    for (int end = TEXT_LENGTH; end > 0; end -= DIGITS_PER_GROUP) {
       long group = divide(limbs);
-      for (int i = end - 1; i >= end - GROUP; i--) {
+      for (int i = end - 1; i >= end - DIGITS_PER_GROUP; i--) {
         text[i] = (byte) Character.forDigit((int) (group % RADIX), RADIX);
         group /= RADIX;
       }
@@ -123,14 +130,17 @@ public record Id(long high, long low) implements Comparable<Id> {
     return new String(text, StandardCharsets.ISO_8859_1);
   }
 
-  /** Divides a number, given as digits of base 2^32, by the values of a group; returns the rest. */
+  /**
+   * Divides a number, given as base-2^32 digits, by {@link #GROUP_RADIX} in place and returns the
+   * remainder.
+   */
   private static long divide(long[] limbs) {
-    long rest = 0;
+    long remainder = 0;
     for (int i = 0; i < limbs.length; i++) {
-      long part = rest << Integer.SIZE | limbs[i];
-      limbs[i] = part / GROUP_VALUES;
-      rest = part % GROUP_VALUES;
+      long part = remainder << Integer.SIZE | limbs[i];
+      limbs[i] = part / GROUP_RADIX;
+      remainder = part % GROUP_RADIX;
     }
-    return rest;
+    return remainder;
   }
 }

@@ -7,8 +7,9 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Lets the compiler write a builder for a record, and an interface {@code With} with a method
- * {@code withX} for each component {@code x}: the same record with another value there.
+ * Generates a builder for the annotated record, and a {@code With} interface that has a {@code
+ * withX} method for each component {@code x}. Each method returns a copy of the record with that
+ * component replaced.
  */
 @RecordBuilder.Template(
     options =

@@ -1,9 +1,10 @@
 /**
- * The shared language of skep: identifiers and immutable bytes here; the resource model, the
- * cluster state, the store contract, the agent session and the codecs in the packages below.
+ * Types shared by all skep modules. This package contains identifiers and immutable byte sequences.
+ * Its subpackages contain the resource model, the cluster state, the store interface, the agent
+ * session protocol, and the codecs.
  *
- * <p>What always holds: everything in this module is a value or a contract. Nothing here knows a
- * thread, a socket, a container engine or the wall clock.
+ * <p>This module contains only values and interfaces. It does not depend on threads, sockets, a
+ * container engine, or the wall clock.
  */
 @NullMarked
 package dev.skep.api;

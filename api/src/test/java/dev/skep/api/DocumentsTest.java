@@ -18,47 +18,56 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Sources and documents cite each other; what they cite is there. */
+/** Checks that references between source files and documentation point to targets that exist. */
 class DocumentsTest {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
-  /** A document, with or without a heading, as sources name it: from the root, or by its name. */
-  private static final Pattern CITATION = Pattern.compile("(?:docs/)?\\b[\\w-]+\\.md(?:#[\\w-]+)?");
+  /**
+   * Matches a reference to a document in a source file. The reference is a repository-relative path
+   * or a file name, with an optional anchor.
+   */
+  private static final Pattern CITATION =
+      Pattern.compile("(?:docs/(?:\\w+/)?)?\\b[\\w-]+\\.md(?:#[\\w-]+)?");
 
-  /** A file that {@code skep import swarm} writes for its user. */
-  private static final String WRITTEN = "REPORT.md";
+  /** A file that {@code skep import swarm} generates. It is not part of the documentation. */
+  private static final String GENERATED_REPORT = "REPORT.md";
 
   private static final Pattern LINK = Pattern.compile("]\\((?!https?:)([^)\\s]+)\\)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
-  private static final Pattern BLOCK = Pattern.compile("(?ms)^```.*?^```$");
+  private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^```.*?^```$");
   private static final Pattern TYPE =
       Pattern.compile("\\b(?:class|record|interface|enum) ([A-Z]\\w*)");
 
-  /** In documents about the code, a capitalised word in code font is one of its types. */
-  private static final Pattern NAMED_TYPE = Pattern.compile("`(?:\\w+[./])*([A-Z][a-z]\\w*)`");
+  /**
+   * Matches type names in developer documentation. Any capitalized word in code font is assumed to
+   * be a type name.
+   */
+  private static final Pattern TYPE_REFERENCE = Pattern.compile("`(?:\\w+[./])*([A-Z][a-z]\\w*)`");
 
-  private static final List<String> ABOUT_CODE =
+  private static final List<String> DEVELOPER_DOCUMENTS =
       List.of(
           "CONTRIBUTING.md",
-          "docs/architecture.md",
-          "docs/atomix.md",
-          "docs/data-plane.md",
-          "docs/glossary.md",
-          "docs/swarm-semantics.md");
+          "docs/internals/architecture.md",
+          "docs/internals/atomix.md",
+          "docs/internals/data-plane.md",
+          "docs/concepts/glossary.md",
+          "docs/internals/swarm-semantics.md");
 
   private static final SortedMap<Path, String> SOURCES = sources();
 
   @Test
-  void documentsThatSourcesCiteHaveTheHeading() {
+  void documentsAndHeadingsCitedInSourcesExist() {
+    List<Path> directories =
+        documents().stream().map(document -> document.resolveSibling("")).distinct().toList();
     List<String> broken = new ArrayList<>();
     for (Path source : SOURCES.keySet()) {
-      String text = SOURCES.get(source);
-      // Few have one, and to look for it is cheaper.
-      Stream<MatchResult> citations = text.contains(".md") ? found(CITATION, text) : Stream.of();
+      String content = SOURCES.get(source);
+      // Few files cite a document, and a substring search is cheaper than the regular expression.
+      Stream<MatchResult> citations =
+          content.contains(".md") ? matches(CITATION, content) : Stream.of();
       for (String cited : citations.map(MatchResult::group).toList()) {
-        if (!cited.equals(WRITTEN)
-            && !leadsSomewhere(ROOT, cited)
-            && !leadsSomewhere(ROOT.resolve("docs"), cited)) {
+        if (!cited.equals(GENERATED_REPORT)
+            && directories.stream().noneMatch(directory -> targetExists(directory, cited))) {
           broken.add(ROOT.relativize(source) + ": " + cited);
         }
       }
@@ -67,13 +76,13 @@ class DocumentsTest {
   }
 
   @Test
-  void linksBetweenDocumentsLeadSomewhere() {
+  void linksBetweenDocumentsResolve() {
     List<String> broken = new ArrayList<>();
     for (Path document : documents()) {
-      Path folder = document.resolveSibling("");
-      for (String link : found(LINK, prose(document)).map(match -> match.group(1)).toList()) {
+      Path directory = document.resolveSibling("");
+      for (String link : matches(LINK, prose(document)).map(match -> match.group(1)).toList()) {
         String target = link.startsWith("#") ? document.getFileName() + link : link;
-        if (!leadsSomewhere(folder, target)) {
+        if (!targetExists(directory, target)) {
           broken.add(ROOT.relativize(document) + ": " + link);
         }
       }
@@ -82,15 +91,15 @@ class DocumentsTest {
   }
 
   @Test
-  void typesThatDocumentsNameExist() {
+  void typesMentionedInDocumentsExist() {
     Set<String> types =
         SOURCES.values().stream()
-            .flatMap(text -> found(TYPE, text))
+            .flatMap(content -> matches(TYPE, content))
             .map(match -> match.group(1))
             .collect(Collectors.toSet());
     List<String> unknown = new ArrayList<>();
-    for (String document : ABOUT_CODE) {
-      found(NAMED_TYPE, prose(ROOT.resolve(document)))
+    for (String document : DEVELOPER_DOCUMENTS) {
+      matches(TYPE_REFERENCE, prose(ROOT.resolve(document)))
           .map(match -> match.group(1))
           .filter(name -> !types.contains(name))
           .forEach(name -> unknown.add(document + ": " + name));
@@ -98,15 +107,15 @@ class DocumentsTest {
     assertThat(unknown).isEmpty();
   }
 
-  private static boolean leadsSomewhere(Path folder, String target) {
+  private static boolean targetExists(Path directory, String target) {
     int hash = target.indexOf('#');
-    Path file = folder.resolve(hash < 0 ? target : target.substring(0, hash));
+    Path file = directory.resolve(hash < 0 ? target : target.substring(0, hash));
     return Files.exists(file) && (hash < 0 || anchors(file).contains(target.substring(hash + 1)));
   }
 
-  /** Of each heading, as GitHub makes them. */
+  /** Returns the anchor of each heading, as GitHub generates it. */
   private static Set<String> anchors(Path document) {
-    return found(HEADING, prose(document))
+    return matches(HEADING, prose(document))
         .map(match -> match.group(1).toLowerCase(Locale.ROOT))
         .map(heading -> heading.replaceAll("[^\\w -]", "").replace(' ', '-'))
         .collect(Collectors.toSet());
@@ -114,7 +123,7 @@ class DocumentsTest {
 
   private static List<Path> documents() {
     return Stream.of(
-            files(ROOT, 1), files(ROOT.resolve("docs"), 1), files(ROOT.resolve("examples"), 9))
+            files(ROOT, 1), files(ROOT.resolve("docs"), 9), files(ROOT.resolve("examples"), 9))
         .flatMap(List::stream)
         .filter(file -> file.toString().endsWith(".md"))
         .toList();
@@ -127,29 +136,30 @@ class DocumentsTest {
           .filter(Files::isDirectory)
           .flatMap(source -> files(source, Integer.MAX_VALUE).stream())
           .filter(file -> file.toString().endsWith(".java"))
-          .collect(Collectors.toMap(file -> file, file -> text(file), (a, b) -> a, TreeMap::new));
+          .collect(
+              Collectors.toMap(file -> file, file -> readFile(file), (a, b) -> a, TreeMap::new));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private static List<Path> files(Path folder, int depth) {
-    try (Stream<Path> found = Files.walk(folder, depth)) {
-      return found.filter(Files::isRegularFile).sorted().toList();
+  private static List<Path> files(Path directory, int depth) {
+    try (Stream<Path> paths = Files.walk(directory, depth)) {
+      return paths.filter(Files::isRegularFile).sorted().toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private static Stream<MatchResult> found(Pattern pattern, String text) {
-    return pattern.matcher(text).results();
+  private static Stream<MatchResult> matches(Pattern pattern, String content) {
+    return pattern.matcher(content).results();
   }
 
   private static String prose(Path document) {
-    return BLOCK.matcher(text(document)).replaceAll("");
+    return CODE_BLOCK.matcher(readFile(document)).replaceAll("");
   }
 
-  private static String text(Path file) {
+  private static String readFile(Path file) {
     try {
       return Files.readString(file);
     } catch (IOException e) {

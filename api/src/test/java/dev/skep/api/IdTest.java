@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class IdTest {
   @Test
-  void printsAndReadsTwentyFiveCharactersOfBase36() {
+  void roundTripsAs25Base36Characters() {
     Random random = new Random(1);
     for (int i = 0; i < 1_000; i++) {
       Id id = Id.random(random);
@@ -22,7 +22,7 @@ class IdTest {
   }
 
   @Test
-  void printsTheUnsignedNumber() {
+  void formatsAsUnsignedNumber() {
     Random random = new Random(2);
     for (int i = 0; i < 1_000; i++) {
       Id id = new Id(random.nextLong() >> random.nextInt(64), random.nextLong());
@@ -34,20 +34,20 @@ class IdTest {
   }
 
   @Test
-  void ordersAsItsTextDoes() {
+  void sortsInSameOrderAsStringForm() {
     assertThat(new Id(-1, 0)).isGreaterThan(new Id(1, 0));
     assertThat(new Id(-1, 0).toString()).isGreaterThan(new Id(1, 0).toString());
   }
 
   @Test
-  void refusesWhatIsNoId() {
-    assertThatThrownBy(() -> Id.parse("abc")).hasMessageContaining("25 characters");
+  void rejectsInvalidId() {
+    assertThatThrownBy(() -> Id.parse("abc")).hasMessageContaining("25 base-36 characters");
     assertThatThrownBy(() -> Id.parse("z".repeat(25))).hasMessageContaining("128 bits");
     assertThatThrownBy(() -> Id.parse("!".repeat(25))).isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
-  void derivesTheSameIdForTheSameDecisionOnly() {
+  void derivesDistinctDeterministicIds() {
     Id parent = new Id(1, 2);
     assertThat(Id.derive(parent, "task", 3, 4)).isEqualTo(Id.derive(parent, "task", 3, 4));
     assertThat(Id.derive(parent, "task", 3, 4)).isNotEqualTo(Id.derive(parent, "task", 4, 3));

@@ -1,4 +1,4 @@
-/** Tests of the shared language. */
+/** Tests for the API types that all modules share. */
 @NullMarked
 package dev.skep.api;
 

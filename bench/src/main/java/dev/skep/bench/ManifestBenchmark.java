@@ -2,13 +2,13 @@ package dev.skep.bench;
 
 import dev.skep.manifests.Inputs;
 import dev.skep.manifests.ManifestReader;
-import dev.skep.manifests.Normalised;
-import dev.skep.manifests.Options;
-import dev.skep.manifests.Reading;
+import dev.skep.manifests.NormalizeResult;
+import dev.skep.manifests.ReadOptions;
+import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.Source;
 import dev.skep.manifests.support.Feature;
-import dev.skep.manifests.tree.Mode;
-import dev.skep.testbed.figures.FigureLog;
+import dev.skep.manifests.tree.ParseMode;
+import dev.skep.testbed.measurement.MeasurementLog;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -17,9 +17,9 @@ import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /**
- * Reading a typical stack file, from text to what is applied: parsing, variables, validation,
- * normal form, conversion. The ratio is against parsing the same YAML into maps and lists, which
- * has to be paid in any case.
+ * Measures how long it takes to read a typical stack file, including parsing, interpolation,
+ * validation, normalization and conversion. Results are relative to parsing the same YAML into maps
+ * and lists, which is an unavoidable cost.
  */
 public final class ManifestBenchmark {
   private static final int SERVICES = 8;
@@ -61,26 +61,34 @@ public final class ManifestBenchmark {
     String text = text();
     List<Source> sources = List.of(new Source("stack.yml", text));
     Inputs inputs = new Inputs(Map.of("TAG", "2.1"), Map.of());
-    Duration parsing = Medians.of(WARM_UPS, RUNS, () -> parse(text));
-    report(text, "parsing alone", parsing, parsing);
-    for (Mode mode : Mode.values()) {
-      Options options = new Options("shop", "/srv/shop", Feature.ALL, mode);
+    Duration parsing = MedianTimer.median(WARM_UPS, RUNS, () -> parse(text));
+    report(text, "YAML parsing", parsing, parsing);
+    for (ParseMode mode : ParseMode.values()) {
+      ReadOptions options = new ReadOptions("shop", "/srv/shop", Feature.ALL, mode);
       Supplier<Object> read = () -> ManifestReader.read(sources, inputs, inputs, options);
       Supplier<Object> send = () -> ManifestReader.requests(sources, inputs, inputs, options);
-      require(read.get() instanceof Reading.Accepted, "the file is refused");
-      require(send.get() instanceof Normalised.Accepted, "the file is refused");
-      report(text, mode + ", to a stack", Medians.of(WARM_UPS, RUNS, read::get), parsing);
-      report(text, mode + ", to requests", Medians.of(WARM_UPS, RUNS, send::get), parsing);
+      require(read.get() instanceof ReadResult.Accepted, "the stack file was rejected");
+      require(send.get() instanceof NormalizeResult.Accepted, "the stack file was rejected");
+      report(
+          text,
+          mode + " mode, read as a stack",
+          MedianTimer.median(WARM_UPS, RUNS, read::get),
+          parsing);
+      report(
+          text,
+          mode + " mode, read as requests",
+          MedianTimer.median(WARM_UPS, RUNS, send::get),
+          parsing);
     }
   }
 
-  private static void report(String text, String what, Duration time, Duration parsing) {
-    FigureLog.cost(
-        "manifests: " + what + " / parsing alone", (double) time.toNanos() / parsing.toNanos());
+  private static void report(String text, String label, Duration time, Duration parsing) {
+    MeasurementLog.cost(
+        "manifests: " + label + " / YAML parsing", (double) time.toNanos() / parsing.toNanos());
     System.out.printf(
-        "%d lines, %s: %.2f ms, %.1f of parsing alone%n",
+        "%d lines, %s: %.2f ms, %.1fx YAML parsing%n",
         text.lines().count(),
-        what,
+        label,
         time.toNanos() / 1e6,
         (double) time.toNanos() / parsing.toNanos());
   }
@@ -99,9 +107,9 @@ public final class ManifestBenchmark {
     return text.append(volumes).append("networks: {front: {}, back: {}}\n").toString();
   }
 
-  private static void require(boolean condition, String otherwise) {
+  private static void require(boolean condition, String message) {
     if (!condition) {
-      throw new IllegalStateException(otherwise);
+      throw new IllegalStateException(message);
     }
   }
 }

@@ -4,26 +4,26 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
-import dev.skep.testbed.figures.FigureLog;
+import dev.skep.testbed.measurement.MeasurementLog;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
 /**
- * The controllers' part when many services start at once: nodes report that their tasks run, each
- * report from another service, as large clusters do. What a report costs must not depend on how
- * many tasks its service has.
+ * Measures the controllers' cost of handling status reports when many services start concurrently.
+ * As in a large cluster, consecutive reports belong to different services. The cost of a report
+ * must not depend on the number of tasks in its service.
  */
 public final class ReportingBenchmark {
   private static final int SERVICES = 100;
   private static final int NODES = 500;
   private static final int[] REPLICAS = {10, 100, 1_000};
 
-  /** In a transaction of reports. */
-  private static final int REPORTS = 1_000;
+  /** Number of status reports per transaction. */
+  private static final int REPORTS_PER_TRANSACTION = 1_000;
 
-  /** Reports that are timed: more would only take longer. */
-  private static final int MOST = 20_000;
+  /** Maximum number of status reports to measure, which limits the benchmark's run time. */
+  private static final int MAX_REPORTS = 20_000;
 
   private ReportingBenchmark() {}
 
@@ -31,30 +31,32 @@ public final class ReportingBenchmark {
     measure(REPLICAS[1]);
     for (int replicas : REPLICAS) {
       double micros = measure(replicas);
-      FigureLog.time("reporting: a task of " + replicas, micros * 1e3);
+      MeasurementLog.recordTime(
+          "status reports: one report, " + replicas + " replicas per service", micros * 1e3);
       System.out.printf(
-          "%d services of %d tasks: %.1f us of a processor for each report%n",
+          "%d services with %d tasks each: %.1f us of CPU time per report%n",
           SERVICES, replicas, micros);
     }
   }
 
   private static double measure(int replicas) {
-    Population population = new Population();
+    SyntheticCluster population = new SyntheticCluster();
     population.nodes(NODES);
     for (int service = 0; service < SERVICES; service++) {
-      population.service(service, replicas, TaskSpec.Placement.anywhere());
+      population.service(service, replicas, TaskSpec.Placement.unconstrained());
     }
-    Leader leader = new Leader(population.state());
+    InMemoryLeader leader = new InMemoryLeader(population.state());
     List<Task> tasks =
-        leader.state().tasks().sorted(Comparator.comparing(Task::id)).limit(MOST).toList();
-    long begin = Medians.threadTime();
-    for (int from = 0; from < tasks.size(); from += REPORTS) {
+        leader.state().tasks().sorted(Comparator.comparing(Task::id)).limit(MAX_REPORTS).toList();
+    long begin = MedianTimer.threadCpuNanos();
+    for (int from = 0; from < tasks.size(); from += REPORTS_PER_TRANSACTION) {
       List<Mutation> reports = new ArrayList<>();
-      for (Task task : tasks.subList(from, Math.min(tasks.size(), from + REPORTS))) {
-        reports.add(Population.runs(task));
+      for (Task task :
+          tasks.subList(from, Math.min(tasks.size(), from + REPORTS_PER_TRANSACTION))) {
+        reports.add(SyntheticCluster.runningReport(task));
       }
       leader.commit(Transaction.of(leader.request("reports", from).transaction(), reports));
     }
-    return (Medians.threadTime() - begin) / 1e3 / tasks.size();
+    return (MedianTimer.threadCpuNanos() - begin) / 1e3 / tasks.size();
   }
 }

@@ -5,26 +5,29 @@ import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
-import dev.skep.api.state.Outcome;
 import dev.skep.api.state.Transaction;
+import dev.skep.api.state.TransactionOutcome;
 import dev.skep.controllers.Plan;
-import dev.skep.controllers.scheduling.Scheduling;
-import dev.skep.testbed.figures.FigureLog;
+import dev.skep.controllers.scheduling.SchedulerController;
+import dev.skep.testbed.measurement.MeasurementLog;
 import java.time.Duration;
 import java.util.List;
 
 /**
- * Placements per second of the scheduler, for 1,000 nodes and tasks of 100 services: until nothing
- * waits, planning and applying in turn as the driver does. The two are timed apart: planning is the
- * scheduler, applying is what every assignment costs each member of the cluster.
+ * Measures scheduler placements per second for 1,000 nodes and 100 services. Like the driver, it
+ * alternates between planning and applying until no task is pending. The two phases are timed
+ * separately: planning is the scheduler's cost, and applying is the cost that every manager pays
+ * for each assignment.
  */
 public final class SchedulingBenchmark {
   private static final int NODES = 1_000;
   private static final int SERVICES = 100;
   private static final int[] TASKS = {10_000, 100_000};
 
-  /** Tasks that are placed before counting and while counting, whatever the number at once. */
-  private static final int MEASURED = 300_000;
+  /**
+   * Total number of tasks to place across warm-up and timed runs, regardless of the number per run.
+   */
+  private static final int TOTAL_PLACEMENTS = 300_000;
 
   private static final Id ROOT = new Id(0, 0);
 
@@ -40,57 +43,57 @@ public final class SchedulingBenchmark {
 
   private static void measure(int tasks, boolean constrained) {
     ClusterState waiting = waiting(tasks, constrained);
-    int runs = Math.max(5, MEASURED / tasks / 2);
+    int runs = Math.max(5, TOTAL_PLACEMENTS / tasks / 2);
     long[] planning = new long[runs];
-    long[] computing = new long[runs];
+    long[] planningCpu = new long[runs];
     long[] applying = new long[runs];
     for (int warmUp = 0; warmUp < runs; warmUp++) {
       place(waiting);
     }
     for (int run = 0; run < runs; run++) {
-      Times times = place(waiting);
+      RunTimings times = place(waiting);
       planning[run] = times.planning;
-      computing[run] = times.computing;
+      planningCpu[run] = times.planningCpu;
       applying[run] = times.applying;
     }
-    long planned = Medians.of(planning);
+    long planned = MedianTimer.median(planning);
     String name =
         "scheduling: %d tasks%s, %s options"
             .formatted(
                 tasks,
                 constrained ? " with constraints" : "",
-                System.getProperty("skep.options", "usual"));
-    FigureLog.time(name + ", planning", Medians.of(computing));
-    FigureLog.time(name + ", applying", Medians.of(applying));
+                System.getProperty("skep.options", "default"));
+    MeasurementLog.recordTime(name + ", planning", MedianTimer.median(planningCpu));
+    MeasurementLog.recordTime(name + ", applying", MedianTimer.median(applying));
     System.out.printf(
-        "%d tasks on %d nodes%s: planning %s (%.0f placements/s; %s of the processor), applying %s%n",
+        "%d tasks on %d nodes%s: planning %s (%.0f placements/s; %s CPU time), applying %s%n",
         tasks,
         NODES,
         constrained ? ", label constraint and spread preference" : "",
-        Medians.millis(Duration.ofNanos(planned)),
+        MedianTimer.formatMillis(Duration.ofNanos(planned)),
         tasks / (planned / 1e9),
-        Medians.millis(Duration.ofNanos(Medians.of(computing))),
-        Medians.millis(Duration.ofNanos(Medians.of(applying))));
+        MedianTimer.formatMillis(Duration.ofNanos(MedianTimer.median(planningCpu))),
+        MedianTimer.formatMillis(Duration.ofNanos(MedianTimer.median(applying))));
   }
 
-  /** Nanoseconds of one run. */
-  private static final class Times {
+  /** The durations of one run, in nanoseconds. */
+  private static final class RunTimings {
     long planning;
-    long computing;
+    long planningCpu;
     long applying;
   }
 
-  private static Times place(ClusterState state) {
-    Scheduling scheduling = new Scheduling();
-    Times times = new Times();
+  private static RunTimings place(ClusterState state) {
+    SchedulerController scheduling = new SchedulerController();
+    RunTimings times = new RunTimings();
     ClusterState next = state;
     while (next.unassignedTasks().findAny().isPresent()) {
-      long computed = Medians.threadTime();
+      long cpuStart = MedianTimer.threadCpuNanos();
       long begin = System.nanoTime();
-      Plan plan = scheduling.plan(next, Population.NOW);
+      Plan plan = scheduling.plan(next, SyntheticCluster.NOW);
       long planned = System.nanoTime();
-      times.computing += Medians.threadTime() - computed;
-      require(!plan.mutations().isEmpty(), "the scheduler does not get on");
+      times.planningCpu += MedianTimer.threadCpuNanos() - cpuStart;
+      require(!plan.mutations().isEmpty(), "the scheduler made no progress");
       next = commit(next, plan.mutations(), "p" + next.revision());
       times.planning += planned - begin;
       times.applying += System.nanoTime() - planned;
@@ -100,8 +103,10 @@ public final class SchedulingBenchmark {
 
   private static ClusterState commit(ClusterState state, List<Mutation> mutations, String id) {
     Transaction transaction = Transaction.of(Id.derive(ROOT, id), mutations);
-    var applied = state.apply(new LogEntry(transaction, Population.NOW));
-    require(applied.outcome() instanceof Outcome.Accepted, "not accepted: " + applied.outcome());
+    var applied = state.apply(new LogEntry(transaction, SyntheticCluster.NOW));
+    require(
+        applied.outcome() instanceof TransactionOutcome.Accepted,
+        "transaction was rejected: " + applied.outcome());
     return applied.state();
   }
 
@@ -110,8 +115,8 @@ public final class SchedulingBenchmark {
         constrained
             ? new TaskSpec.Placement(
                 List.of("node.labels.disk == ssd"), List.of("node.labels.zone"), 0, List.of())
-            : TaskSpec.Placement.anywhere();
-    Population population = new Population();
+            : TaskSpec.Placement.unconstrained();
+    SyntheticCluster population = new SyntheticCluster();
     population.nodes(NODES);
     for (int service = 0; service < SERVICES; service++) {
       population.service(service, tasks / SERVICES, placement);

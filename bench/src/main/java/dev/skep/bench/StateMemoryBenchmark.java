@@ -3,7 +3,7 @@ package dev.skep.bench;
 import dev.skep.api.codec.StoreCodec;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.ClusterState;
-import dev.skep.testbed.figures.FigureLog;
+import dev.skep.testbed.measurement.MeasurementLog;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -14,9 +14,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Memory per task of a state: the heap after collections with the state and without it, divided by
- * its tasks. Measured for running tasks with a container, as commits make them and as a snapshot
- * brings them back.
+ * Measures the memory used per task in the cluster state, as the difference in heap usage after
+ * garbage collection divided by the number of tasks. It uses running tasks with container status,
+ * both as created by commits and as restored from a snapshot.
  */
 public final class StateMemoryBenchmark {
   private static final int NODES = 5_000;
@@ -26,44 +26,45 @@ public final class StateMemoryBenchmark {
   private StateMemoryBenchmark() {}
 
   /**
-   * Prints bytes per task.
+   * Prints the number of bytes per task.
    *
-   * @param arguments how many tasks
+   * @param arguments a single argument: the number of tasks
    */
   public static void main(String[] arguments) throws IOException {
     int tasks = Integer.parseInt(arguments[0]);
-    // Loads what both need, and what the first state would be charged with.
-    read(written(state(REPLICAS)));
-    long without = used();
+    // Load classes and shared data up front, so that they are not attributed to the first state.
+    readSnapshot(writeSnapshot(state(REPLICAS)));
+    long heapBefore = usedHeap();
     ClusterState state = state(tasks);
-    report(tasks, "as committed", state, without);
-    Path snapshot = written(state);
+    report(tasks, "as committed", state, heapBefore);
+    Path snapshot = writeSnapshot(state);
     state = ClusterState.EMPTY;
-    long again = used();
-    ClusterState restored = read(snapshot);
-    report(tasks, "restored from a snapshot", restored, again);
+    long heapBeforeRestore = usedHeap();
+    ClusterState restored = readSnapshot(snapshot);
+    report(tasks, "restored from a snapshot", restored, heapBeforeRestore);
   }
 
   private static ClusterState state(int tasks) {
-    Population population = new Population();
+    SyntheticCluster population = new SyntheticCluster();
     population.nodes(NODES);
     for (int service = 0; service < tasks / REPLICAS; service++) {
-      population.service(service, REPLICAS, TaskSpec.Placement.anywhere());
-      population.running(service, REPLICAS, NODES);
+      population.service(service, REPLICAS, TaskSpec.Placement.unconstrained());
+      population.markRunning(service, REPLICAS, NODES);
     }
     return population.state();
   }
 
-  private static void report(int tasks, String how, ClusterState state, long without) {
-    long with = used();
-    FigureLog.cost("state: bytes of a task, " + how, (double) (with - without) / tasks);
-    // The nodes and services beside the tasks are charged to them, too.
+  private static void report(int tasks, String label, ClusterState state, long heapBefore) {
+    long heapAfter = usedHeap();
+    MeasurementLog.cost(
+        "state: bytes per task, " + label, (double) (heapAfter - heapBefore) / tasks);
+    // The result also includes each task's share of the nodes and services.
     System.out.printf(
         "%d running tasks on %d nodes, %s: %d bytes each (at revision %s)%n",
-        tasks, NODES, how, (with - without) / tasks, state.revision());
+        tasks, NODES, label, (heapAfter - heapBefore) / tasks, state.revision());
   }
 
-  private static long used() {
+  private static long usedHeap() {
     for (int i = 0; i < COLLECTIONS; i++) {
       System.gc();
     }
@@ -71,7 +72,7 @@ public final class StateMemoryBenchmark {
     return runtime.totalMemory() - runtime.freeMemory();
   }
 
-  private static Path written(ClusterState state) throws IOException {
+  private static Path writeSnapshot(ClusterState state) throws IOException {
     Path file = Files.createTempFile("skep-bench", ".snapshot");
     try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
       StoreCodec.writeSnapshot(state, out);
@@ -79,7 +80,7 @@ public final class StateMemoryBenchmark {
     return file;
   }
 
-  private static ClusterState read(Path snapshot) {
+  private static ClusterState readSnapshot(Path snapshot) {
     try (InputStream in = new BufferedInputStream(Files.newInputStream(snapshot))) {
       return StoreCodec.readSnapshot(in);
     } catch (IOException e) {

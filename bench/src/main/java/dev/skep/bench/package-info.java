@@ -1,6 +1,7 @@
 /**
- * Benchmarks as whole processes: each prints medians of several runs after a warm-up, and ratios
- * against something measured in the same run, because machines differ and drift.
+ * Benchmarks that each run as a separate process. They print the median of several runs after a
+ * warm-up. Because machine speed varies, they also print ratios to a baseline measured in the same
+ * run.
  */
 @NullMarked
 package dev.skep.bench;

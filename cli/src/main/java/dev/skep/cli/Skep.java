@@ -1,6 +1,6 @@
 package dev.skep.cli;
 
-import dev.skep.cli.command.Commands;
+import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
@@ -12,18 +12,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 
-/** The {@code skep} program. */
+/** Entry point of the {@code skep} command. */
 public final class Skep {
   private static final int OUT_BUFFER_BYTES = 16 * 1024;
 
   private Skep() {}
 
-  /** Runs the command of the arguments and ends the process with its exit code. */
+  /** Runs the command that the arguments specify and exits with its exit code. */
   public static void main(String[] arguments) {
-    System.exit(Commands.run(invocation(), arguments));
+    System.exit(RootCommand.run(invocation(), arguments));
   }
 
-  /** What commands have of this process. */
+  /** Returns the streams, environment and clock of the current process for use by commands. */
   static Invocation invocation() {
     return new Invocation(
         System.in,
@@ -37,7 +37,10 @@ public final class Skep {
         Skep::onInterrupt);
   }
 
-  /** UTF-8 whatever the locale is, and a whole table in one write. */
+  /**
+   * Creates a stream that writes UTF-8 regardless of the locale. It is buffered so that a table is
+   * printed in a single write.
+   */
   private static PrintStream stream(FileDescriptor descriptor) {
     return new PrintStream(
         new BufferedOutputStream(new FileOutputStream(descriptor), OUT_BUFFER_BYTES),
@@ -46,7 +49,8 @@ public final class Skep {
   }
 
   /**
-   * What Linux says standard output is; the console class would start a line editor to find out.
+   * Returns whether standard output is a terminal. Reads {@code /proc}, because {@code
+   * java.io.Console} would start a line editor.
    */
   private static boolean isTerminal() {
     try {
@@ -59,14 +63,14 @@ public final class Skep {
     }
   }
 
-  private static Invocation.Interrupts.Registration onInterrupt(Runnable action) {
+  private static Invocation.InterruptRegistry.Registration onInterrupt(Runnable action) {
     Thread hook = new Thread(action, "skep-interrupted");
     Runtime.getRuntime().addShutdownHook(hook);
     return () -> {
       try {
         Runtime.getRuntime().removeShutdownHook(hook);
       } catch (IllegalStateException e) {
-        // The process is ending already, and the hook runs.
+        // The JVM is already shutting down and running the hook.
       }
     };
   }

@@ -1,10 +1,10 @@
 /**
- * The command line. {@link dev.skep.cli.Skep} is the process; {@code command} holds the commands,
- * {@code client} the way to the daemon, {@code progress} the waiting, {@code text} how things look,
- * {@code json} the reading.
+ * The {@code skep} command-line client. {@link dev.skep.cli.Skep} is the entry point. The
+ * subpackages contain the commands ({@code command}), the daemon client ({@code client}), progress
+ * reporting ({@code progress}), output formatting ({@code text}) and JSON parsing ({@code json}).
  *
- * <p>What always holds: no class here needs data binding or a class of the server, so that a
- * command starts in a tenth of a second.
+ * <p>Invariant: no class in this module depends on data binding or on server classes, so that a
+ * command starts in about 100 ms.
  */
 @NullMarked
 package dev.skep.cli;

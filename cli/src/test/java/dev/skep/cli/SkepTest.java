@@ -21,18 +21,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The program as a process of its own, without the libraries that would slow its start. */
-@Timeout(SkepTest.LIMIT_SECONDS)
+/** Runs the CLI as a separate process, without the libraries that would slow down its startup. */
+@Timeout(SkepTest.TEST_TIMEOUT_SECONDS)
 class SkepTest {
-  static final int LIMIT_SECONDS = 300;
-  private static final int PATIENCE_SECONDS = 120;
+  static final int TEST_TIMEOUT_SECONDS = 300;
+  private static final int PROCESS_TIMEOUT_SECONDS = 120;
 
-  @TempDir private Path files;
+  @TempDir private Path tempDir;
   private ScriptedDaemon daemon;
 
   @BeforeEach
   void start() throws IOException {
-    daemon = new ScriptedDaemon(files.resolve("s"));
+    daemon = new ScriptedDaemon(tempDir.resolve("s"));
   }
 
   @AfterEach
@@ -48,7 +48,8 @@ class SkepTest {
     List<String> command =
         new ArrayList<>(
             List.of(
-                // What runs in the background of a shell starts with interrupts ignored.
+                // Background processes of a shell start with SIGINT ignored, so restore the default
+                // handler.
                 "env",
                 "--default-signal=INT",
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -58,39 +59,39 @@ class SkepTest {
                 classPath,
                 Skep.class.getName()));
     command.addAll(List.of(arguments));
-    ProcessBuilder builder = new ProcessBuilder(command).directory(files.toFile());
+    ProcessBuilder builder = new ProcessBuilder(command).directory(tempDir.toFile());
     builder.environment().put("SKEP_SOCKET", daemon.socket().toString());
     builder.environment().put("LC_ALL", "C");
-    // With it a JVM says so on standard error.
+    // If this variable is set, the JVM prints a notice to standard error.
     builder.environment().remove("JAVA_TOOL_OPTIONS");
     return builder.start();
   }
 
-  private static String all(BufferedReader reader) {
+  private static String readAll(BufferedReader reader) {
     return reader.lines().collect(Collectors.joining("\n"));
   }
 
   private static String err(Process process) {
-    return all(process.errorReader(StandardCharsets.UTF_8));
+    return readAll(process.errorReader(StandardCharsets.UTF_8));
   }
 
   @Test
-  void aListNeedsNoDataBindingAndPrintsUtf8InAnyLocale() throws Exception {
+  void listCommandRunsWithoutJacksonAndPrintsUtf8InAnyLocale() throws Exception {
     daemon.json("GET /nodes", 200, "[{\"id\":\"n1\",\"hostname\":\"mazgas-ž\",\"self\":true}]");
     Process process = skep("node", "ls");
     try (var out =
         new BufferedReader(
             new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
-      String shown = all(out);
+      String output = readAll(out);
       assertThat(err(process)).isEmpty();
-      assertThat(shown).contains("n1 *      mazgas-ž");
+      assertThat(output).contains("n1 *      mazgas-ž");
     }
-    assertThat(process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
+    assertThat(process.waitFor(PROCESS_TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
     assertThat(process.exitValue()).isZero();
   }
 
   @Test
-  void aServiceIsMadeWithoutDataBindingEither() throws Exception {
+  void createsServiceWithoutJackson() throws Exception {
     daemon.json(
         "POST /services",
         200,
@@ -98,17 +99,17 @@ class SkepTest {
     Process process =
         skep("service", "create", "-d", "--name=web", "-p", "80:80", "-e", "A=1", "web", "-x");
     try (var out = process.inputReader(StandardCharsets.UTF_8)) {
-      assertThat(all(out)).isEqualTo("s1");
+      assertThat(readAll(out)).isEqualTo("s1");
       assertThat(err(process)).isEmpty();
     }
-    assertThat(process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
+    assertThat(process.waitFor(PROCESS_TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
     assertThat(process.exitValue()).isZero();
   }
 
   @Test
-  void anInterruptedWaitSaysThatTheStackIsCommitted() throws Exception {
+  void reportsCommittedChangeWhenWaitIsInterrupted() throws Exception {
     Files.writeString(
-        files.resolve("a.yml"), "version: \"3.8\"\nservices: {web: {image: 'web:1'}}\n");
+        tempDir.resolve("a.yml"), "version: \"3.8\"\nservices: {web: {image: 'web:1'}}\n");
     daemon.json(
         "POST /stacks/app",
         200,
@@ -124,7 +125,9 @@ class SkepTest {
       assertThat(out.readLine()).isEqualTo("overall progress: 0 out of 1 tasks");
       new ProcessBuilder("kill", "-INT", String.valueOf(process.pid())).start().waitFor();
       assertThat(err(process))
-          .isEqualTo("\nStack app is committed and goes on; look with 'skep stack ps app'.");
+          .isEqualTo(
+              "\nThe change to stack app was committed and continues in the"
+                  + " background; check the progress with 'skep stack ps app'.");
     } finally {
       process.destroyForcibly();
     }

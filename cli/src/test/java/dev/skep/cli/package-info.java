@@ -1,4 +1,4 @@
-/** Tests. */
+/** Tests that run the CLI as a separate process. */
 @NullMarked
 package dev.skep.cli;
 

@@ -1,37 +1,37 @@
 package dev.skep.admission;
 
-import dev.skep.admission.decision.Admitted;
-import dev.skep.admission.decision.Refusal;
-import dev.skep.admission.decision.RefusedException;
+import dev.skep.admission.applyset.ApplyOptions;
+import dev.skep.admission.applyset.ApplySetAdmission;
+import dev.skep.admission.applyset.ObjectName;
+import dev.skep.admission.decision.AdmissionResult;
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
-import dev.skep.admission.decision.Search;
 import dev.skep.admission.decision.TransactionBuilder;
-import dev.skep.admission.decision.Verdict;
-import dev.skep.admission.network.NetworkVerbs;
-import dev.skep.admission.node.ClusterVerbs;
-import dev.skep.admission.node.ManagerAddresses;
-import dev.skep.admission.node.ManagerVerbs;
+import dev.skep.admission.network.NetworkAdmission;
+import dev.skep.admission.node.ClusterAdmission;
+import dev.skep.admission.node.ManagerAddressRules;
+import dev.skep.admission.node.ManagerAdmission;
 import dev.skep.admission.node.NewNode;
+import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.node.NodeUpdate;
-import dev.skep.admission.node.NodeVerbs;
-import dev.skep.admission.notification.NotificationVerbs;
+import dev.skep.admission.notification.NotificationAdmission;
 import dev.skep.admission.payload.NewPayload;
-import dev.skep.admission.payload.PayloadVerbs;
+import dev.skep.admission.payload.PayloadAdmission;
 import dev.skep.admission.payload.StagedPayloads;
-import dev.skep.admission.registry.GivenLogins;
-import dev.skep.admission.registry.RegistryVerbs;
+import dev.skep.admission.registry.RegistryAdmission;
+import dev.skep.admission.registry.StagedLogins;
+import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.admission.service.ServiceEdit;
-import dev.skep.admission.service.ServiceVerbs;
-import dev.skep.admission.set.ApplyOptions;
-import dev.skep.admission.set.ObjectName;
-import dev.skep.admission.set.SetVerbs;
-import dev.skep.admission.stack.StackVerbs;
+import dev.skep.admission.stack.StackAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.Cluster;
-import dev.skep.api.model.Meta;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Notification;
 import dev.skep.api.model.Resource;
@@ -48,279 +48,331 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * The verbs. Each takes the state it decides on and the request, and does nothing itself. Objects
- * are named as users do; what is not found is refused like anything else.
+ * Entry point for all admission operations. Each operation takes a cluster state and a request, and
+ * returns a transaction or a rejection without side effects. Objects are referenced by name or ID,
+ * as users specify them. A reference to an unknown object results in a rejection.
  */
 public final class Admission {
   private Admission() {}
 
-  /** The border: inside, refusals are thrown. */
-  private static Verdict decide(Supplier<Admitted> verb) {
+  /** Runs an admission operation and converts a thrown rejection into a return value. */
+  private static AdmissionResult decide(Supplier<AdmittedRequest> operation) {
     try {
-      return verb.get();
-    } catch (RefusedException refused) {
-      return refused.refusal();
+      return operation.get();
+    } catch (RejectedException rejected) {
+      return rejected.rejection();
     }
   }
 
-  /** Puts the cluster and its first node into an empty state. */
-  public static Verdict initialise(
-      ClusterState state, Request request, Cluster.Spec spec, Cluster.Trust trust, NewNode first) {
-    return decide(() -> NodeVerbs.initialise(state, request, spec, trust, first));
+  /** Initializes an empty cluster state by creating the cluster object and the first node. */
+  public static AdmissionResult initialize(
+      ClusterState state,
+      Request request,
+      Cluster.Spec spec,
+      Cluster.Trust trust,
+      NewNode firstNode) {
+    return decide(() -> NodeAdmission.initialize(state, request, spec, trust, firstNode));
   }
 
-  /** The id that {@link #initialise} gives to the cluster. */
+  /** Returns the ID that {@link #initialize} assigns to the cluster in the given transaction. */
   public static Id clusterId(Id transaction) {
-    return NodeVerbs.clusterId(transaction);
+    return NodeAdmission.clusterId(transaction);
   }
 
-  /** Gives the cluster other settings and labels. */
-  public static Verdict updateCluster(
+  /** Updates the cluster's settings and labels. */
+  public static AdmissionResult updateCluster(
       ClusterState state, Request request, UnaryOperator<Cluster> edit) {
     return decide(() -> {
       Cluster cluster = state.cluster().orElseThrow();
-      return ClusterVerbs.update(request, cluster, edit.apply(cluster));
+      return ClusterAdmission.update(request, cluster, edit.apply(cluster));
     });
   }
 
-  /** Lets a host join. */
-  public static Verdict admitNode(ClusterState state, Request request, NewNode node) {
-    return decide(() -> NodeVerbs.admit(state, request, node));
+  /** Adds a joining host to the cluster as a node. */
+  public static AdmissionResult admitNode(ClusterState state, Request request, NewNode node) {
+    return decide(() -> NodeAdmission.admit(state, request, node));
   }
 
   /** Changes a node's role, availability or labels. */
-  public static Verdict updateNode(
+  public static AdmissionResult updateNode(
       ClusterState state, Request request, String node, NodeUpdate update) {
-    return decide(() -> NodeVerbs.update(state, request, Search.node(state, node), update));
-  }
-
-  /** A manager becomes a worker because it leaves; unlike a demotion it is not refused. */
-  public static Verdict stepDown(ClusterState state, Request request, Id node) {
-    return decide(() -> ManagerVerbs.stepDown(state, request, node));
-  }
-
-  /** A node that was demoted has left the managers' store. */
-  public static Verdict retireManager(ClusterState state, Request request, Id node) {
-    return decide(() -> ManagerVerbs.retire(state, request, node));
-  }
-
-  /** A node that was promoted serves at these addresses. */
-  public static Verdict serveAsManager(
-      ClusterState state, Request request, Id node, Node.Manager addresses) {
-    return decide(() -> ManagerVerbs.serve(state, request, node, addresses));
-  }
-
-  /** A node that was promoted cannot serve where it says, for this reason. */
-  public static Verdict refusePromotion(ClusterState state, Request request, Id node, String why) {
-    return decide(() -> ManagerVerbs.refusePromotion(state, request, node, why));
-  }
-
-  /** The leader has found out whether its log reaches a manager. */
-  public static Verdict reachManager(
-      ClusterState state, Request request, Id node, boolean reached) {
-    return decide(() -> ManagerVerbs.reach(state, request, node, reached));
+    return decide(
+        () -> NodeAdmission.update(state, request, ObjectLookup.node(state, node), update));
   }
 
   /**
-   * Writes how far notifications are, and what is wrong with them; an event says the latter when it
-   * begins. Nothing is written of one that is gone or was changed meanwhile.
+   * Makes a manager that is leaving the cluster a worker. Unlike a regular demotion, this is never
+   * rejected.
    */
-  public static Verdict noteDeliveries(
-      ClusterState state, Request request, List<Notification> told) {
-    return decide(() -> NotificationVerbs.note(state, request, told));
+  public static AdmissionResult stepDown(ClusterState state, Request request, Id node) {
+    return decide(() -> ManagerAdmission.stepDown(state, request, node));
   }
 
-  /** Whether a manager counts for the quorum now, as far as the state tells. */
-  public static boolean countsForQuorum(ClusterState state, Node manager) {
-    return ManagerVerbs.counts(state, manager);
+  /** Records that a demoted node is no longer a Raft member. */
+  public static AdmissionResult retireManager(ClusterState state, Request request, Id node) {
+    return decide(() -> ManagerAdmission.retire(state, request, node));
   }
 
-  /** Why a host cannot be a manager at these addresses; empty when it can. */
-  public static Optional<Refusal> addressRefused(ClusterState state, NewNode wanted) {
+  /** Records the Raft and API addresses that a promoted node uses as a manager. */
+  public static AdmissionResult registerManagerAddresses(
+      ClusterState state, Request request, Id node, Node.Manager addresses) {
+    return decide(() -> ManagerAdmission.registerAddresses(state, request, node, addresses));
+  }
+
+  /**
+   * Reverts the promotion of a node that cannot serve as a manager at its advertised addresses, and
+   * records the reason in an event.
+   */
+  public static AdmissionResult rejectPromotion(
+      ClusterState state, Request request, Id node, String reason) {
+    return decide(() -> ManagerAdmission.rejectPromotion(state, request, node, reason));
+  }
+
+  /** Records whether the leader can replicate the Raft log to a manager. */
+  public static AdmissionResult recordManagerReachability(
+      ClusterState state, Request request, Id node, boolean reachable) {
+    return decide(() -> ManagerAdmission.recordReachability(state, request, node, reachable));
+  }
+
+  /**
+   * Records the delivery progress and the current error of each notification, and emits an event
+   * when deliveries start to fail. Notifications that were deleted or changed in the meantime are
+   * skipped.
+   */
+  public static AdmissionResult recordDeliveries(
+      ClusterState state, Request request, List<Notification> notifications) {
+    return decide(() -> NotificationAdmission.recordDeliveries(state, request, notifications));
+  }
+
+  /**
+   * Returns whether a manager currently counts toward the quorum, according to the cluster state.
+   */
+  public static boolean countsTowardQuorum(ClusterState state, Node manager) {
+    return ManagerAdmission.countsTowardQuorum(state, manager);
+  }
+
+  /**
+   * Checks whether a host can serve as a manager at its advertised addresses.
+   *
+   * @return the rejection, or empty if the addresses are acceptable
+   */
+  public static Optional<Rejection> checkManagerAddresses(ClusterState state, NewNode desired) {
     try {
-      wanted.manager().ifPresent(at -> ManagerAddresses.check(state, NodeVerbs.nodeOf(wanted), at));
+      desired
+          .manager()
+          .ifPresent(addresses ->
+              ManagerAddressRules.check(state, NodeAdmission.nodeOf(desired), addresses));
       return Optional.empty();
-    } catch (RefusedException refused) {
-      return Optional.of(refused.refusal());
+    } catch (RejectedException rejected) {
+      return Optional.of(rejected.rejection());
     }
   }
 
-  /** All managers but one are lost for good. */
-  public static Verdict dismissOtherManagers(ClusterState state, Request request, Id self) {
-    return decide(() -> ManagerVerbs.dismissOthers(state, request, self));
+  /**
+   * Demotes all managers except {@code self}. Used for disaster recovery after the other managers
+   * have been lost permanently.
+   */
+  public static AdmissionResult demoteOtherManagers(ClusterState state, Request request, Id self) {
+    return decide(() -> ManagerAdmission.demoteOthers(state, request, self));
   }
 
-  /** Replaces the secret with which nodes join in a role. */
-  public static Verdict rotateJoinToken(
+  /** Replaces the join token secret for a node role. */
+  public static AdmissionResult rotateJoinToken(
       ClusterState state, Request request, Node.Role role, SealedValue secret) {
-    return decide(() -> ManagerVerbs.rotateJoinToken(state, request, role, secret));
+    return decide(() -> ManagerAdmission.rotateJoinToken(state, request, role, secret));
   }
 
   /**
-   * Takes a node out of the cluster, with the tasks that are still on it.
+   * Removes a node from the cluster, together with the tasks that are still assigned to it.
+   * Managers cannot be removed.
    *
-   * @param force also when it is not down; never while it is a manager
+   * @param force whether to remove the node even if it is not down
    */
-  public static Verdict removeNode(
+  public static AdmissionResult removeNode(
       ClusterState state, Request request, String node, boolean force) {
-    return decide(() -> NodeVerbs.remove(state, request, Search.node(state, node), force));
+    return decide(
+        () -> NodeAdmission.remove(state, request, ObjectLookup.node(state, node), force));
   }
 
   /**
-   * Makes everything that manifests speak of what they say, in one transaction: the stacks and,
-   * where the options name a set, all else as well. Applying the same again changes nothing.
+   * Applies manifests in a single transaction. Stacks are always applied; other objects are applied
+   * only if the options name an apply set. Applying the same manifests again changes nothing.
    */
-  public static Verdict apply(
+  public static AdmissionResult apply(
       ClusterState state,
       Request request,
-      DesiredObjects wanted,
+      DesiredObjects desired,
       StagedPayloads staged,
       ApplyOptions options) {
-    return decide(() -> SetVerbs.apply(state, request, wanted, staged, options));
+    return decide(() -> ApplySetAdmission.apply(state, request, desired, staged, options));
   }
 
   /**
-   * Takes back what a set of manifests brought, in one transaction. What is still in use by
-   * services that are being removed goes with the last of them; of nodes and the cluster only the
-   * labels go that the set owns.
+   * Removes objects that an apply set created, in a single transaction. If terminating services
+   * still use an object, its deletion is deferred until they have been deleted. For nodes and the
+   * cluster, only the labels that the set owns are removed.
    *
-   * @param unwanted what is not there is no error
+   * @param objects the objects to remove; objects that do not exist are ignored
    */
-  public static Verdict removeFromSet(
-      ClusterState state, Request request, String set, List<ObjectName> unwanted) {
-    return decide(() -> SetVerbs.remove(state, request, set, unwanted));
+  public static AdmissionResult removeFromSet(
+      ClusterState state, Request request, String set, List<ObjectName> objects) {
+    return decide(() -> ApplySetAdmission.remove(state, request, set, objects));
   }
 
   /**
-   * Makes the stack what it was at an earlier revision, as a new revision, in one transaction.
+   * Rolls a stack back to an earlier revision in a single transaction. The result is recorded as a
+   * new revision.
    *
-   * @param to the number of the revision; empty for the one before the last
+   * @param targetRevision the number of the target revision, or empty for the previous revision
    */
-  public static Verdict rollbackStack(
-      ClusterState state, Request request, String stack, OptionalLong to) {
-    return decide(() -> StackVerbs.rollback(state, request, Search.stack(state, stack), to));
-  }
-
-  /** Removes a stack and all that came out of it. */
-  public static Verdict removeStack(ClusterState state, Request request, String stack) {
-    return decide(() -> StackVerbs.remove(state, request, stack));
-  }
-
-  /**
-   * Removes what is left of a stack without services as soon as its last tasks have ended.
-   *
-   * @param kind of an object of it, that goes by {@code ref}
-   */
-  public static Verdict removeRest(ClusterState state, Request request, Kind kind, String ref) {
+  public static AdmissionResult rollbackStack(
+      ClusterState state, Request request, String stack, OptionalLong targetRevision) {
     return decide(() ->
-        StackVerbs.removeRest(state, request, Search.named(state, kind, Resource.class, ref)));
+        StackAdmission.rollback(state, request, ObjectLookup.stack(state, stack), targetRevision));
   }
 
-  /** Forgets a stack of which Docker's tools have removed all, piece by piece. */
-  public static Verdict forgetStack(ClusterState state, Request request, String stack) {
-    return decide(() -> StackVerbs.forget(state, request, stack));
-  }
-
-  /** Makes a service that belongs to no stack's files; one without a name gets one. */
-  public static Verdict createService(ClusterState state, Request request, ServiceSpec wanted) {
-    return decide(() -> ServiceVerbs.create(state, request, wanted));
+  /** Removes a stack and all objects that it created. */
+  public static AdmissionResult removeStack(ClusterState state, Request request, String stack) {
+    return decide(() -> StackAdmission.remove(state, request, stack));
   }
 
   /**
-   * Changes a service. What runs already as it shall run is not replaced; an update that is paused
-   * goes on. Its name and its mode stay.
+   * Schedules the remaining objects of a stack that has no services for removal. They are deleted
+   * as soon as the stack's last tasks have terminated.
+   *
+   * @param kind the kind of the stack object that {@code ref} identifies
    */
-  public static Verdict updateService(
-      ClusterState state, Request request, String service, ServiceEdit edit) {
-    return decide(() -> ServiceVerbs.update(state, request, Search.service(state, service), edit));
+  public static AdmissionResult removeStackLeftovers(
+      ClusterState state, Request request, Kind kind, String ref) {
+    return decide(() ->
+        StackAdmission.removeLeftovers(
+            state, request, ObjectLookup.named(state, kind, Resource.class, ref)));
   }
 
   /**
-   * The same as clients of swarm know it: the service has another version afterwards, also if it
-   * stays what it was.
+   * Deletes the record of a stack whose objects have all been removed individually through the
+   * Docker API.
    */
-  public static Verdict touchService(
-      ClusterState state, Request request, String service, ServiceEdit edit) {
-    Verdict verdict = updateService(state, request, service, edit);
-    return verdict instanceof Admitted admitted && admitted.changesNothing()
-        ? decide(() -> ServiceVerbs.touch(request, Search.service(state, service)))
-        : verdict;
+  public static AdmissionResult deleteStackRecord(
+      ClusterState state, Request request, String stack) {
+    return decide(() -> StackAdmission.deleteRecord(state, request, stack));
   }
 
-  /** Changes the number of a service's replicas. */
-  public static Verdict scale(ClusterState state, Request request, String service, long replicas) {
+  /**
+   * Creates a standalone service, that is, one that is not defined in a stack file. A name is
+   * generated if the spec has none.
+   */
+  public static AdmissionResult createService(
+      ClusterState state, Request request, ServiceSpec desired) {
+    return decide(() -> ServiceAdmission.create(state, request, desired));
+  }
+
+  /**
+   * Updates a service. Tasks that already match the new spec are not replaced, and a paused update
+   * is resumed. The name and the mode of the service cannot be changed.
+   */
+  public static AdmissionResult updateService(
+      ClusterState state, Request request, String service, ServiceEdit edit) {
     return decide(
-        () -> ServiceVerbs.scale(state, request, Search.service(state, service), replicas));
+        () -> ServiceAdmission.update(state, request, ObjectLookup.service(state, service), edit));
   }
 
   /**
-   * Makes a service what it was before its last change, as its rollback policy says. Another
-   * rollback goes forward again.
+   * Updates a service like {@link #updateService}, but increments its version even if nothing
+   * changes, as Swarm clients expect.
    */
-  public static Verdict rollbackService(ClusterState state, Request request, String service) {
-    return decide(() -> ServiceVerbs.rollback(state, request, Search.service(state, service)));
+  public static AdmissionResult touchService(
+      ClusterState state, Request request, String service, ServiceEdit edit) {
+    AdmissionResult result = updateService(state, request, service, edit);
+    return result instanceof AdmittedRequest admitted && admitted.changesNothing()
+        ? decide(() -> ServiceAdmission.touch(request, ObjectLookup.service(state, service)))
+        : result;
+  }
+
+  /** Changes the replica count of a service. */
+  public static AdmissionResult scale(
+      ClusterState state, Request request, String service, long replicas) {
+    return decide(() ->
+        ServiceAdmission.scale(state, request, ObjectLookup.service(state, service), replicas));
+  }
+
+  /**
+   * Reverts a service to its previous spec, using its rollback policy. A second rollback undoes the
+   * first.
+   */
+  public static AdmissionResult rollbackService(
+      ClusterState state, Request request, String service) {
+    return decide(
+        () -> ServiceAdmission.rollback(state, request, ObjectLookup.service(state, service)));
   }
 
   /** Removes a service; its tasks stop in the background. */
-  public static Verdict removeService(ClusterState state, Request request, String service) {
-    return decide(() -> ServiceVerbs.remove(request, Search.service(state, service)));
-  }
-
-  /** Makes a secret or config that belongs to no stack's files, from a staged content. */
-  public static Verdict createPayload(ClusterState state, Request request, NewPayload wanted) {
-    return decide(() -> PayloadVerbs.create(state, request, wanted));
-  }
-
-  /** Gives a secret or config other labels; nothing else of it can change. */
-  public static Verdict relabelPayload(
-      ClusterState state, Request request, Resource payload, Map<String, String> labels) {
-    return decide(() -> PayloadVerbs.relabel(request, payload, labels));
-  }
-
-  /** Removes a secret that nothing uses. */
-  public static Verdict removeSecret(ClusterState state, Request request, String secret) {
-    return decide(() -> PayloadVerbs.remove(state, request, Search.secret(state, secret)));
-  }
-
-  /** Removes a config that nothing uses. */
-  public static Verdict removeConfig(ClusterState state, Request request, String config) {
-    return decide(() -> PayloadVerbs.remove(state, request, Search.config(state, config)));
+  public static AdmissionResult removeService(ClusterState state, Request request, String service) {
+    return decide(() -> ServiceAdmission.remove(request, ObjectLookup.service(state, service)));
   }
 
   /**
-   * Writes a sealed content that nothing refers to yet, as a blob of {@link #blobId}. That alone is
-   * no change that anybody asked for, so it is the one verb without an event.
+   * Creates a standalone secret or config from content previously stored with {@link #stageBlob}.
    */
-  public static Verdict stageBlob(Request request, SealedValue content) {
-    TransactionBuilder tx = new TransactionBuilder(request, "stage");
-    tx.create(new Blob(Meta.of(blobId(request.transaction()), "", Map.of()), content));
-    return tx.admitted();
+  public static AdmissionResult createPayload(
+      ClusterState state, Request request, NewPayload desired) {
+    return decide(() -> PayloadAdmission.create(state, request, desired));
   }
 
-  /** The id that {@link #stageBlob} gives to the blob. */
+  /** Replaces the labels of a secret or config. No other field can be changed. */
+  public static AdmissionResult relabelPayload(
+      ClusterState state, Request request, Resource payload, Map<String, String> labels) {
+    return decide(() -> PayloadAdmission.relabel(request, payload, labels));
+  }
+
+  /** Removes a secret. The request is rejected if the secret is in use. */
+  public static AdmissionResult removeSecret(ClusterState state, Request request, String secret) {
+    return decide(
+        () -> PayloadAdmission.remove(state, request, ObjectLookup.secret(state, secret)));
+  }
+
+  /** Removes a config. The request is rejected if the config is in use. */
+  public static AdmissionResult removeConfig(ClusterState state, Request request, String config) {
+    return decide(
+        () -> PayloadAdmission.remove(state, request, ObjectLookup.config(state, config)));
+  }
+
+  /**
+   * Stores encrypted content as an unreferenced blob with the ID {@link #blobId}. This is the only
+   * operation that emits no event, because it merely prepares for a later request.
+   */
+  public static AdmissionResult stageBlob(Request request, SealedValue content) {
+    TransactionBuilder tx = new TransactionBuilder(request, "stage");
+    tx.create(new Blob(Metadata.of(blobId(request.transaction()), "", Map.of()), content));
+    return tx.build();
+  }
+
+  /** Returns the ID that {@link #stageBlob} assigns to the blob in the given transaction. */
   public static Id blobId(Id transaction) {
     return Id.derive(transaction, "blob");
   }
 
-  /** Gives the cluster a login for all that a registry has. */
-  public static Verdict loginAtRegistry(
-      ClusterState state, Request request, RegistryName registry, GivenLogins given) {
-    return decide(() -> RegistryVerbs.login(state, request, registry, given));
+  /** Stores cluster-wide credentials for pulling images from a registry. */
+  public static AdmissionResult logInToRegistry(
+      ClusterState state, Request request, RegistryName registry, StagedLogins logins) {
+    return decide(() -> RegistryAdmission.login(state, request, registry, logins));
   }
 
-  /** Forgets all logins at a registry. */
-  public static Verdict logoutOfRegistry(
+  /** Removes all stored credentials for a registry. */
+  public static AdmissionResult logOutOfRegistry(
       ClusterState state, Request request, RegistryName registry) {
-    return decide(() -> RegistryVerbs.logout(state, request, registry));
+    return decide(() -> RegistryAdmission.logout(state, request, registry));
   }
 
-  /** Makes a network that belongs to no stack. */
-  public static Verdict createNetwork(ClusterState state, Request request, DesiredNetwork wanted) {
-    return decide(() -> NetworkVerbs.create(state, request, wanted));
+  /** Creates a network that does not belong to a stack. */
+  public static AdmissionResult createNetwork(
+      ClusterState state, Request request, DesiredNetwork desired) {
+    return decide(() -> NetworkAdmission.create(state, request, desired));
   }
 
-  /** Removes a network that nothing uses. */
-  public static Verdict removeNetwork(ClusterState state, Request request, String network) {
-    return decide(() -> NetworkVerbs.remove(state, request, Search.network(state, network)));
+  /** Removes a network. The request is rejected if the network is in use. */
+  public static AdmissionResult removeNetwork(ClusterState state, Request request, String network) {
+    return decide(
+        () -> NetworkAdmission.remove(state, request, ObjectLookup.network(state, network)));
   }
 }

@@ -1,15 +1,21 @@
 /**
- * The one way to change what users want: {@link dev.skep.admission.Admission} decides, from a
- * request and one state, on a transaction or a refusal. Every interface goes through it.
+ * Admission control, the only path for changing the desired state. {@link
+ * dev.skep.admission.Admission} takes a request and a cluster state, and returns either a
+ * transaction or a rejection. Every API uses it.
  *
- * <p>Below it there is one package for each kind of thing that users speak of, and {@code decision}
- * for what they share. A stack is applied as a set of manifests is: it is a set with one member.
+ * <p>There is one subpackage for each kind of user-facing object, and {@code decision} contains the
+ * shared types. A stack is applied as an apply set with a single member.
  *
- * <p>What always holds: nothing here draws a random number or looks at a clock; new ids are derived
- * from the transaction's id, so the same request on the same state gives the same transaction. What
- * was decided on is in the preconditions. What is not admitted is thrown as a {@link
- * dev.skep.admission.decision.RefusedException}, which {@code Admission} catches, so a refused
- * request leaves nothing behind. Every admitted request leaves an event that says who asked.
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>Admission never uses random numbers or a clock. New IDs are derived from the transaction
+ *       ID, so the same request on the same state produces the same transaction.
+ *   <li>Every object that a decision depends on is listed in the preconditions of the transaction.
+ *   <li>Rules reject a request by throwing {@link dev.skep.admission.decision.RejectedException},
+ *       which {@code Admission} catches, so a rejected request has no side effects.
+ *   <li>Every admitted request records an event that identifies the requester.
+ * </ul>
  */
 @NullMarked
 package dev.skep.admission;

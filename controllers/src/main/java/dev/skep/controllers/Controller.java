@@ -8,46 +8,59 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * One concern of the control plane: watches part of the state and plans what must change. A
- * controller remembers nothing between two plans; everything it needs is in the slice.
+ * A control loop that observes part of the cluster state and plans the changes needed to reconcile
+ * it. Controllers are stateless: all input for a plan is in the observed slice.
  *
- * @param <K> what is looked at on its own, for example a service or a slot; compared by value
- * @param <S> the slice of a state that matters for one key
+ * @param <K> the unit of reconciliation, for example a service or a slot; keys are compared by
+ *     value
+ * @param <S> the slice of the cluster state that is relevant to one key
  */
 public interface Controller<K, S> {
-  /** The word by which it is named when it fails: its package's, as in its events. */
+  /**
+   * Returns the name used in error reports. It is the last segment of the package name, which is
+   * also the source of the controller's events.
+   */
   default String name() {
-    String concern = getClass().getPackageName();
-    return concern.substring(concern.lastIndexOf('.') + 1);
+    String packageName = getClass().getPackageName();
+    return packageName.substring(packageName.lastIndexOf('.') + 1);
   }
 
   /**
-   * The keys for which there may be something to do. Looked at when a leader begins and now and
-   * then after that, so that a missed change heals; naming a key needlessly costs only time.
+   * Returns all keys that might need reconciliation. The driver calls this when it becomes the
+   * leader and periodically afterward, to recover from missed changes. Unnecessary keys are
+   * harmless and only cost time.
    */
-  Stream<K> everything(ClusterState state, Observations seen);
+  Stream<K> allKeys(ClusterState state, Observations observations);
 
   /**
-   * The keys to look at again because of a change; a hint that never decides.
+   * Returns the keys to reconcile after a state change. The result is only a scheduling hint and
+   * does not affect the plans.
    *
-   * @param change anything but a recorded event: what was done calls for nothing
-   * @param state a state that contains the change
+   * @param change any change except a recorded event, which never requires reconciliation
+   * @param state a state that includes the change
    */
-  Set<K> concerns(Change change, ClusterState state);
+  Set<K> affectedKeys(Change change, ClusterState state);
 
-  /** The keys to look at again because a node was heard or lost; a hint that never decides. */
-  default Set<K> concerns(Observations.Heard heard) {
+  /**
+   * Returns the keys to reconcile after the observation of a node changed. The result is only a
+   * scheduling hint and does not affect the plans.
+   */
+  default Set<K> affectedKeys(Observations.NodeChange change) {
     return Set.of();
   }
 
-  /** The slice that matters for a key; empty when there is nothing to look at. */
-  Optional<S> observe(ClusterState state, Observations seen, K key);
+  /**
+   * Returns the slice of the state that is relevant to a key, or empty if there is nothing to
+   * reconcile.
+   */
+  Optional<S> observe(ClusterState state, Observations observations, K key);
 
   /**
-   * What must change. Pure and total: the same slice and time give the same plan, and no slice
-   * makes it fail. On a state that is as it shall be, the plan has no mutations.
+   * Computes the changes needed to reach the desired state. This function must be pure and must not
+   * throw: the same slice and time always produce the same plan. If the state has converged, the
+   * plan has no mutations.
    *
-   * @param now never earlier than the commit time of the observed state
+   * @param now the current time, which is never earlier than the commit time of the observed state
    */
   Plan plan(S observed, Instant now);
 }

@@ -11,13 +11,14 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What the leader's sessions have told it and what is not replicated. Immutable; the shell hands
- * the driver a new one when sessions open or close and, at a modest cadence, for heartbeats.
+ * An immutable snapshot of the non-replicated node information that the leader collects from agent
+ * sessions. The server passes a new snapshot to the driver when a session opens or closes; updates
+ * caused by heartbeats are rate-limited.
  *
- * @param since from when on this leader has been listening without a gap; the driver fills it in
- * @param until up to when a majority has confirmed that it could do its work; the driver fills it
- *     in as well
- * @param nodes what was heard of each node since then
+ * @param since the start of the period during which this leader has continuously observed the
+ *     nodes; set by the driver
+ * @param until the last time a quorum confirmed this node's leadership; set by the driver
+ * @param nodes the latest observation of each node, by node ID
  */
 @Withers
 public record Observations(Instant since, Instant until, Map<Id, NodeObservation> nodes)
@@ -25,26 +26,26 @@ public record Observations(Instant since, Instant until, Map<Id, NodeObservation
   private static final Observations NONE = new Observations(Instant.EPOCH, Instant.MAX, Map.of());
 
   public Observations {
-    // Sorted, so that what follows from it follows in the same order everywhere.
+    // Sort the nodes so that iteration order, and therefore planning, is deterministic.
     nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
   }
 
-  /** The observations of a leader that has heard nothing yet. */
+  /** Returns the observations of a leader that has no sessions yet. */
   public static Observations none() {
     return NONE;
   }
 
-  /** What sessions know of each node. */
+  /** Creates a snapshot from the given node observations. */
   public static Observations of(Map<Id, NodeObservation> nodes) {
     return new Observations(Instant.EPOCH, Instant.MAX, nodes);
   }
 
-  /** What was heard of a node; empty when nothing was. */
+  /** Returns the observation of a node, or empty if the node has not contacted this leader. */
   public Optional<NodeObservation> node(Id id) {
     return Optional.ofNullable(nodes.get(id));
   }
 
-  /** A copy with another observation of one node. */
+  /** Returns a copy with the observation of one node replaced. */
   public Observations with(Id node, NodeObservation observation) {
     Map<Id, NodeObservation> changed = new HashMap<>(nodes);
     changed.put(node, observation);
@@ -52,23 +53,26 @@ public record Observations(Instant since, Instant until, Map<Id, NodeObservation
   }
 
   /**
-   * What was heard of one node.
+   * The leader's latest observation of one node.
    *
-   * @param leaseEnds until when the node is believed to be alive, by the leader's clock
-   * @param connected whether it has a session now
-   * @param address from which its session comes or came
-   * @param description what its agent told about its host
-   * @param networkRevision the newest network view that it has applied; 0 before the first
+   * @param leaseExpiry the time until which the node is considered alive, according to the leader's
+   *     clock
+   * @param connected whether the node currently has a session
+   * @param address the remote address of the current or most recent session
+   * @param description the host description that the agent reported
+   * @param networkRevision the latest network state revision that the node has applied, or 0 if
+   *     none
    */
   @Withers
   public record NodeObservation(
-      Instant leaseEnds,
+      Instant leaseExpiry,
       boolean connected,
       String address,
       Node.Description description,
       long networkRevision)
       implements ObservationsNodeObservationBuilder.With {}
 
-  /** The observation of a node changed. */
-  public record Heard(Id node, Optional<NodeObservation> before, Optional<NodeObservation> after) {}
+  /** A change to the observation of a node. */
+  public record NodeChange(
+      Id node, Optional<NodeObservation> before, Optional<NodeObservation> after) {}
 }

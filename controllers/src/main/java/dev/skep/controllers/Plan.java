@@ -8,54 +8,55 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What one controller wants for one key, as data. It is committed as a whole or not at all; the
- * driver may put several plans into one transaction.
+ * The changes that a controller computed for one key. A plan is committed atomically, and the
+ * driver can combine several plans into one transaction.
  *
- * @param preconditions what must not have changed since; most plans need none, because mutations of
- *     desired states and assignments guard themselves
- * @param mutations in order; none when everything is as it shall be
- * @param lookAgainAt when time alone may call for another plan; empty when only a change can
- * @param waitingOn why something does not happen yet, or no longer waits
+ * @param preconditions the conditions that must hold at commit time; most plans need none, because
+ *     desired-state and assignment mutations have their own checks
+ * @param mutations the mutations in order; empty if the state has converged
+ * @param requeueAt the time at which to reconcile the key again even without a change; empty to
+ *     wait for a change
+ * @param waitReasons the wait reasons to set or clear
  */
 public record Plan(
     List<Precondition> preconditions,
     List<Mutation> mutations,
-    Optional<Instant> lookAgainAt,
-    List<Waiting> waitingOn) {
-  private static final Plan NOTHING = new Plan(List.of(), List.of(), Optional.empty(), List.of());
+    Optional<Instant> requeueAt,
+    List<WaitReason> waitReasons) {
+  private static final Plan EMPTY = new Plan(List.of(), List.of(), Optional.empty(), List.of());
 
   public Plan {
     preconditions = List.copyOf(preconditions);
     mutations = List.copyOf(mutations);
-    waitingOn = List.copyOf(waitingOn);
+    waitReasons = List.copyOf(waitReasons);
   }
 
-  /** Everything is as it shall be. */
-  public static Plan nothing() {
-    return NOTHING;
+  /** Returns the empty plan, for a state that has converged. */
+  public static Plan empty() {
+    return EMPTY;
   }
 
-  /** Mutations that need neither preconditions nor another look. */
+  /** Returns a plan with the given mutations, no preconditions and no requeue time. */
   public static Plan of(List<Mutation> mutations) {
     return mutations.isEmpty()
-        ? NOTHING
+        ? EMPTY
         : new Plan(List.of(), mutations, Optional.empty(), List.of());
   }
 
-  /** A plan that changes nothing before the given time. */
-  public static Plan lookAgainAt(Instant when) {
-    return new Plan(List.of(), List.of(), Optional.of(when), List.of());
+  /** Returns a plan that changes nothing and requeues the key at the given time. */
+  public static Plan requeueAt(Instant time) {
+    return new Plan(List.of(), List.of(), Optional.of(time), List.of());
   }
 
-  /** A copy that is looked at again at the given time. */
-  public Plan andLookAgainAt(Optional<Instant> when) {
-    return new Plan(preconditions, mutations, when, waitingOn);
+  /** Returns a copy with the given requeue time. */
+  public Plan withRequeueAt(Optional<Instant> time) {
+    return new Plan(preconditions, mutations, time, waitReasons);
   }
 
-  /** A copy with one more explanation. */
-  public Plan andWaitingOn(Waiting waiting) {
-    List<Waiting> all = new ArrayList<>(waitingOn);
-    all.add(waiting);
-    return new Plan(preconditions, mutations, lookAgainAt, all);
+  /** Returns a copy with an additional wait reason. */
+  public Plan withWaitReason(WaitReason waitReason) {
+    List<WaitReason> all = new ArrayList<>(waitReasons);
+    all.add(waitReason);
+    return new Plan(preconditions, mutations, requeueAt, all);
   }
 }

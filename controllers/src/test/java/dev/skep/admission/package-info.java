@@ -1,6 +1,6 @@
 /**
- * Tests of admission: every transaction is applied to the state it was made for, and what counts is
- * the state after it.
+ * Tests for admission. Each transaction is applied to the state that it was built from, and the
+ * tests assert on the resulting state.
  */
 @NullMarked
 package dev.skep.admission;

@@ -8,64 +8,67 @@ import dev.skep.api.value.TaskState;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** What is said of a change follows from what its tasks did until the next one came. */
+/**
+ * Tests that the outcome of a spec change is derived from the state its tasks reached before the
+ * next change.
+ */
 class ChangeOutcomesTest {
-  private static final Duration WATCHED = Duration.ofSeconds(5);
+  private static final Duration MONITOR_PERIOD = Duration.ofSeconds(5);
 
-  private final Given given = Given.nodes("a", "b").service("web", 2);
+  private final ClusterFixture fixture = ClusterFixture.nodes("a", "b").service("web", 2);
 
   private State outcome(long commit) {
-    return ChangeOutcome.of(given.service("web"), commit).state();
+    return ChangeOutcome.of(fixture.service("web"), commit).state();
   }
 
   private long revision() {
-    return given.state().revision().value();
+    return fixture.state().revision().value();
   }
 
   @Test
-  void aNewServiceThatRanHasBeenCarriedOutWhenItIsChanged() {
-    long made = revision();
-    given.tasks("web", "1 running@a", "2 running@b").later(WATCHED);
-    assertThat(outcome(made)).isEqualTo(State.CURRENT);
-    given.revised("web", Trait.image("web:2"));
-    assertThat(outcome(made)).isEqualTo(State.COMPLETED);
+  void creationIsCompletedIfTasksRanForMonitorPeriodBeforeNextChange() {
+    long created = revision();
+    fixture.tasks("web", "1 running@a", "2 running@b").advanceTime(MONITOR_PERIOD);
+    assertThat(outcome(created)).isEqualTo(State.CURRENT);
+    fixture.updateService("web", SpecModifier.image("web:2"));
+    assertThat(outcome(created)).isEqualTo(State.COMPLETED);
   }
 
   @Test
-  void whatRanForLessThanItIsWatchedHasNot() {
-    long made = revision();
-    given.tasks("web", "1 running@a", "2 running@b").later(WATCHED.minusSeconds(1));
-    given.revised("web", Trait.image("web:2"));
-    assertThat(outcome(made)).isEqualTo(State.SUPERSEDED);
+  void creationIsSupersededIfTasksRanForLessThanMonitorPeriod() {
+    long created = revision();
+    fixture.tasks("web", "1 running@a", "2 running@b").advanceTime(MONITOR_PERIOD.minusSeconds(1));
+    fixture.updateService("web", SpecModifier.image("web:2"));
+    assertThat(outcome(created)).isEqualTo(State.SUPERSEDED);
   }
 
-  /** The update status says nothing of replicas that came with it. */
+  /** The update status does not cover replicas that were added by the change. */
   @Test
-  void replicasThatNeverRanAreMissed() {
-    given.tasks("web", "1 running@a", "2 running@b").later(WATCHED);
-    given.revised("web", Trait.replicas(3));
+  void scaleUpIsSupersededIfNewReplicasNeverRan() {
+    fixture.tasks("web", "1 running@a", "2 running@b").advanceTime(MONITOR_PERIOD);
+    fixture.updateService("web", SpecModifier.replicas(3));
     long scaled = revision();
-    given.tasks("web", "3 assigned@a").later(WATCHED);
-    given.revised("web", Trait.replicas(1));
+    fixture.tasks("web", "3 assigned@a").advanceTime(MONITOR_PERIOD);
+    fixture.updateService("web", SpecModifier.replicas(1));
     assertThat(outcome(scaled)).isEqualTo(State.SUPERSEDED);
   }
 
   @Test
-  void tasksOfAnEarlierSpecAreNotWhatWasAskedFor() {
-    given.tasks("web", "1 running@a", "2 running@b").later(WATCHED);
-    given.revised("web", Trait.image("web:2"));
+  void updateIsSupersededIfTasksStillRunEarlierSpec() {
+    fixture.tasks("web", "1 running@a", "2 running@b").advanceTime(MONITOR_PERIOD);
+    fixture.updateService("web", SpecModifier.image("web:2"));
     long updated = revision();
-    given.tasks("web", "1 running@a").later(WATCHED);
-    given.revised("web", Trait.image("web:3"));
+    fixture.tasks("web", "1 running@a").advanceTime(MONITOR_PERIOD);
+    fixture.updateService("web", SpecModifier.image("web:3"));
     assertThat(outcome(updated)).isEqualTo(State.SUPERSEDED);
   }
 
   @Test
-  void aTaskThatCompletedNeedsNotRun() {
-    long made = revision();
-    given.tasks("web", "1 running@a", "2 complete@b -> shutdown").later(WATCHED);
-    assertThat(given.newest("web", 2).state()).isEqualTo(TaskState.COMPLETE);
-    given.revised("web", Trait.image("web:2"));
-    assertThat(outcome(made)).isEqualTo(State.COMPLETED);
+  void countsCompletedTaskAsSuccessful() {
+    long created = revision();
+    fixture.tasks("web", "1 running@a", "2 complete@b -> shutdown").advanceTime(MONITOR_PERIOD);
+    assertThat(fixture.newestTask("web", 2).state()).isEqualTo(TaskState.COMPLETE);
+    fixture.updateService("web", SpecModifier.image("web:2"));
+    assertThat(outcome(created)).isEqualTo(State.COMPLETED);
   }
 }

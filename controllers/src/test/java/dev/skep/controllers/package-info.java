@@ -1,6 +1,7 @@
 /**
- * What the tables of cases of all planners share. Each test states one rule: a small state, the
- * plan, and the state after it. States come about by transactions only, so that none is impossible.
+ * Shared fixtures for the controller tests. Each test checks one rule: it builds a small state,
+ * runs a controller, and inspects the resulting state. States are built only through transactions,
+ * so a test cannot start from an impossible state.
  */
 @NullMarked
 package dev.skep.controllers;

@@ -3,13 +3,16 @@ package dev.skep.manifests;
 import java.util.Map;
 import java.util.Optional;
 
-/** The variables that a manifest may refer to. */
+/** Provides the variables that a manifest can reference. */
 @FunctionalInterface
 public interface Environment {
-  /** The value of a variable, which may be empty text; nothing where it is not set. */
+  /**
+   * Returns the value of a variable, which may be an empty string, or an empty {@code Optional} if
+   * the variable is not set.
+   */
   Optional<String> lookup(String name);
 
-  /** The variables of a map. */
+  /** Returns an environment that contains a copy of the given variables. */
   static Environment of(Map<String, String> variables) {
     Map<String, String> copy = Map.copyOf(variables);
     return name -> Optional.ofNullable(copy.get(name));

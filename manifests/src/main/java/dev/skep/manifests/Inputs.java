@@ -8,11 +8,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a manifest used from outside its text. Reading the same text with these inputs gives the
- * same result anywhere, so a client sends them with the text and nothing else of its environment.
+ * The external variables and files that a manifest used. Reading the same text with these inputs
+ * produces the same result on any machine, so a client sends only these inputs with the manifest,
+ * not its whole environment.
  *
- * @param variables those that were referred to and set
- * @param files contents by absolute path of those that were referred to and readable
+ * @param variables the variables that were referenced and set
+ * @param files the contents of the files that were referenced and readable, keyed by absolute path
  */
 public record Inputs(Map<String, String> variables, Map<String, Bytes> files)
     implements Environment, ReferencedFiles {
@@ -21,7 +22,7 @@ public record Inputs(Map<String, String> variables, Map<String, Bytes> files)
     files = Map.copyOf(files);
   }
 
-  /** No variables and no files. */
+  /** Returns inputs with no variables and no files. */
   public static Inputs none() {
     return new Inputs(Map.of(), Map.of());
   }
@@ -32,13 +33,13 @@ public record Inputs(Map<String, String> variables, Map<String, Bytes> files)
   }
 
   @Override
-  public Bytes read(String path, int atMost) throws IOException {
+  public Bytes read(String path, int maxBytes) throws IOException {
     Bytes content = files.get(path);
     if (content == null) {
       throw new NoSuchFileException(path);
     }
-    return content.length() <= atMost
+    return content.length() <= maxBytes
         ? content
-        : Bytes.of(Arrays.copyOf(content.toArray(), atMost));
+        : Bytes.of(Arrays.copyOf(content.toArray(), maxBytes));
   }
 }

@@ -9,21 +9,21 @@ import dev.skep.api.tree.Mapping.Entry;
 import dev.skep.api.tree.Position;
 import dev.skep.api.tree.Tree;
 import dev.skep.api.value.NameRules;
+import dev.skep.manifests.composespec.ComposeSpecLoader;
+import dev.skep.manifests.composespec.Profiles;
+import dev.skep.manifests.composespec.StackName;
 import dev.skep.manifests.convert.StackConverter;
 import dev.skep.manifests.docker.Namespace;
 import dev.skep.manifests.docker.StackRequests;
 import dev.skep.manifests.interpolate.Interpolation;
 import dev.skep.manifests.merge.StrictMerge;
-import dev.skep.manifests.modern.ModernFiles;
-import dev.skep.manifests.modern.Profiles;
-import dev.skep.manifests.modern.StackName;
-import dev.skep.manifests.normalise.FileContext;
-import dev.skep.manifests.normalise.InlineFiles;
-import dev.skep.manifests.normalise.Needs;
-import dev.skep.manifests.normalise.NormalForm;
-import dev.skep.manifests.normalise.Normaliser;
-import dev.skep.manifests.support.Support;
-import dev.skep.manifests.tree.Mode;
+import dev.skep.manifests.normalize.CanonicalForm;
+import dev.skep.manifests.normalize.FileContext;
+import dev.skep.manifests.normalize.InlineFiles;
+import dev.skep.manifests.normalize.Normalizer;
+import dev.skep.manifests.normalize.RequiredInputs;
+import dev.skep.manifests.support.SupportCheck;
+import dev.skep.manifests.tree.ParseMode;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.ComposeVersion;
 import dev.skep.manifests.validate.Validator;
@@ -37,32 +37,33 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Reads Compose files. The stages stand one after the other: YAML to a tree, variables, structure,
- * long form, several files into one, conversion, and what the cluster can do.
+ * Reads Compose files by running the pipeline stages in order: YAML parsing, variable
+ * interpolation, validation, normalization, merging, conversion, and the check for unsupported
+ * features.
  */
 public final class ManifestReader {
-  /** Files that make up one stack at most; it bounds the work of one reading. */
+  /** Maximum number of files in one stack. This limits the cost of processing a stack. */
   static final int MAX_SOURCES = 50;
 
-  private static final String NEWEST = "3." + ComposeVersion.NEWEST;
+  private static final String NEWEST = "3." + ComposeVersion.LATEST_MINOR;
 
-  /** Of the manifest that is kept. */
-  private static final Tree KEPT_VERSION = Tree.of("3.13");
+  /** The Compose file version of the manifest that is stored with the stack. */
+  private static final Tree STORED_VERSION = Tree.of("3.13");
 
-  /** A file of the stack. */
-  private sealed interface Part {
+  /** One of the files that make up the stack. */
+  private sealed interface StackSource {
     String file();
 
-    /** A part that is given as text. */
-    record Written(Source source) implements Part {
+    /** A file that is provided as unparsed text. */
+    record Unparsed(Source source) implements StackSource {
       @Override
       public String file() {
         return source.name();
       }
     }
 
-    /** A part that was read already, with something else around it. */
-    record Parsed(Mapping tree) implements Part {
+    /** A file that has already been parsed as part of a larger document. */
+    record Parsed(Mapping tree) implements StackSource {
       @Override
       public String file() {
         return tree.position().file();
@@ -70,128 +71,143 @@ public final class ManifestReader {
     }
   }
 
-  private final List<Part> parts;
-  private final Options options;
-  private final Recorder recorder;
+  private final List<StackSource> parts;
+  private final ReadOptions options;
+  private final InputRecorder recorder;
   private final InlineFiles files;
   private final FileContext context;
   private final Problems problems = new Problems();
 
   ManifestReader(
-      List<Source> sources, Environment environment, ReferencedFiles files, Options options) {
-    this(environment, files, options, sources.stream().<Part>map(Part.Written::new).toList());
+      List<Source> sources, Environment environment, ReferencedFiles files, ReadOptions options) {
+    this(
+        environment,
+        files,
+        options,
+        sources.stream().<StackSource>map(StackSource.Unparsed::new).toList());
   }
 
   private ManifestReader(
-      Environment environment, ReferencedFiles files, Options options, List<Part> parts) {
+      Environment environment,
+      ReferencedFiles files,
+      ReadOptions options,
+      List<StackSource> parts) {
     this.parts = parts;
     this.options = options;
-    recorder = new Recorder(environment, files);
+    recorder = new InputRecorder(environment, files);
     this.files = new InlineFiles(recorder::read);
     context = new FileContext(options.directory(), recorder::lookup, this.files);
   }
 
   /**
-   * Reads the files of one stack.
+   * Reads the files of one stack. Invalid input never causes an exception.
    *
-   * @param sources in the order of precedence: later ones change earlier ones; at least one
-   * @param environment variables to put in
-   * @param files files that are referred to
-   * @param options the stack's name and what the cluster can do
-   * @return the stack, or everything that is wrong; bad input never throws
+   * @param sources at least one file; later files override earlier ones
+   * @param environment the variables to interpolate
+   * @param files provides the files that the manifests reference
+   * @param options the stack name and the features that the cluster supports
+   * @return the stack, or all problems that were found
    */
-  public static Reading read(
-      List<Source> sources, Environment environment, ReferencedFiles files, Options options) {
+  public static ReadResult read(
+      List<Source> sources, Environment environment, ReferencedFiles files, ReadOptions options) {
     return new ManifestReader(List.copyOf(sources), environment, files, options).read();
   }
 
   /**
-   * Reads a stack whose files are trees already, as {@link #read} does otherwise.
+   * Reads a stack from files that have already been parsed. Otherwise behaves like {@link #read}.
    *
-   * @param documents in the order of precedence; at least one
+   * @param documents at least one document; later documents override earlier ones
    */
-  public static Reading readDocuments(
-      List<Mapping> documents, Environment environment, ReferencedFiles files, Options options) {
-    List<Part> parts = documents.stream().<Part>map(Part.Parsed::new).toList();
+  public static ReadResult readDocuments(
+      List<Mapping> documents,
+      Environment environment,
+      ReferencedFiles files,
+      ReadOptions options) {
+    List<StackSource> parts = documents.stream().<StackSource>map(StackSource.Parsed::new).toList();
     return new ManifestReader(environment, files, options, parts).read();
   }
 
   /**
-   * The files of one stack as one, in the normal form that {@code docker stack config} prints. By
-   * our own rules it may be read again: dollar signs are doubled, as a file has them. Strictly they
-   * are single, as docker prints them.
+   * Merges the files of one stack into the canonical form that {@code docker stack config} prints.
+   * In the default mode, dollar signs are escaped so that the output can be read again. In strict
+   * mode they are not escaped, which matches Docker's output. Invalid input never causes an
+   * exception.
    *
-   * @param sources in the order of precedence; at least one
-   * @param environment variables to put in
-   * @param files files that are referred to
-   * @param options the directory that relative paths start in and the mode matter here
-   * @return the tree, or everything that is wrong; bad input never throws
+   * @param sources at least one file; later files override earlier ones
+   * @param environment the variables to interpolate
+   * @param files provides the files that the manifests reference
+   * @param options only the mode and the base directory for relative paths are used
+   * @return the merged tree, or all problems that were found
    */
-  public static Normalised normalise(
-      List<Source> sources, Environment environment, ReferencedFiles files, Options options) {
-    return new ManifestReader(List.copyOf(sources), environment, files, options).normalise();
+  public static NormalizeResult normalize(
+      List<Source> sources, Environment environment, ReferencedFiles files, ReadOptions options) {
+    return new ManifestReader(List.copyOf(sources), environment, files, options).normalize();
   }
 
-  private Normalised normalise() {
+  private NormalizeResult normalize() {
     Optional<Mapping> file =
         merged()
-            .map(files::asWritten)
-            .map(this::normalForm)
-            .map(normal -> strict() ? normal : Interpolation.escaped(normal));
+            .map(files::restoreInlineContent)
+            .map(this::toCanonicalForm)
+            .map(normal -> isStrict() ? normal : Interpolation.escaped(normal));
     return file.isEmpty() || problems.hasErrors()
-        ? new Normalised.Refused(inOrder())
-        : new Normalised.Accepted(file.get(), inOrder());
+        ? new NormalizeResult.Rejected(sortedProblems())
+        : new NormalizeResult.Accepted(file.get(), sortedProblems());
   }
 
   /**
-   * What {@code docker stack deploy} would send for the files of one stack.
+   * Returns the API requests that {@code docker stack deploy} would send for the files of one
+   * stack. Invalid input never causes an exception.
    *
-   * @param sources in the order of precedence; at least one
-   * @param environment variables to put in
-   * @param files files that are referred to
-   * @param options the stack's name, the directory that relative paths start in, and the mode
-   * @return a mapping of requests, or everything that is wrong; bad input never throws
+   * @param sources at least one file; later files override earlier ones
+   * @param environment the variables to interpolate
+   * @param files provides the files that the manifests reference
+   * @param options the stack name, the base directory for relative paths, and the mode
+   * @return a mapping of requests, or all problems that were found
    */
-  public static Normalised requests(
-      List<Source> sources, Environment environment, ReferencedFiles files, Options options) {
+  public static NormalizeResult requests(
+      List<Source> sources, Environment environment, ReferencedFiles files, ReadOptions options) {
     return new ManifestReader(List.copyOf(sources), environment, files, options).requests();
   }
 
-  private Normalised requests() {
+  private NormalizeResult requests() {
     Optional<Mapping> requests =
         merged()
-            .map(this::normalForm)
+            .map(this::toCanonicalForm)
             .map(file ->
                 StackRequests.of(
                         new Namespace(options.stack()), file, context.files(), false, problems)
                     .asMapping());
     return requests.isEmpty() || problems.hasErrors()
-        ? new Normalised.Refused(inOrder())
-        : new Normalised.Accepted(requests.get(), inOrder());
+        ? new NormalizeResult.Rejected(sortedProblems())
+        : new NormalizeResult.Accepted(requests.get(), sortedProblems());
   }
 
-  /** Strictly, merging has brought it into the form already. */
-  private Mapping normalForm(Mapping merged) {
-    return strict() ? merged : new NormalForm(options.mode(), problems).of(merged, NEWEST);
+  /**
+   * Returns the canonical form of the merged file. In strict mode, merging has already produced
+   * that form.
+   */
+  private Mapping toCanonicalForm(Mapping merged) {
+    return isStrict() ? merged : new CanonicalForm(options.mode(), problems).of(merged, NEWEST);
   }
 
-  private boolean strict() {
-    return options.mode() == Mode.STRICT;
+  private boolean isStrict() {
+    return options.mode() == ParseMode.STRICT;
   }
 
-  private Reading read() {
+  private ReadResult read() {
     Optional<Mapping> file = merged();
     if (file.isEmpty()) {
-      return refused();
+      return rejected();
     }
     DesiredStack stack = convert(file.get());
-    Support.check(file.get(), stack, options.features(), !strict(), problems);
+    SupportCheck.check(file.get(), stack, options.features(), !isStrict(), problems);
     return problems.hasErrors()
-        ? refused()
-        : new Reading.Accepted(
+        ? rejected()
+        : new ReadResult.Accepted(
             DesiredObjects.of(stack),
             services(file.get()),
-            inOrder(),
+            sortedProblems(),
             recorder.inputs(),
             sources());
   }
@@ -199,108 +215,115 @@ public final class ManifestReader {
   private Map<String, Entry> services(Mapping file) {
     Namespace namespace = new Namespace(options.stack());
     Map<String, Entry> services = new HashMap<>();
-    file.within("services")
+    file.mappingOrEmpty("services")
         .entries()
         .forEach((name, service) -> services.put(namespace.scope(name), service));
     return services;
   }
 
   /**
-   * The conversion alone, for comparing with the docker CLI, which neither knows what a cluster can
-   * do nor what its managers refuse.
+   * Converts the files without checking for unsupported features. Used for comparisons with the
+   * Docker CLI, which does not check cluster support or apply server-side validation.
    */
-  Optional<DesiredStack> converted() {
+  Optional<DesiredStack> convertOnly() {
     Optional<DesiredStack> stack = merged().map(this::convert);
     return problems.hasErrors() ? Optional.empty() : stack;
   }
 
   /**
-   * The name that files give to their stack, if any: the last one counts.
+   * Returns the stack name that the files declare, if any. If several files declare a name, the
+   * last one wins.
    *
-   * @param environment variables to put in
+   * @param environment the variables to interpolate
    */
-  public static Optional<String> nameIn(List<Source> sources, Environment environment) {
+  public static Optional<String> findStackName(List<Source> sources, Environment environment) {
     return sources.reversed().stream()
-        .flatMap(source -> StackName.in(source.name(), source.text(), environment::lookup).stream())
+        .flatMap(
+            source -> StackName.find(source.name(), source.text(), environment::lookup).stream())
         .findFirst();
   }
 
-  private Reading refused() {
-    return new Reading.Refused(inOrder(), recorder.inputs(), sources());
+  private ReadResult rejected() {
+    return new ReadResult.Rejected(sortedProblems(), recorder.inputs(), sources());
   }
 
   private List<Source> sources() {
     return parts.stream()
         .flatMap(part ->
-            part instanceof Part.Written(Source source) ? Stream.of(source) : Stream.empty())
+            part instanceof StackSource.Unparsed(Source source)
+                ? Stream.of(source)
+                : Stream.empty())
         .toList();
   }
 
-  List<Problem> inOrder() {
-    return problems.inOrder(parts.stream().map(Part::file).toList());
+  List<Problem> sortedProblems() {
+    return problems.inSourceOrder(parts.stream().map(StackSource::file).toList());
   }
 
   private void checkOptions() {
     Position start = Position.of(parts.getFirst().file());
-    NameRules.problemOfObjectName(options.stack())
-        .ifPresent(problem -> problems.error(start, "the stack's " + problem));
+    NameRules.validateObjectName(options.stack())
+        .ifPresent(problem -> problems.error(start, "invalid stack: " + problem));
     if (parts.size() > MAX_SOURCES) {
-      problems.error(start, "a stack has at most " + MAX_SOURCES + " files");
+      problems.error(start, "a stack can have at most " + MAX_SOURCES + " files");
     }
   }
 
-  /** The files as one, in the long form; nothing if any of them is not valid. */
+  /** Merges all files into one tree in long syntax. Returns empty if any file is invalid. */
   private Optional<Mapping> merged() {
     checkOptions();
     if (problems.hasErrors()) {
       return Optional.empty();
     }
-    return strict() ? asDockerReads() : modern();
+    return isStrict() ? mergeLikeDockerCli() : mergeWithComposeSpec();
   }
 
-  /** By today's Compose Specification. */
-  private Optional<Mapping> modern() {
-    List<ModernFiles.Part> files =
+  /** Merges the files according to the Compose Specification. */
+  private Optional<Mapping> mergeWithComposeSpec() {
+    List<ComposeSpecLoader.InputFile> files =
         parts.stream()
             .map(part ->
                 switch (part) {
-                  case Part.Written(Source source) ->
-                      ModernFiles.Part.of(source.name(), source.text());
-                  case Part.Parsed(Mapping tree) -> ModernFiles.Part.of(tree);
+                  case StackSource.Unparsed(Source source) ->
+                      ComposeSpecLoader.InputFile.of(source.name(), source.text());
+                  case StackSource.Parsed(Mapping tree) -> ComposeSpecLoader.InputFile.of(tree);
                 })
             .toList();
-    return new ModernFiles(
+    return new ComposeSpecLoader(
             this.files, content -> Source.decode("", content.toArray()).text(), problems)
-        .merged(files, options.directory(), recorder::lookup)
-        .map(file -> StackName.checked(file, options.stack(), problems))
+        .merge(files, options.directory(), recorder::lookup)
+        .map(file -> StackName.withStackName(file, options.stack(), problems))
         .map(file -> Profiles.apply(file, options.profiles(), problems))
-        .map(file -> Needs.check(file, this.files, problems))
+        .map(file -> RequiredInputs.check(file, this.files, problems))
         .filter(_ -> !problems.hasErrors());
   }
 
-  /** As the docker CLI reads files. */
-  private Optional<Mapping> asDockerReads() {
+  /** Merges the files the same way as the Docker CLI. */
+  private Optional<Mapping> mergeLikeDockerCli() {
     Interpolation interpolation = new Interpolation(recorder::lookup, options.mode(), problems);
     YamlReader yaml = new YamlReader(problems);
-    Normaliser normaliser = new Normaliser(context, options.mode(), problems);
+    Normalizer normalizer = new Normalizer(context, options.mode(), problems);
     List<Mapping> valid = new ArrayList<>();
-    for (Part part : parts) {
+    for (StackSource part : parts) {
       Optional<Mapping> tree =
           switch (part) {
-            case Part.Written(Source source) -> yaml.read(source.name(), source.text());
-            case Part.Parsed(Mapping parsed) -> Optional.of(parsed);
+            case StackSource.Unparsed(Source source) -> yaml.read(source.name(), source.text());
+            case StackSource.Parsed(Mapping parsed) -> Optional.of(parsed);
           };
-      tree.flatMap(file -> validated(file, interpolation)).ifPresent(valid::add);
+      tree.flatMap(file -> interpolateAndValidate(file, interpolation)).ifPresent(valid::add);
     }
     if (problems.hasErrors()) {
       return Optional.empty();
     }
-    return strictlyMerged(valid, normaliser);
+    return mergeStrictly(valid, normalizer);
   }
 
-  /** To the docker CLI all files of a stack have one version. */
-  private Optional<Mapping> strictlyMerged(List<Mapping> files, Normaliser normaliser) {
-    NormalForm form = new NormalForm(options.mode(), problems);
+  /**
+   * Merges the files in strict mode. The Docker CLI requires all files of a stack to have the same
+   * version.
+   */
+  private Optional<Mapping> mergeStrictly(List<Mapping> files, Normalizer normalizer) {
+    CanonicalForm form = new CanonicalForm(options.mode(), problems);
     List<Mapping> normal = new ArrayList<>();
     String first = ComposeVersion.text(files.getFirst());
     for (Mapping file : files) {
@@ -308,17 +331,17 @@ public final class ManifestReader {
       if (!version.equals(first)) {
         problems.error(
             file.get("version").map(Tree::position).orElse(file.position()),
-            ("this file has version %s and the first one %s; files of one stack have the same"
-                    + " version")
+            ("this file has version %s, but the first file has version %s; all files of a stack"
+                    + " must have the same version")
                 .formatted(version, first));
         return Optional.empty();
       }
-      normal.add(form.of(normaliser.normalise(file), version));
+      normal.add(form.of(normalizer.normalize(file), version));
     }
     return problems.hasErrors() ? Optional.empty() : normal.stream().reduce(StrictMerge::merge);
   }
 
-  private Optional<Mapping> validated(Mapping file, Interpolation interpolation) {
+  private Optional<Mapping> interpolateAndValidate(Mapping file, Interpolation interpolation) {
     Optional<Integer> version = ComposeVersion.of(file, problems);
     if (version.isEmpty()) {
       return Optional.empty();
@@ -328,36 +351,42 @@ public final class ManifestReader {
     return Optional.of(interpolated);
   }
 
-  /** The stack as the docker CLI would send it, whether or not the cluster can carry it out. */
+  /**
+   * Converts the file to the stack that the Docker CLI would send, regardless of whether the
+   * cluster supports it.
+   */
   private DesiredStack convert(Mapping read) {
-    // The docker CLI reads the key and does nothing about it.
-    Mapping file = strict() ? withoutInServices(read, "tmpfs") : read;
+    // The Docker CLI accepts this key but ignores it.
+    Mapping file = isStrict() ? withoutServiceKey(read, "tmpfs") : read;
     return StackConverter.convert(
         options.stack(),
         file,
-        options.keepsManifest() ? manifest(file) : "",
+        options.includesManifest() ? storedManifest(file) : "",
         context.files(),
-        !strict(),
+        !isStrict(),
         problems);
   }
 
-  /** The file without a key of its services. */
-  private static Mapping withoutInServices(Mapping file, String key) {
-    return file.withEach("services", (_, service) -> service.without(key));
+  /** Returns a copy of the file with the given key removed from every service. */
+  private static Mapping withoutServiceKey(Mapping file, String key) {
+    return file.mapValues("services", (_, service) -> service.without(key));
   }
 
   /**
-   * The long form as JSON, which costs a fraction of pretty YAML, without env files, since what
-   * they say stands under {@code environment} already, and without what belongs to others at the
-   * top: that is where anchors are, and behind an anchor may be the content of a secret. Read
-   * again, with no variables at all, it gives the same stack.
+   * Returns the manifest to store with the stack, in long syntax. It is written as JSON, which is
+   * much cheaper to produce than formatted YAML. Reading it again without any variables produces
+   * the same stack.
+   *
+   * <p>Env files are omitted because their values are already under {@code environment}. Top-level
+   * extension fields are omitted because they hold YAML anchors, which may contain secret data.
    */
-  private static String manifest(Mapping file) {
-    LinkedHashMap<String, Entry> kept =
-        new LinkedHashMap<>(withoutInServices(file, "env_file").entries());
-    kept.keySet()
+  private static String storedManifest(Mapping file) {
+    LinkedHashMap<String, Entry> entries =
+        new LinkedHashMap<>(withoutServiceKey(file, "env_file").entries());
+    entries
+        .keySet()
         .removeIf(key -> key.startsWith("x-") || key.equals("version") || key.equals("name"));
-    kept.putFirst("version", new Entry(file.position(), KEPT_VERSION));
-    return JsonWriter.compact(Interpolation.escaped(new Mapping(file.position(), kept)));
+    entries.putFirst("version", new Entry(file.position(), STORED_VERSION));
+    return JsonWriter.compact(Interpolation.escaped(new Mapping(file.position(), entries)));
   }
 }

@@ -8,24 +8,29 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 
-/** The files that a manifest may refer to: env files, contents of secrets and configs. */
+/**
+ * Provides the files that a manifest can reference, such as env files and the contents of secrets
+ * and configs.
+ */
 @FunctionalInterface
 public interface ReferencedFiles {
   /**
    * Reads a file.
    *
-   * @param path absolute
-   * @param atMost how many bytes are wanted; of a longer file the first so many are returned
-   * @throws java.nio.file.NoSuchFileException if there is none
-   * @throws IOException if it cannot be read; the message says why
+   * @param path the absolute path of the file
+   * @param maxBytes the maximum number of bytes to return; longer content is truncated
+   * @throws java.nio.file.NoSuchFileException if the file does not exist
+   * @throws IOException if the file cannot be read; the message gives the reason
    */
-  Bytes read(String path, int atMost) throws IOException;
+  Bytes read(String path, int maxBytes) throws IOException;
 
-  /** The files of this machine, read with the rights of this process. */
+  /**
+   * Returns an instance that reads from the local file system with the permissions of this process.
+   */
   static ReferencedFiles onDisk() {
-    return (path, atMost) -> {
+    return (path, maxBytes) -> {
       try (InputStream in = Files.newInputStream(Path.of(path))) {
-        return Bytes.of(in.readNBytes(atMost));
+        return Bytes.of(in.readNBytes(maxBytes));
       } catch (AccessDeniedException e) {
         throw new IOException("permission denied", e);
       } catch (InvalidPathException e) {

@@ -7,21 +7,22 @@ import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 
 /**
- * One manifest file.
+ * The name and content of a manifest file.
  *
- * @param name as the user named it, {@code -} for standard input; problems carry it
- * @param text the content
+ * @param name the file name as the user specified it, or {@code -} for standard input; used in
+ *     error messages
+ * @param text the file content
  */
 public record Source(String name, String text) {
   /**
-   * Stands for bytes that are no text in the file's encoding. It is no character of YAML, so that
-   * reading reports it with its position.
+   * Replacement for bytes that are invalid in the file's encoding. YAML does not allow this
+   * character, so the parser reports it with its position.
    */
   static final char UNDECODABLE = '\uFFFF';
 
   /**
-   * A file from its bytes: UTF-8, or UTF-16 where a byte order mark says so. Bytes that cannot be
-   * decoded are found, with their position, when the manifest is read.
+   * Decodes a file as UTF-8, or as UTF-16 if it starts with a UTF-16 byte order mark. Undecodable
+   * bytes are reported with their position later, when the manifest is parsed.
    */
   public static Source decode(String name, byte[] bytes) {
     Charset charset = charsetOf(bytes);
@@ -36,7 +37,8 @@ public record Source(String name, String text) {
               .decode(ByteBuffer.wrap(bytes))
               .toString());
     } catch (CharacterCodingException e) {
-      throw new IllegalStateException("a decoder that replaces reports nothing", e);
+      throw new IllegalStateException(
+          "unexpected decoding error: the decoder is configured to replace invalid input", e);
     }
   }
 

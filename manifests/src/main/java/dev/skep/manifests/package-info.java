@@ -1,15 +1,23 @@
 /**
- * Compose text to resources. {@link dev.skep.manifests.ManifestReader} is the way in; behind it
- * stands a pipeline of small stages, one package each: read the YAML into a tree that knows where
- * each value stands, put variables in, validate, bring short forms into one long form, merge
- * several files, convert to requests of the Docker API and these to a {@link
- * dev.skep.api.intent.DesiredStack}, and refuse what the cluster cannot do yet.
+ * Converts Compose files to resources. {@link dev.skep.manifests.ManifestReader} is the entry point
+ * to a pipeline of small stages, each in its own package:
  *
- * <p>What always holds: the same text, variables and files give the same result with the same
- * positions, whoever reads them, so a client and a server agree. Nothing here touches a disk, the
- * process environment or the clock by itself; both come in as arguments. A bad manifest is a list
- * of {@link dev.skep.api.intent.Problem}s with file, line and column, never an exception. No stage
- * needs Jackson, which keeps the command line quick to start.
+ * <ol>
+ *   <li>Parse the YAML into a tree that records the source position of each value.
+ *   <li>Interpolate variables.
+ *   <li>Validate the structure.
+ *   <li>Expand short syntax to long syntax.
+ *   <li>Merge multiple files.
+ *   <li>Convert the result to Docker API requests, and those to a {@link
+ *       dev.skep.api.intent.DesiredStack}.
+ *   <li>Reject features that the cluster does not support yet.
+ * </ol>
+ *
+ * <p>The pipeline is deterministic: the same text, variables and files always produce the same
+ * result with the same positions, so the client and the server agree. It never accesses the disk,
+ * the process environment or the clock implicitly; callers pass files and variables as arguments.
+ * An invalid manifest yields a list of {@link dev.skep.api.intent.Problem}s with file, line and
+ * column, never an exception. No stage uses Jackson, which keeps CLI startup fast.
  */
 @NullMarked
 package dev.skep.manifests;

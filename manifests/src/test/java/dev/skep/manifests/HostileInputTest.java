@@ -22,23 +22,27 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Whatever bytes come in, out comes a reading: in bounded time, with places, without exceptions.
+ * Checks that reading any input finishes in bounded time, reports problems with positions, and
+ * never throws.
  */
 class HostileInputTest {
   private static final int MUTATIONS = 600;
 
   /**
-   * Of the processor. The largest of these inputs takes two seconds of a loaded one; what grows
-   * with the square of its size would take minutes.
+   * CPU time limit for reading one manifest. The largest input takes two seconds on a loaded
+   * machine, whereas a quadratic algorithm would take minutes.
    */
-  private static final Duration SLOW = Duration.ofSeconds(20);
+  private static final Duration MAX_CPU_TIME = Duration.ofSeconds(20);
 
-  /** Ends what never ends; how long the rest takes depends on the machine. */
-  private static final int ENDLESS_SECONDS = 600;
+  /**
+   * Wall-clock timeout that only catches hangs. It is generous because the normal run time depends
+   * on the machine.
+   */
+  private static final int TIMEOUT_SECONDS = 600;
 
   private static final Path EXAMPLES = Path.of("..", "examples");
 
-  private static final String EVERYTHING =
+  private static final String STACK_FILE =
       """
       version: "3.13"
       x-a: &a {image: "${I:-x}", labels: [a=b]}
@@ -67,7 +71,7 @@ class HostileInputTest {
       secrets: {s: {file: ./s}}
       """;
 
-  private static final String MODERN =
+  private static final String COMPOSE_SPEC_FILE =
       """
       services:
         one: {image: x}
@@ -98,8 +102,10 @@ class HostileInputTest {
       configs: {c: {content: "${B}"}}
       """;
 
-  /** Pieces that mean something to YAML or to Compose, to be put where they do not belong. */
-  private static final List<String> PIECES =
+  /**
+   * Fragments with a special meaning in YAML or Compose, which are inserted at random positions.
+   */
+  private static final List<String> FRAGMENTS =
       List.of(
           "\t",
           "\n",
@@ -150,30 +156,30 @@ class HostileInputTest {
           "=",
           ",");
 
-  private static Reading read(String text) {
+  private static ReadResult read(String text) {
     return ManifestReader.read(
         List.of(new Source("f.yml", text)),
         Environment.of(Map.of("B", "b", "HOME", "/h")),
         (path, _) -> Bytes.utf8(path.endsWith(".yml") ? "services: {}\n" : "K=v\n"),
-        new Options("s", "/w", Feature.ALL));
+        new ReadOptions("s", "/w", Feature.ALL));
   }
 
-  /** The processor's time of this thread: other work on the machine does not count. */
+  /** Returns the CPU time of the current thread, which excludes other load on the machine. */
   private static long cpuNanos() {
     return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
   }
 
-  private static void check(String text) {
+  private static void assertReadsSafely(String text) {
     long start = cpuNanos();
-    Reading reading = read(text);
+    ReadResult result = read(text);
     assertThat(Duration.ofNanos(cpuNanos() - start))
         .as(() -> text.substring(0, Math.min(text.length(), 60)))
-        .isLessThan(SLOW);
-    if (reading instanceof Reading.Refused) {
-      assertThat(reading.problems())
+        .isLessThan(MAX_CPU_TIME);
+    if (result instanceof ReadResult.Rejected) {
+      assertThat(result.problems())
           .anyMatch(problem -> problem.severity() == Problem.Severity.ERROR);
     }
-    assertThat(reading.problems())
+    assertThat(result.problems())
         .allSatisfy(problem -> {
           assertThat(problem.line()).isPositive();
           assertThat(problem.column()).isPositive();
@@ -182,7 +188,7 @@ class HostileInputTest {
   }
 
   private static List<String> seeds() throws IOException {
-    List<String> seeds = new ArrayList<>(List.of(EVERYTHING, MODERN, MODERN));
+    List<String> seeds = new ArrayList<>(List.of(STACK_FILE, COMPOSE_SPEC_FILE, COMPOSE_SPEC_FILE));
     try (Stream<Path> files = Files.walk(EXAMPLES)) {
       for (Path file : files.filter(path -> path.toString().endsWith(".yml")).sorted().toList()) {
         seeds.add(Files.readString(file));
@@ -192,35 +198,44 @@ class HostileInputTest {
   }
 
   @Test
-  void theUnchangedFileIsGood() {
-    assertThat(read(EVERYTHING).problems()).isEmpty();
-    assertThat(Reads.errors(read(MODERN))).isEmpty();
+  void acceptsUnmodifiedSeedFiles() {
+    assertThat(read(STACK_FILE).problems()).isEmpty();
+    assertThat(TestManifests.errors(read(COMPOSE_SPEC_FILE))).isEmpty();
   }
 
-  /** Values where others belong: what is valid YAML reaches the stages behind the validation. */
+  /**
+   * Replaces values with values of other types. The result is still valid YAML, so it can reach the
+   * stages after validation.
+   */
   @Test
-  @Timeout(ENDLESS_SECONDS)
-  void everyValueOfTheModernFileMayBeAnyOther() {
+  @Timeout(TIMEOUT_SECONDS)
+  void handlesAnyValueTypeAtEveryPosition() {
     String[] values = {
       "x", "5", "true", "null", "[]", "{}", "[x]", "{x: y}", "[{}]", "\"\"", "-1", "1e9"
     };
-    Matcher value = Pattern.compile("(?<=[:\\[,] )[^ ,{}\\[\\]]+").matcher(MODERN);
+    Matcher value = Pattern.compile("(?<=[:\\[,] )[^ ,{}\\[\\]]+").matcher(COMPOSE_SPEC_FILE);
     while (value.find()) {
       for (String other : values) {
-        check(MODERN.substring(0, value.start()) + other + MODERN.substring(value.end()));
+        assertReadsSafely(
+            COMPOSE_SPEC_FILE.substring(0, value.start())
+                + other
+                + COMPOSE_SPEC_FILE.substring(value.end()));
       }
     }
-    Matcher collection = Pattern.compile("(?m)(?<=: )[\\[{].*$").matcher(MODERN);
+    Matcher collection = Pattern.compile("(?m)(?<=: )[\\[{].*$").matcher(COMPOSE_SPEC_FILE);
     while (collection.find()) {
       for (String other : values) {
-        check(MODERN.substring(0, collection.start()) + other + MODERN.substring(collection.end()));
+        assertReadsSafely(
+            COMPOSE_SPEC_FILE.substring(0, collection.start())
+                + other
+                + COMPOSE_SPEC_FILE.substring(collection.end()));
       }
     }
   }
 
   @Test
-  @Timeout(ENDLESS_SECONDS)
-  void mutatedFilesGiveReadings() throws IOException {
+  @Timeout(TIMEOUT_SECONDS)
+  void handlesRandomlyMutatedFiles() throws IOException {
     Random random = new Random(20_260_729);
     List<String> seeds = seeds();
     for (int i = 0; i < MUTATIONS; i++) {
@@ -228,7 +243,7 @@ class HostileInputTest {
       for (int changes = random.nextInt(4); changes >= 0; changes--) {
         text = mutate(text, random);
       }
-      check(text);
+      assertReadsSafely(text);
     }
   }
 
@@ -237,14 +252,18 @@ class HostileInputTest {
     int to = Math.min(text.length(), at + random.nextInt(40));
     return switch (random.nextInt(5)) {
       case 0 ->
-          text.substring(0, at) + PIECES.get(random.nextInt(PIECES.size())) + text.substring(at);
+          text.substring(0, at)
+              + FRAGMENTS.get(random.nextInt(FRAGMENTS.size()))
+              + text.substring(at);
       case 1 -> text.substring(0, at) + text.substring(to);
       case 2 ->
           text.substring(0, at)
               + text.substring(at, to).repeat(1 + random.nextInt(3))
               + text.substring(at);
       case 3 ->
-          text.substring(0, at) + PIECES.get(random.nextInt(PIECES.size())) + text.substring(to);
+          text.substring(0, at)
+              + FRAGMENTS.get(random.nextInt(FRAGMENTS.size()))
+              + text.substring(to);
       default -> swapLines(text, random);
     };
   }
@@ -260,25 +279,25 @@ class HostileInputTest {
   }
 
   @Test
-  @Timeout(ENDLESS_SECONDS)
-  void everyPrefixOfAFileGivesAReading() {
-    for (int end = 0; end < EVERYTHING.length(); end += 7) {
-      check(EVERYTHING.substring(0, end));
+  @Timeout(TIMEOUT_SECONDS)
+  void handlesTruncatedFiles() {
+    for (int end = 0; end < STACK_FILE.length(); end += 7) {
+      assertReadsSafely(STACK_FILE.substring(0, end));
     }
-    for (int end = 0; end < MODERN.length(); end += 7) {
-      check(MODERN.substring(0, end));
+    for (int end = 0; end < COMPOSE_SPEC_FILE.length(); end += 7) {
+      assertReadsSafely(COMPOSE_SPEC_FILE.substring(0, end));
     }
   }
 
   @Test
-  @Timeout(ENDLESS_SECONDS)
-  void bytesThatAreNoTextGiveOneProblemEach() {
+  @Timeout(TIMEOUT_SECONDS)
+  void reportsSingleProblemForBinaryInput() {
     Random random = new Random(7);
     for (int i = 0; i < 50; i++) {
       byte[] bytes = new byte[random.nextInt(4_000) + 8];
       random.nextBytes(bytes);
-      Reading reading = read(Source.decode("f.yml", bytes).text());
-      assertThat(reading.problems()).hasSize(1);
+      ReadResult result = read(Source.decode("f.yml", bytes).text());
+      assertThat(result.problems()).hasSize(1);
     }
     byte[] elf = {0x7F, 'E', 'L', 'F', 2, 1, 1, 0};
     assertThat(read(Source.decode("f.yml", elf).text()).problems()).hasSize(1);
@@ -286,33 +305,39 @@ class HostileInputTest {
   }
 
   @Test
-  @Timeout(ENDLESS_SECONDS)
-  void manyOfEverythingStaysCheap() {
+  @Timeout(TIMEOUT_SECONDS)
+  void readsHugeCollectionsAndValuesWithinTimeLimit() {
     StringBuilder services = new StringBuilder("services:\n");
     for (int i = 0; i < 5_000; i++) {
       services.append("  s").append(i).append(": {image: x, ports: [1-65535], environment: [A]}\n");
     }
-    check(services.toString());
-    check("services: {a: {image: x, environment: {" + many("K%d: v, ") + "}}}");
-    check("services: {a: {image: x, labels: [" + many("k%d=v, ") + "]}}");
-    check("services: {a: {image: x, volumes: [" + many("vol:/%d, ") + "]}}");
-    check("services: {a: {image: x, dns: [" + many("d%d, ") + "]}}");
-    check("x-a: {" + many("x-%d: v, ") + "}\nservices: {" + many("a%d: {}, ") + "}");
-    check("services: {a: {" + many("k%d: 1, ") + "}}");
-    check("services: {a: {command: '" + "\\\" ".repeat(100_000) + "'}}");
-    check("services: {a: {image: '" + "a-".repeat(200_000) + "'}}");
-    check("services: {a: {hostname: '" + "${A:-".repeat(100_000) + "'}}");
-    check("services: {a: {stop_grace_period: '" + "1s".repeat(100_000) + "'}}");
-    check(
+    assertReadsSafely(services.toString());
+    assertReadsSafely(
+        "services: {a: {image: x, environment: {" + repeatNumbered("K%d: v, ") + "}}}");
+    assertReadsSafely("services: {a: {image: x, labels: [" + repeatNumbered("k%d=v, ") + "]}}");
+    assertReadsSafely("services: {a: {image: x, volumes: [" + repeatNumbered("vol:/%d, ") + "]}}");
+    assertReadsSafely("services: {a: {image: x, dns: [" + repeatNumbered("d%d, ") + "]}}");
+    assertReadsSafely(
+        "x-a: {"
+            + repeatNumbered("x-%d: v, ")
+            + "}\nservices: {"
+            + repeatNumbered("a%d: {}, ")
+            + "}");
+    assertReadsSafely("services: {a: {" + repeatNumbered("k%d: 1, ") + "}}");
+    assertReadsSafely("services: {a: {command: '" + "\\\" ".repeat(100_000) + "'}}");
+    assertReadsSafely("services: {a: {image: '" + "a-".repeat(200_000) + "'}}");
+    assertReadsSafely("services: {a: {hostname: '" + "${A:-".repeat(100_000) + "'}}");
+    assertReadsSafely("services: {a: {stop_grace_period: '" + "1s".repeat(100_000) + "'}}");
+    assertReadsSafely(
         "services: {a: {deploy: {resources: {limits: {memory: '" + "1".repeat(300_000) + "'}}}}}");
-    check("services: {a: {deploy: {replicas: " + "1".repeat(300_000) + "}}}");
-    check("services: {a: {oom_score_adj: 1e999999999, ulimits: {a: 1e999}}}");
-    check("services: {a: {image: x, healthcheck: {retries: 1e99}}}");
+    assertReadsSafely("services: {a: {deploy: {replicas: " + "1".repeat(300_000) + "}}}");
+    assertReadsSafely("services: {a: {oom_score_adj: 1e999999999, ulimits: {a: 1e999}}}");
+    assertReadsSafely("services: {a: {image: x, healthcheck: {retries: 1e99}}}");
   }
 
   @Test
-  @Timeout(ENDLESS_SECONDS)
-  void tenThousandServicesJustWork() {
+  @Timeout(TIMEOUT_SECONDS)
+  void readsTenThousandServicesWithinTimeLimit() {
     StringBuilder text = new StringBuilder("services:\n");
     for (int i = 0; i < 10_000; i++) {
       text.append(
@@ -336,19 +361,18 @@ class HostileInputTest {
     }
     text.append("networks: {n: {}}\nvolumes: {data: {}}\n");
     long start = cpuNanos();
-    Reading reading = read(text.toString());
+    ReadResult result = read(text.toString());
     long millis = Duration.ofNanos(cpuNanos() - start).toMillis();
-    System.out.printf(
-        "%,d characters with 10,000 services were read in %d ms%n", text.length(), millis);
-    assertThat(Reads.stack(reading).services()).hasSize(10_000);
-    assertThat(millis).isLessThan(SLOW.toMillis());
+    System.out.printf("read %,d characters with 10,000 services in %d ms%n", text.length(), millis);
+    assertThat(TestManifests.stack(result).services()).hasSize(10_000);
+    assertThat(millis).isLessThan(MAX_CPU_TIME.toMillis());
   }
 
-  private static String many(String item) {
-    return many(item, 30_000);
+  private static String repeatNumbered(String item) {
+    return repeatNumbered(item, 30_000);
   }
 
-  private static String many(String item, int times) {
+  private static String repeatNumbered(String item, int times) {
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < times; i++) {
       text.append(item.formatted(i));
@@ -357,8 +381,8 @@ class HostileInputTest {
   }
 
   @Test
-  @Timeout(ENDLESS_SECONDS)
-  void mergingManyLargeFilesStaysCheap() {
+  @Timeout(TIMEOUT_SECONDS)
+  void mergesManyLargeFilesWithinTimeLimit() {
     List<Source> sources = new ArrayList<>();
     for (int i = 0; i < ManifestReader.MAX_SOURCES; i++) {
       String extra = "a" + i + ": {image: x, labels: {l" + i + ": v}}";
@@ -366,16 +390,16 @@ class HostileInputTest {
           new Source(
               "f" + i,
               "services: {all: {image: x, environment: {"
-                  + many("K%d: v, ", 900)
+                  + repeatNumbered("K%d: v, ", 900)
                   + "}}, "
                   + extra
                   + "}"));
     }
     long start = cpuNanos();
-    Reading reading =
+    ReadResult result =
         ManifestReader.read(
-            sources, Inputs.none(), Inputs.none(), new Options("s", "/w", Feature.ALL));
-    assertThat(Reads.stack(reading).services()).hasSize(ManifestReader.MAX_SOURCES + 1);
-    assertThat(Duration.ofNanos(cpuNanos() - start)).isLessThan(SLOW);
+            sources, Inputs.none(), Inputs.none(), new ReadOptions("s", "/w", Feature.ALL));
+    assertThat(TestManifests.stack(result).services()).hasSize(ManifestReader.MAX_SOURCES + 1);
+    assertThat(Duration.ofNanos(cpuNanos() - start)).isLessThan(MAX_CPU_TIME);
   }
 }

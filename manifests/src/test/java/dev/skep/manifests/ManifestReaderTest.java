@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ManifestReaderTest {
   private static final Path EXAMPLES = Path.of("..", "examples");
 
-  private static Reading example(String name, Options options) throws IOException {
+  private static ReadResult example(String name, ReadOptions options) throws IOException {
     Path file = EXAMPLES.resolve(name).resolve("stack.yml");
     return ManifestReader.read(
         List.of(Source.decode(name, Files.readAllBytes(file))),
@@ -36,29 +36,30 @@ class ManifestReaderTest {
   }
 
   @Test
-  void theHelloExampleRunsOnAClusterOfThisVersion() throws IOException {
-    Reading reading = example("hello", Options.of("hello", directory("hello")));
-    DesiredStack stack = Reads.stack(reading);
+  void readsHelloExample() throws IOException {
+    ReadResult result = example("hello", ReadOptions.of("hello", directory("hello")));
+    DesiredStack stack = TestManifests.stack(result);
     ServiceSpec web = stack.services().getFirst();
     assertThat(web.name()).isEqualTo("hello_web");
     assertThat(web.replicas()).hasValue(3);
     assertThat(web.task().container().image()).isEqualTo("skep/web:1");
     assertThat(stack.configs().getFirst().content().length()).isPositive();
-    assertThat(reading.inputs().files()).hasSize(1);
+    assertThat(result.inputs().files()).hasSize(1);
   }
 
   @Test
-  void theVotingExampleIsReadCompletely() throws IOException {
-    DesiredStack stack = Reads.stack(example("voting", Options.of("vote", directory("voting"))));
+  void readsVotingExample() throws IOException {
+    DesiredStack stack =
+        TestManifests.stack(example("voting", ReadOptions.of("vote", directory("voting"))));
     assertThat(stack.services()).hasSize(5);
     assertThat(stack.networks()).hasSize(2);
   }
 
   @Test
-  void aPlaceInAListThatTheClusterSortsIsThatOfTheList() {
-    Reading.Accepted read =
-        (Reading.Accepted)
-            Reads.full(
+  void reportsOriginalPositionOfItemAfterListIsSorted() {
+    ReadResult.Accepted read =
+        (ReadResult.Accepted)
+            TestManifests.read(
                 """
                 services:
                   a:
@@ -72,28 +73,28 @@ class ManifestReaderTest {
                       - a
                       - b
                 """);
-    assertThat(read.placeOf("s_a", List.of("cap_add", "1")).line()).isEqualTo(4);
-    assertThat(read.placeOf("s_a", List.of("cap_drop", "0")).line()).isEqualTo(8);
-    assertThat(read.placeOf("s_a", List.of("command", "1")).line()).isEqualTo(11);
+    assertThat(read.positionOf("s_a", List.of("cap_add", "1")).line()).isEqualTo(4);
+    assertThat(read.positionOf("s_a", List.of("cap_drop", "0")).line()).isEqualTo(8);
+    assertThat(read.positionOf("s_a", List.of("command", "1")).line()).isEqualTo(11);
   }
 
   @Test
-  void aNetworkModeHasItsPlaceWhicheverWayItIsWritten() {
+  void findsSourcePositionOfNetworkModeInBothSyntaxes() {
     String mode = "services:\n  a:\n    image: x\n    network_mode: host\n";
     String network =
         "services:\n  a:\n    image: x\n    networks: [h]\n"
             + "networks: {h: {external: true, name: host}}\n";
     for (String text : List.of(mode, network)) {
-      Reading.Accepted read = (Reading.Accepted) Reads.full(text);
-      assertThat(read.placeOf("s_a", List.of("network_mode")).line()).isEqualTo(4);
+      ReadResult.Accepted read = (ReadResult.Accepted) TestManifests.read(text);
+      assertThat(read.positionOf("s_a", List.of("network_mode")).line()).isEqualTo(4);
     }
   }
 
   @Test
-  void severalMistakesOfDifferentKindsAreReportedAtOnce() {
+  void reportsErrorsOfDifferentKindsTogether() {
     assertThat(
-            Reads.errors(
-                Reads.full(
+            TestManifests.errors(
+                TestManifests.read(
                     """
                     services:
                       a:
@@ -104,39 +105,39 @@ class ManifestReaderTest {
                     """)))
         .satisfiesExactly(
             error -> assertThat(error).startsWith("3:5 unknown key 'imgae'"),
-            error -> assertThat(error).startsWith("4:15 a '$' that starts no variable"),
-            error -> assertThat(error).startsWith("5:13").contains("'80:http' is not a port"),
-            error -> assertThat(error).startsWith("6:24 'replicas' must be a whole number"));
+            error -> assertThat(error).startsWith("4:15 invalid interpolation format"),
+            error -> assertThat(error).startsWith("5:13").contains("invalid port '80:http'"),
+            error -> assertThat(error).startsWith("6:24 'replicas' must be an integer"));
   }
 
   @Test
-  void mistakesInSeveralFilesNameTheirFiles() {
-    Reading reading =
+  void errorsIdentifyTheirSourceFile() {
+    ReadResult result =
         ManifestReader.read(
             List.of(new Source("a.yml", "services: 5\n"), new Source("b.yml", "a: b: c\n")),
             Inputs.none(),
             Inputs.none(),
-            Options.of("s", "/w"));
-    assertThat(reading.problems()).extracting(Problem::file).containsExactly("a.yml", "b.yml");
+            ReadOptions.of("s", "/w"));
+    assertThat(result.problems()).extracting(Problem::file).containsExactly("a.yml", "b.yml");
   }
 
   @Test
-  void laterFilesChangeEarlierOnes() {
-    Reading reading =
+  void laterFilesOverrideEarlierOnes() {
+    ReadResult result =
         ManifestReader.read(
             List.of(
                 new Source("a.yml", "services: {a: {image: x, deploy: {replicas: 1}}}"),
                 new Source("b.yml", "services: {a: {deploy: {replicas: 4}}, b: {image: y}}")),
             Inputs.none(),
             Inputs.none(),
-            Options.of("s", "/w"));
-    assertThat(Reads.stack(reading).services())
+            ReadOptions.of("s", "/w"));
+    assertThat(TestManifests.stack(result).services())
         .extracting(ServiceSpec::name, service -> service.replicas().orElse(0))
         .containsExactly(tuple("s_a", 4L), tuple("s_b", 1L));
   }
 
   @Test
-  void theInputsAreWhatWasUsedAndGiveTheSameReadingElsewhere() {
+  void recordsOnlyUsedInputsAndReproducesResultFromThem() {
     String text =
         """
         services:
@@ -148,34 +149,34 @@ class ManifestReaderTest {
             secrets: [s]
         secrets: {s: {file: ~/s.txt}}
         """;
-    List<String> asked = new ArrayList<>();
-    Reading first =
+    List<String> requested = new ArrayList<>();
+    ReadResult first =
         ManifestReader.read(
             List.of(new Source("f.yml", text)),
             name -> {
-              asked.add(name);
+              requested.add(name);
               return Optional.ofNullable(
                   Map.of("IMAGE", "y", "FROM_OUTSIDE", "o", "HOME", "/h", "OTHER", "secret")
                       .get(name));
             },
-            (path, atMost) -> Bytes.utf8(path.endsWith("env") ? "A=1\n" : "content"),
-            Options.of("s", "/w"));
-    assertThat(asked).doesNotContain("OTHER");
+            (path, maxBytes) -> Bytes.utf8(path.endsWith("env") ? "A=1\n" : "content"),
+            ReadOptions.of("s", "/w"));
+    assertThat(requested).doesNotContain("OTHER");
     assertThat(first.inputs().variables()).containsOnlyKeys("IMAGE", "FROM_OUTSIDE", "HOME");
     assertThat(first.inputs().files()).containsOnlyKeys("/w/one.env", "/h/s.txt");
-    Reading second =
+    ReadResult second =
         ManifestReader.read(
             List.of(new Source("f.yml", text)),
             first.inputs(),
             first.inputs(),
-            Options.of("s", "/w"));
+            ReadOptions.of("s", "/w"));
     assertThat(second).isEqualTo(first);
   }
 
   @Test
-  void theKeptManifestGivesTheSameStackWithoutAnyVariables() {
-    Reading good =
-        Reads.with(
+  void storedManifestProducesSameStackWithoutVariables() {
+    ReadResult accepted =
+        TestManifests.readWith(
             """
             services:
               a:
@@ -190,37 +191,37 @@ class ManifestReaderTest {
             Map.of("IMAGE", "img:1"),
             Map.of(),
             Feature.ALL);
-    DesiredStack stack = Reads.stack(good);
-    assertThat(Reads.stack(Reads.full(stack.manifest()))).isEqualTo(stack);
+    DesiredStack stack = TestManifests.stack(accepted);
+    assertThat(TestManifests.stack(TestManifests.read(stack.manifest()))).isEqualTo(stack);
   }
 
   @Test
-  void aStacksNameMustSuitSwarm() {
+  void rejectsInvalidStackName() {
     assertThat(
-            Reads.errors(
+            TestManifests.errors(
                 ManifestReader.read(
                     List.of(new Source("f.yml", "services: {}")),
                     Inputs.none(),
                     Inputs.none(),
-                    Options.of("a b", "/w"))))
+                    ReadOptions.of("a b", "/w"))))
         .singleElement()
         .asString()
-        .contains("the stack's name 'a b'");
+        .contains("invalid stack: name 'a b'");
   }
 
   @Test
-  void bytesAreDecodedByTheirByteOrderMark() {
+  void decodesBytesAccordingToByteOrderMark() {
     byte[] utf16 = "\uFEFFservices: {}".getBytes(StandardCharsets.UTF_16LE);
     assertThat(Source.decode("f", utf16).text()).isEqualTo("\uFEFFservices: {}");
     assertThat(Source.decode("f", new byte[] {'a', (byte) 0xFF}).text()).isEqualTo("a\uFFFF");
   }
 
   @Test
-  void filesOfTheDiskAreReadUpToTheLimit(@TempDir Path directory) throws IOException {
+  void readsFilesFromDiskUpToSizeLimit(@TempDir Path directory) throws IOException {
     Path file = Files.writeString(directory.resolve("x"), "12345");
     assertThat(ReferencedFiles.onDisk().read(file.toString(), 3)).isEqualTo(Bytes.utf8("123"));
     assertThat(
-            Reads.errors(
+            TestManifests.errors(
                 ManifestReader.read(
                     List.of(
                         new Source(
@@ -231,7 +232,7 @@ class ManifestReaderTest {
                             """)),
                     Inputs.none(),
                     ReferencedFiles.onDisk(),
-                    Options.of("s", directory.toString()))))
+                    ReadOptions.of("s", directory.toString()))))
         .hasSize(3);
   }
 }

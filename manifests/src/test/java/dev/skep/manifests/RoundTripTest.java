@@ -10,7 +10,7 @@ import dev.skep.api.tree.Scalar;
 import dev.skep.api.tree.Scalar.Type;
 import dev.skep.api.tree.Sequence;
 import dev.skep.api.tree.Tree;
-import dev.skep.manifests.Oracle.Case;
+import dev.skep.manifests.ComposeOracle.Case;
 import dev.skep.manifests.support.Feature;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.yaml.YamlReader;
@@ -25,14 +25,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * What files come to is a file again: read once more, with other variables or none, it comes to the
- * same text and the same stack.
+ * Checks that the normalized output is itself a valid file. Reading it again, with different
+ * variables or none, must produce the same text and the same stack.
  */
 class RoundTripTest {
   private static final Path EXAMPLES = Path.of("..", "examples");
   private static final String NAME = "f.yml";
 
-  /** A dollar sign in every place that takes a text. */
+  /** A file with a dollar sign in every field that accepts a string. */
   private static final String DOLLARS =
       """
       name: dollars
@@ -75,82 +75,90 @@ class RoundTripTest {
           Map.of("GIVEN", "g$GIVEN${x}$$", "TOKEN", "t$1", "A", "wrong", "b", "wrong"),
           Map.of("/w/web.env", Bytes.utf8("PASS=pa$$w0rd$x${A}\nGIVEN=e$\nA\n")));
 
-  /** The file that a file comes to; nothing where it is refused. */
-  private static Optional<String> text(
+  /** Returns the normalized text of a file, or empty if the file is rejected. */
+  private static Optional<String> normalizedText(
       Source source, Environment environment, ReferencedFiles files, String directory) {
-    return ManifestReader.normalise(List.of(source), environment, files, options(directory))
-            instanceof Normalised.Accepted accepted
+    return ManifestReader.normalize(List.of(source), environment, files, options(directory))
+            instanceof NormalizeResult.Accepted accepted
         ? Optional.of(YamlWriter.write(accepted.file()))
         : Optional.empty();
   }
 
-  private static Options options(String directory) {
-    return new Options("s", directory, Feature.ALL);
+  private static ReadOptions options(String directory) {
+    return new ReadOptions("s", directory, Feature.ALL);
   }
 
   private static Optional<DesiredStack> stack(
       Source source, Environment environment, ReferencedFiles files, String directory) {
     return ManifestReader.read(
                 List.of(source), environment, files, options(directory).withoutManifest())
-            instanceof Reading.Accepted accepted
+            instanceof ReadResult.Accepted accepted
         ? Optional.of(accepted.stack())
         : Optional.empty();
   }
 
-  /** Whether the file can be read at all; if so, what it comes to must mean the same. */
-  private static boolean comesBack(
+  /**
+   * Asserts that the normalized form of a file is equivalent to the original. Returns false,
+   * without asserting anything, if the file is rejected.
+   */
+  private static boolean roundTrips(
       Source source, Environment environment, ReferencedFiles files, String directory) {
-    Optional<String> once = text(source, environment, files, directory);
+    Optional<String> once = normalizedText(source, environment, files, directory);
     if (once.isEmpty()) {
       return false;
     }
-    Source again = new Source(NAME, once.get());
-    // Only what names a variable as its content may still ask for one.
-    Environment later =
+    Source normalized = new Source(NAME, once.get());
+    // The normalized file may look up a variable only if it is the content source of a secret or
+    // config.
+    Environment restricted =
         name ->
             once.get().contains("environment: " + name + "\n")
                 ? environment.lookup(name)
                 : Optional.empty();
-    assertThat(text(again, later, files, "/elsewhere")).as(source.name()).isEqualTo(once);
-    assertThat(stack(again, later, files, "/elsewhere"))
+    assertThat(normalizedText(normalized, restricted, files, "/elsewhere"))
+        .as(source.name())
+        .isEqualTo(once);
+    assertThat(stack(normalized, restricted, files, "/elsewhere"))
         .as(source.name())
         .isEqualTo(stack(source, environment, files, directory));
     return true;
   }
 
   @Test
-  void dollarSignsStayWhatTheyAre() {
-    assertThat(comesBack(new Source(NAME, DOLLARS), INPUTS, INPUTS, "/w")).isTrue();
-    assertThat(text(new Source(NAME, DOLLARS), INPUTS, INPUTS, "/w").orElseThrow())
+  void preservesDollarSigns() {
+    assertThat(roundTrips(new Source(NAME, DOLLARS), INPUTS, INPUTS, "/w")).isTrue();
+    assertThat(normalizedText(new Source(NAME, DOLLARS), INPUTS, INPUTS, "/w").orElseThrow())
         .contains("PASS: \"pa$$$$w0rd$$x$${A}\"", "GIVEN: \"g$$GIVEN$${x}$$$$\"", "PRICE: \"5$$\"");
   }
 
   @Test
-  void aDollarSignAddedToAnyTextComesBack() {
+  void preservesDollarSignsAppendedToAnyString() {
     Mapping file = new YamlReader(new Problems()).read(NAME, DOLLARS).orElseThrow();
-    int texts = texts(file);
+    int stringCount = stringCount(file);
     int accepted = 0;
-    for (int i = 0; i < texts; i++) {
+    for (int i = 0; i < stringCount; i++) {
       int[] index = {i};
       String changed = YamlWriter.write((Mapping) withDollars(file, index));
-      accepted += comesBack(new Source("text " + i, changed), INPUTS, INPUTS, "/w") ? 1 : 0;
+      accepted += roundTrips(new Source("text " + i, changed), INPUTS, INPUTS, "/w") ? 1 : 0;
     }
-    assertThat(accepted).as("of %d texts", texts).isGreaterThan(texts / 2);
+    assertThat(accepted)
+        .as("accepted out of %d strings", stringCount)
+        .isGreaterThan(stringCount / 2);
   }
 
-  private static int texts(Tree tree) {
+  private static int stringCount(Tree tree) {
     return switch (tree) {
-      case Scalar scalar -> scalar.type() == Type.TEXT ? 1 : 0;
-      case Sequence list -> list.items().stream().mapToInt(RoundTripTest::texts).sum();
+      case Scalar scalar -> scalar.type() == Type.STRING ? 1 : 0;
+      case Sequence list -> list.items().stream().mapToInt(RoundTripTest::stringCount).sum();
       case Mapping mapping ->
-          mapping.fields().values().stream().mapToInt(RoundTripTest::texts).sum();
+          mapping.fields().values().stream().mapToInt(RoundTripTest::stringCount).sum();
     };
   }
 
-  /** The tree with dollar signs behind its text of a number. */
+  /** Returns the tree with dollar signs appended to the string at the given index. */
   private static Tree withDollars(Tree tree, int[] index) {
     return switch (tree) {
-      case Scalar scalar when scalar.type() == Type.TEXT && index[0]-- == 0 ->
+      case Scalar scalar when scalar.type() == Type.STRING && index[0]-- == 0 ->
           Scalar.text(scalar.position(), scalar.text() + "$$$${A}$$A");
       case Scalar scalar -> scalar;
       case Sequence list ->
@@ -168,14 +176,14 @@ class RoundTripTest {
   }
 
   @Test
-  void everyExampleComesBack() throws IOException {
+  void allExamplesRoundTrip() throws IOException {
     try (Stream<Path> files = Files.walk(EXAMPLES)) {
       List<Path> stacks = files.filter(file -> file.endsWith("stack.yml")).sorted().toList();
       assertThat(stacks).isNotEmpty();
       for (Path stack : stacks) {
         Source source = new Source(stack.toString(), Files.readString(stack));
         String directory = stack.resolveSibling("").toAbsolutePath().normalize().toString();
-        assertThat(comesBack(source, Inputs.none(), ReferencedFiles.onDisk(), directory))
+        assertThat(roundTrips(source, Inputs.none(), ReferencedFiles.onDisk(), directory))
             .as(source.name())
             .isTrue();
       }
@@ -183,15 +191,19 @@ class RoundTripTest {
   }
 
   @Test
-  void filesOfThePublicComeBack() {
-    Oracle oracle = Oracle.find().orElse(null);
-    assumeTrue(oracle != null, "no compose-oracle beside the project: nothing to read");
+  void oracleCorpusRoundTrips() {
+    ComposeOracle oracle = ComposeOracle.find().orElse(null);
+    assumeTrue(oracle != null, "compose-oracle corpus not found");
     for (String collection : List.of("probes", "real")) {
       List<Case> cases = oracle.cases(collection);
       long accepted =
           cases.stream()
-              .filter(
-                  each -> comesBack(each.source(), each.inputs(), each.inputs(), each.directory()))
+              .filter(testCase ->
+                  roundTrips(
+                      testCase.source(),
+                      testCase.inputs(),
+                      testCase.inputs(),
+                      testCase.directory()))
               .count();
       assertThat(accepted).isGreaterThan(cases.size() / 2);
     }

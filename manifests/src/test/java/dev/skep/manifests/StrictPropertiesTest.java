@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.skep.api.intent.Problem;
 import dev.skep.api.tree.Mapping;
 import dev.skep.api.tree.Scalar;
-import dev.skep.manifests.Oracle.Case;
-import dev.skep.manifests.normalise.FileContext;
-import dev.skep.manifests.normalise.NormalForm;
-import dev.skep.manifests.normalise.Normaliser;
+import dev.skep.manifests.ComposeOracle.Case;
+import dev.skep.manifests.normalize.CanonicalForm;
+import dev.skep.manifests.normalize.FileContext;
+import dev.skep.manifests.normalize.Normalizer;
 import dev.skep.manifests.support.Feature;
-import dev.skep.manifests.tree.Mode;
+import dev.skep.manifests.tree.ParseMode;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.ComposeVersion;
 import dev.skep.manifests.yaml.YamlReader;
@@ -20,116 +20,129 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What holds for every file, checked on those of the oracle and on random changes of them. */
+/** Property tests that run on the oracle corpus and on random mutations of its files. */
 class StrictPropertiesTest {
   private static final long SEED = 3_013;
-  private static final int CHANGED_TEXTS = 10_000;
-  private static final int CHANGED_TREES = 3_000;
+  private static final int TEXT_MUTATIONS = 10_000;
+  private static final int TREE_MUTATIONS = 3_000;
 
-  /** Real files are a hundred times as long as probes; a few of them do. */
+  /**
+   * Number of real-world stack files to mutate. A few are enough, because they are about a hundred
+   * times longer than the synthetic ones.
+   */
   private static final int REAL_FILES = 5;
 
   private static List<Case> cases() {
-    Oracle oracle = Oracle.find().orElse(null);
-    assumeTrue(oracle != null, "no compose-oracle beside the project: nothing to change");
+    ComposeOracle oracle = ComposeOracle.find().orElse(null);
+    assumeTrue(oracle != null, "compose-oracle corpus not found");
     List<Case> cases = new ArrayList<>(oracle.cases("probes"));
     cases.addAll(oracle.cases("real").subList(0, REAL_FILES));
-    cases.removeIf(each -> !each.accepted());
+    cases.removeIf(testCase -> !testCase.accepted());
     return cases;
   }
 
-  private static Mapping again(Case file, Mapping normal) {
+  private static Mapping normalizeAgain(Case file, Mapping normal) {
     Problems problems = new Problems();
     FileContext context =
         new FileContext(file.directory(), file.inputs()::lookup, file.inputs()::read);
-    Mapping expanded = new Normaliser(context, Mode.STRICT, problems).normalise(normal);
+    Mapping expanded = new Normalizer(context, ParseMode.STRICT, problems).normalize(normal);
     Mapping result =
-        new NormalForm(Mode.STRICT, problems).of(expanded, ComposeVersion.text(normal));
-    assertThat(problems.inOrder(List.of())).as(file.name()).allMatch(StrictPropertiesTest::warns);
+        new CanonicalForm(ParseMode.STRICT, problems).of(expanded, ComposeVersion.text(normal));
+    assertThat(problems.inSourceOrder(List.of()))
+        .as(file.name())
+        .allMatch(StrictPropertiesTest::isWarning);
     return result;
   }
 
-  private static boolean warns(Problem problem) {
+  private static boolean isWarning(Problem problem) {
     return problem.severity() == Problem.Severity.WARNING;
   }
 
   @Test
-  void theNormalFormOfANormalFormIsItself() {
-    Oracle oracle = Oracle.find().orElse(null);
-    assumeTrue(oracle != null, "no compose-oracle beside the project: nothing to normalise");
+  void normalizationIsIdempotent() {
+    ComposeOracle oracle = ComposeOracle.find().orElse(null);
+    assumeTrue(oracle != null, "compose-oracle corpus not found");
     for (String collection : List.of("real", "probes")) {
-      for (Case each : oracle.cases(collection)) {
-        Normalised once =
-            ManifestReader.normalise(
-                List.of(each.source()), each.inputs(), each.inputs(), each.strict());
-        if (once instanceof Normalised.Accepted accepted) {
-          Plain normal = Plain.of(accepted.file());
-          Plain twice = Plain.of(again(each, accepted.file()));
-          assertThat(normal.difference(twice)).as(each.name()).isEmpty();
+      for (Case testCase : oracle.cases(collection)) {
+        NormalizeResult once =
+            ManifestReader.normalize(
+                List.of(testCase.source()),
+                testCase.inputs(),
+                testCase.inputs(),
+                testCase.strictOptions());
+        if (once instanceof NormalizeResult.Accepted accepted) {
+          PlainTree normal = PlainTree.of(accepted.file());
+          PlainTree twice = PlainTree.of(normalizeAgain(testCase, accepted.file()));
+          assertThat(normal.difference(twice)).as(testCase.name()).isEmpty();
         }
       }
     }
   }
 
   @Test
-  void changedTextsGetAnAnswer() {
-    Mutations mutations = new Mutations(SEED);
+  void mutatedTextIsAcceptedOrRejectedWithPosition() {
+    Mutator mutator = new Mutator(SEED);
     List<Case> cases = cases();
     int accepted = 0;
-    for (int i = 0; i < CHANGED_TEXTS; i++) {
-      Case each = cases.get(i % cases.size());
-      accepted += answer(each, mutations.of(each.source().text())) ? 1 : 0;
+    for (int i = 0; i < TEXT_MUTATIONS; i++) {
+      Case testCase = cases.get(i % cases.size());
+      accepted += readAndCheck(testCase, mutator.mutate(testCase.source().text())) ? 1 : 0;
     }
     System.out.printf(
-        "changed texts: %d of %d accepted, the others refused with a place (seed %d)%n",
-        accepted, CHANGED_TEXTS, SEED);
-    assertThat(accepted).isBetween(CHANGED_TEXTS / 20, CHANGED_TEXTS);
+        "mutated text: %d of %d accepted, the rest rejected with a position (seed %d)%n",
+        accepted, TEXT_MUTATIONS, SEED);
+    assertThat(accepted).isBetween(TEXT_MUTATIONS / 20, TEXT_MUTATIONS);
   }
 
   @Test
-  void whatTheSchemaAcceptsIsConvertedOrRefusedWithAPlace() {
-    Mutations mutations = new Mutations(SEED);
+  void mutatedTreeIsConvertedOrRejectedWithPosition() {
+    Mutator mutator = new Mutator(SEED);
     List<Case> cases = cases();
     int accepted = 0;
-    for (int i = 0; i < CHANGED_TREES; i++) {
-      Case each = cases.get(i % cases.size());
+    for (int i = 0; i < TREE_MUTATIONS; i++) {
+      Case testCase = cases.get(i % cases.size());
       Mapping tree =
           new YamlReader(new Problems())
-              .read(each.name(), each.source().text())
+              .read(testCase.name(), testCase.source().text())
               .orElse(Mapping.empty(dev.skep.api.tree.Position.startOf("")));
       Mapping mutated =
-          mutations.of(tree).with("version", Scalar.text(tree.position(), "3." + i % 14));
+          mutator.mutate(tree).with("version", Scalar.text(tree.position(), "3." + i % 14));
       String text = YamlWriter.write(mutated);
-      accepted += answer(each, text) ? 1 : 0;
+      accepted += readAndCheck(testCase, text) ? 1 : 0;
     }
     System.out.printf(
-        "changed trees: %d of %d accepted, the others refused with a place (seed %d)%n",
-        accepted, CHANGED_TREES, SEED);
-    assertThat(accepted).isBetween(CHANGED_TREES / 10, CHANGED_TREES);
+        "mutated trees: %d of %d accepted, the rest rejected with a position (seed %d)%n",
+        accepted, TREE_MUTATIONS, SEED);
+    assertThat(accepted).isBetween(TREE_MUTATIONS / 10, TREE_MUTATIONS);
   }
 
-  /** Reads a text by both rules, some of them as requests, too; whether it is accepted strictly. */
-  private static boolean answer(Case file, String text) {
+  /**
+   * Reads the text in both default and strict mode, and converts some inputs to requests in default
+   * mode as well. Returns whether strict mode accepts the text.
+   */
+  private static boolean readAndCheck(Case file, String text) {
     List<Source> sources = List.of(new Source("f.yml", text));
-    Options lenient = new Options("s", file.directory(), Feature.ALL);
+    ReadOptions lenient = new ReadOptions("s", file.directory(), Feature.ALL);
     try {
-      placed(ManifestReader.read(sources, file.inputs(), file.inputs(), lenient).problems());
+      assertHavePositions(
+          ManifestReader.read(sources, file.inputs(), file.inputs(), lenient).problems());
       if (file.name().length() % 4 == 0) {
-        placed(ManifestReader.requests(sources, file.inputs(), file.inputs(), lenient).problems());
+        assertHavePositions(
+            ManifestReader.requests(sources, file.inputs(), file.inputs(), lenient).problems());
       }
-      Normalised strict =
-          ManifestReader.requests(sources, file.inputs(), file.inputs(), file.strict());
-      placed(strict.problems());
-      boolean refused = strict instanceof Normalised.Refused;
-      assertThat(strict.problems().stream().anyMatch(problem -> !warns(problem)))
-          .isEqualTo(refused);
-      return !refused;
+      NormalizeResult strict =
+          ManifestReader.requests(sources, file.inputs(), file.inputs(), file.strictOptions());
+      assertHavePositions(strict.problems());
+      boolean rejected = strict instanceof NormalizeResult.Rejected;
+      assertThat(strict.problems().stream().anyMatch(problem -> !isWarning(problem)))
+          .isEqualTo(rejected);
+      return !rejected;
     } catch (RuntimeException | StackOverflowError e) {
-      throw new AssertionError("no answer for:\n" + text, e);
+      throw new AssertionError("reader threw an exception for:\n" + text, e);
     }
   }
 
-  private static void placed(List<Problem> problems) {
+  private static void assertHavePositions(List<Problem> problems) {
     assertThat(problems).allMatch(problem -> problem.line() > 0 && problem.column() > 0);
   }
 }

@@ -17,15 +17,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stack in the form in which the docker CLI sends it, as maps, with everything that says nothing
- * left out, so that two of them can be compared.
+ * Converts a stack to the JSON structure that the Docker CLI sends. Empty and zero values are
+ * omitted so that two stacks can be compared.
  */
 final class SwarmJson {
   /**
-   * Identifiers that a manager gives; what the model says of a file and swarm of its object, which
-   * is compared there; and what the docker CLI does not send.
+   * Fields that exist on only one side of the comparison: IDs that a manager assigns, the template
+   * driver (which skep stores on the file reference and which is compared on the secret or config
+   * instead), and fields that the Docker CLI does not send.
    */
-  private static final Set<String> ONE_SIDED =
+  private static final Set<String> IGNORED_FIELDS =
       Set.of("SecretID", "ConfigID", "TemplateDriver", "DependsOn");
 
   private SwarmJson() {}
@@ -44,13 +45,16 @@ final class SwarmJson {
     return clean(json);
   }
 
-  /** The recorded form, with swarm's defaults where the docker CLI leaves them to the manager. */
+  /**
+   * Returns the recorded requests with Swarm's defaults filled in for the fields that the Docker
+   * CLI leaves to the manager.
+   */
   static Map<String, Object> expected(Map<String, Object> recorded) {
     Map<String, Object> json = new TreeMap<>();
     Map<String, Object> services = new TreeMap<>();
     for (Object service : (List<?>) recorded.getOrDefault("services", List.of())) {
       Map<String, Object> copy = mutable(service);
-      withDefaults(copy);
+      applyDefaults(copy);
       services.put((String) copy.get("Name"), copy);
     }
     json.put("services", services);
@@ -70,14 +74,17 @@ final class SwarmJson {
     return network;
   }
 
-  /** What a manager makes of what the docker CLI leaves out, from swarm's own defaults. */
-  private static void withDefaults(Map<String, Object> service) {
+  /** Fills in the defaults that a Swarm manager applies to fields that the Docker CLI omits. */
+  private static void applyDefaults(Map<String, Object> service) {
     Map<String, Object> mode = mutable(service.get("Mode"));
-    mode.computeIfPresent("Replicated", (_, it) -> or(it, Map.of("Replicas", 1)));
     mode.computeIfPresent(
-        "ReplicatedJob", (_, it) -> or(it, Map.of("MaxConcurrent", 1, "TotalCompletions", 1)));
-    // Without its settings a mode says something, too.
-    mode.replaceAll((_, it) -> text(cleaned(it)));
+        "Replicated", (_, settings) -> withFallbacks(settings, Map.of("Replicas", 1)));
+    mode.computeIfPresent(
+        "ReplicatedJob",
+        (_, settings) ->
+            withFallbacks(settings, Map.of("MaxConcurrent", 1, "TotalCompletions", 1)));
+    // Convert the mode to a string so that a mode without settings is not dropped as empty.
+    mode.replaceAll((_, settings) -> text(withoutEmptyValues(settings)));
     service.put("Mode", mode);
     boolean job = mode.containsKey("ReplicatedJob") || mode.containsKey("GlobalJob");
     for (String policy : List.of("UpdateConfig", "RollbackConfig")) {
@@ -92,28 +99,32 @@ final class SwarmJson {
               5_000_000_000L,
               "Order",
               "stop-first");
-      service.put(policy, job ? Map.of() : or(service.get(policy), defaults));
+      service.put(policy, job ? Map.of() : withFallbacks(service.get(policy), defaults));
     }
     Map<String, Object> task = mutable(service.get("TaskTemplate"));
     task.put("Runtime", "container");
     task.put(
         "RestartPolicy",
-        or(task.get("RestartPolicy"), Map.of("Condition", "any", "Delay", 5_000_000_000L)));
-    task.put("ContainerSpec", or(task.get("ContainerSpec"), Map.of("Isolation", "default")));
+        withFallbacks(
+            task.get("RestartPolicy"), Map.of("Condition", "any", "Delay", 5_000_000_000L)));
+    task.put(
+        "ContainerSpec", withFallbacks(task.get("ContainerSpec"), Map.of("Isolation", "default")));
     service.put("TaskTemplate", task);
-    Map<String, Object> endpoint = or(service.get("EndpointSpec"), Map.of("Mode", "vip"));
+    Map<String, Object> endpoint =
+        withFallbacks(service.get("EndpointSpec"), Map.of("Mode", "vip"));
     endpoint.put(
         "Ports",
         list(endpoint.get("Ports")).stream()
-            .map(port -> or(port, Map.of("Protocol", "tcp", "PublishMode", "ingress")))
+            .map(port -> withFallbacks(port, Map.of("Protocol", "tcp", "PublishMode", "ingress")))
             .toList());
     service.put("EndpointSpec", endpoint);
   }
 
-  /** The values with others where they say nothing. */
-  private static Map<String, Object> or(@Nullable Object values, Map<String, Object> otherwise) {
+  /** Returns the values, with missing or empty entries taken from the given defaults. */
+  private static Map<String, Object> withFallbacks(
+      @Nullable Object values, Map<String, Object> fallbacks) {
     Map<String, Object> result = mutable(values);
-    otherwise.forEach((key, value) -> {
+    fallbacks.forEach((key, value) -> {
       if (!result.containsKey(key) || result.get(key).equals("")) {
         result.put(key, value);
       }
@@ -125,11 +136,11 @@ final class SwarmJson {
     return value instanceof List<?> list ? list : List.of();
   }
 
-  /** As the product writes it. */
+  /** Serializes a service with the production codec. */
   private static Map<String, Object> service(ServiceSpec service) {
-    Map<String, Object> json = mutable(Plain.of(ServiceCodec.write(service)).value());
+    Map<String, Object> json = mutable(PlainTree.of(ServiceCodec.write(service)).value());
     Map<String, Object> mode = mutable(json.get("Mode"));
-    mode.replaceAll((_, it) -> text(cleaned(it)));
+    mode.replaceAll((_, settings) -> text(withoutEmptyValues(settings)));
     json.put("Mode", mode);
     return json;
   }
@@ -150,7 +161,10 @@ final class SwarmJson {
     return json;
   }
 
-  /** Ours says of each file that it is a template; swarm says so of the object. */
+  /**
+   * Returns the template driver by secret or config name. skep stores it on each file reference,
+   * whereas Swarm stores it on the secret or config.
+   */
   private static Map<String, String> templates(
       DesiredStack stack, Function<ContainerSpec, List<FileReference>> files) {
     Map<String, String> drivers = new TreeMap<>();
@@ -199,31 +213,31 @@ final class SwarmJson {
   }
 
   private static Map<String, Object> clean(Map<String, Object> map) {
-    return mutable(cleaned(map));
+    return mutable(withoutEmptyValues(map));
   }
 
-  /** Without what says nothing: nulls, empty texts and collections, false, zero. */
-  private static Object cleaned(@Nullable Object value) {
+  /** Removes nulls, empty strings, empty collections, false and zero. */
+  private static Object withoutEmptyValues(@Nullable Object value) {
     return switch (value) {
       case null -> "";
       case Map<?, ?> map -> {
         Map<String, Object> result = new TreeMap<>();
-        map.forEach((key, inner) -> result.put((String) key, cleaned(inner)));
-        result.keySet().removeAll(ONE_SIDED);
+        map.forEach((key, inner) -> result.put((String) key, withoutEmptyValues(inner)));
+        result.keySet().removeAll(IGNORED_FIELDS);
         result
             .values()
             .removeIf(
                 inner -> inner.equals("") || inner.equals(Map.of()) || inner.equals(List.of()));
         yield result;
       }
-      case List<?> list -> list.stream().map(SwarmJson::cleaned).toList();
+      case List<?> list -> list.stream().map(SwarmJson::withoutEmptyValues).toList();
       case Boolean flag -> flag ? "true" : "";
       case Number number -> number(new BigDecimal(number.toString()));
       default -> text(value);
     };
   }
 
-  /** Swarm keeps ratios in 32 bits. */
+  /** Formats a number. Fractions are rounded to a float, because Swarm stores ratios in 32 bits. */
   private static String number(BigDecimal number) {
     if (number.signum() == 0) {
       return "";

@@ -1,4 +1,4 @@
-/** Tests of reading manifests as a whole; each stage has its own beside it. */
+/** End-to-end tests of manifest reading. The tests of each stage are in that stage's package. */
 @NullMarked
 package dev.skep.manifests;
 

@@ -4,56 +4,63 @@ import dev.skep.api.session.NodeNetworks;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The kernel's side of a node's networks. Level-triggered: each call compares everything the kernel
- * has with everything it should have and repairs the difference, whoever made it.
+ * Configures a node's networks in the kernel. Reconciliation is level-triggered: each call compares
+ * the complete kernel state with the desired state and repairs any difference, regardless of its
+ * cause.
  */
 public interface DataPlane extends AutoCloseable {
   /**
-   * Brings the kernel level with what the node shall have.
+   * Brings the kernel in sync with the node's desired networks. If the returned stage fails, the
+   * caller should retry.
    *
-   * @return completes with the difference that was repaired once the kernel has that. Fails with a
-   *     {@link PartlyLevelException} if all is level but for some networks, and with another one if
-   *     nothing can be said; it is then to be called again
+   * @return a stage that completes with the repaired drift when the kernel is in sync. It fails
+   *     with a {@link PartialSyncException} if only some networks could not be configured, and with
+   *     any other exception if the kernel state is unknown.
    */
-  CompletionStage<Drift> reconcile(NodeNetworks wanted);
+  CompletionStage<Drift> reconcile(NodeNetworks desired);
 
   /**
-   * Names stand for what an earlier process was told, until the first {@link #reconcile}:
-   * containers ask for them all the time. The kernel has its part still, and is left alone.
+   * Serves DNS from the networks cached by the previous daemon process until the first {@link
+   * #reconcile}. This avoids a DNS outage for running containers. The existing kernel configuration
+   * is not modified.
    */
-  default void recall(NodeNetworks told) {}
+  default void restore(NodeNetworks networks) {}
 
   /**
-   * Whether something is left out because others on this node have it, such as a published port.
-   * When a container ends, it is worth another {@link #reconcile}.
+   * Returns whether part of the configuration was skipped because a resource, such as a published
+   * port, is in use on this node. If so, the caller should {@link #reconcile} again when a
+   * container exits.
    */
-  default boolean isHeldUp() {
+  default boolean hasResourceConflict() {
     return false;
   }
 
-  /** Stops repairing; what the kernel has stays as it is, so that tasks keep their network. */
+  /**
+   * Stops reconciling. The kernel configuration is left in place so that running tasks stay
+   * connected.
+   */
   @Override
   void close();
 
   /**
-   * What a reconciliation found and repaired; exported as a metric.
+   * The number of differences that a reconciliation pass found and repaired. Exported as a metric.
    *
-   * @param links devices, namespaces and addresses
-   * @param neighbours forwarding and neighbour entries
-   * @param virtualServices virtual addresses, ports and their backends
+   * @param links the number of repaired devices, namespaces and addresses
+   * @param neighbors the number of repaired forwarding and neighbor entries
+   * @param virtualServices the number of repaired virtual IPs, ports and backends
    */
-  record Drift(int links, int neighbours, int virtualServices) {
-    /** The sum of two drifts. */
+  record Drift(int links, int neighbors, int virtualServices) {
+    /** Returns the sum of these drift counts and the given ones. */
     public Drift plus(Drift other) {
       return new Drift(
           links + other.links,
-          neighbours + other.neighbours,
+          neighbors + other.neighbors,
           virtualServices + other.virtualServices);
     }
 
-    /** Whether the kernel was level already. */
-    public boolean isLevel() {
-      return links + neighbours + virtualServices == 0;
+    /** Returns whether the kernel was already in sync. */
+    public boolean isInSync() {
+      return links + neighbors + virtualServices == 0;
     }
   }
 }

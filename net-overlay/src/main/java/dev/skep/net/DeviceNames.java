@@ -5,41 +5,48 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What the parts of a network are called on each node. They follow from the network's VNI (1 to
- * 16777215), so whoever looks at the kernel knows whose they are; a name has at most 15 bytes
- * (IFNAMSIZ of linux/if.h).
+ * Names of the network devices that implement an overlay network on each node. Each name contains
+ * the network's VNI (1 to 16777215), so a device can be mapped back to its network. Device names
+ * are limited to 15 bytes (IFNAMSIZ in linux/if.h).
  */
 public final class DeviceNames {
-  private static final Pattern OWN = Pattern.compile("skep-(?:vx|lb|in)(\\d{1,8})");
+  private static final Pattern MANAGED_DEVICE = Pattern.compile("skep-(?:vx|lb|in)(\\d{1,8})");
 
   private DeviceNames() {}
 
   /**
-   * The bridge to which the network's containers are connected. The Docker Engine makes it, if the
-   * network's option {@code com.docker.network.bridge.name} says so.
+   * Returns the name of the bridge that the network's containers are attached to. The Docker Engine
+   * creates the bridge with the name set in the network option {@code
+   * com.docker.network.bridge.name}.
    */
   public static String bridge(int vni) {
     return "skep" + vni;
   }
 
-  /** The VXLAN device, by which the bridge reaches other nodes. */
+  /** Returns the name of the VXLAN device that connects the bridge to other nodes. */
   public static String tunnel(int vni) {
     return "skep-vx" + vni;
   }
 
-  /** The bridge's port for the balancer of virtual addresses, which has a namespace of its own. */
-  public static String balancer(int vni) {
+  /** Returns the name of the bridge port that connects to the load balancer namespace. */
+  public static String loadBalancer(int vni) {
     return "skep-lb" + vni;
   }
 
-  /** The node's own way to the balancer, for published ports. */
+  /**
+   * Returns the name of the device that carries published-port traffic from the host to the load
+   * balancer.
+   */
   public static String ingress(int vni) {
     return "skep-in" + vni;
   }
 
-  /** Whose part a device is; empty for a bridge, and for what {@link DataPlane} did not make. */
-  public static OptionalInt owner(String device) {
-    Matcher name = OWN.matcher(device);
+  /**
+   * Returns the VNI of the network that a device belongs to. The result is empty for bridges and
+   * for devices that {@link DataPlane} did not create.
+   */
+  public static OptionalInt parseVni(String device) {
+    Matcher name = MANAGED_DEVICE.matcher(device);
     return name.matches() ? OptionalInt.of(Integer.parseInt(name.group(1))) : OptionalInt.empty();
   }
 }

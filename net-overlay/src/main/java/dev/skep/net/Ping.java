@@ -11,61 +11,62 @@ import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Finds out which hosts are there, by ICMP's echo (RFC 792). */
+/** Checks whether hosts are reachable by sending ICMP echo requests (RFC 792). */
 public final class Ping {
   private static final int TIMEOUT_MILLIS = 1000;
 
-  /** One packet may be lost. */
-  private static final int TRIES = 2;
+  /** Number of ping attempts per host, so that a single lost packet is tolerated. */
+  private static final int MAX_ATTEMPTS = 2;
 
-  private static final int AT_A_TIME = 32;
+  private static final int MAX_CONCURRENCY = 32;
 
   private Ping() {}
 
   /**
-   * Those of some hosts, addresses or names, that answer one of two packets within a second each.
-   * Blocks; 32 are asked at a time.
+   * Returns the hosts, given as addresses or hostnames, that reply to a ping. Each host gets two
+   * attempts with a one-second timeout. This method blocks, and pings up to 32 hosts concurrently.
    */
-  public static Set<String> answering(Set<String> hosts) {
-    // The calls below keep their threads busy, virtual ones as well.
-    try (ExecutorService threads =
+  public static Set<String> findReachable(Set<String> hosts) {
+    // Use platform threads, because these blocking calls would pin virtual threads to their
+    // carriers.
+    try (ExecutorService executor =
         Executors.newFixedThreadPool(
-            Math.clamp(hosts.size(), 1, AT_A_TIME),
+            Math.clamp(hosts.size(), 1, MAX_CONCURRENCY),
             Thread.ofPlatform().name("skep-ping-", 0).daemon().factory())) {
-      Map<String, Future<Boolean>> asked =
+      Map<String, Future<Boolean>> probes =
           hosts.stream()
               .collect(
                   Collectors.toMap(
-                      Function.identity(), host -> threads.submit(() -> answers(host))));
-      threads.shutdown();
-      return asked.entrySet().stream()
-          .filter(host -> isTrue(host.getValue()))
+                      Function.identity(), host -> executor.submit(() -> isReachable(host))));
+      executor.shutdown();
+      return probes.entrySet().stream()
+          .filter(host -> awaitResult(host.getValue()))
           .map(Map.Entry::getKey)
           .collect(Collectors.toSet());
     }
   }
 
-  private static boolean isTrue(Future<Boolean> answer) {
+  private static boolean awaitResult(Future<Boolean> result) {
     try {
-      return answer.get();
+      return result.get();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
     } catch (ExecutionException e) {
-      throw new IllegalStateException("a fault in a ping", e);
+      throw new IllegalStateException("unexpected error while pinging a host", e);
     }
   }
 
-  private static boolean answers(String host) {
+  private static boolean isReachable(String host) {
     try {
       InetAddress address = InetAddress.getByName(host);
-      for (int i = 0; i < TRIES; i++) {
+      for (int i = 0; i < MAX_ATTEMPTS; i++) {
         if (address.isReachable(TIMEOUT_MILLIS)) {
           return true;
         }
       }
     } catch (IOException e) {
-      // No such name, or no way there.
+      // The hostname does not resolve, or there is no route to the host.
     }
     return false;
   }

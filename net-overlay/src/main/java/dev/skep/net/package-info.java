@@ -1,11 +1,11 @@
 /**
- * Keeps a node's network level with the cluster's state: the VXLAN mesh between hosts, the virtual
- * addresses of services, the published ports and the names.
+ * Keeps a node's network configuration in sync with the cluster state: the VXLAN tunnels between
+ * hosts, service virtual IPs, published ports and DNS.
  *
- * <p>The contract: {@link dev.skep.net.DataPlane} takes the {@link
- * dev.skep.api.session.NodeNetworks} that the node shall have and answers once the kernel has them.
- * What always holds: it compares and repairs, over and over; it never remembers what it did, and it
- * never changes what it did not make.
+ * <p>{@link dev.skep.net.DataPlane} takes the desired {@link dev.skep.api.session.NodeNetworks} and
+ * completes when the kernel matches them. Each reconciliation compares the actual state with the
+ * desired state and repairs the differences. The data plane keeps no record of earlier changes, and
+ * never modifies objects that it did not create.
  */
 @NullMarked
 package dev.skep.net;

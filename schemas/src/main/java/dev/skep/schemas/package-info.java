@@ -1,17 +1,16 @@
 /**
- * JSON Schemas for the files that users write, so that editors complete and check them.
+ * JSON Schemas for manifests and stack files, for completion and validation in editors.
  *
- * <p>What always holds: no schema here is written by hand. All follow from the shapes that the
- * reader of manifests validates with, and a test of the reader holds the two together. The schema
- * of stack files is for editors: it accepts every file that skep accepts, and may accept more,
- * since a schema sees neither variables nor versions nor what one part of a file says of another.
- * Those of Compose versions hold a file whose variables have been put in, and their verdict is that
- * of the official schemas.
+ * <p>All schemas are generated from the definitions that the manifest parser validates against, and
+ * a parser test keeps them in sync. The stack file schema is designed for editors. It accepts every
+ * file that skep accepts and may accept more, because a JSON Schema cannot account for variables,
+ * versions or cross-references. The schemas for individual Compose versions apply to a file after
+ * interpolation and give the same results as the official schemas.
  *
- * <p>Stack files have one, each of skep's own kinds has one, and {@code manifest.schema.json}
- * chooses between them by what a document says of itself.
+ * <p>There is one schema for stack files and one for each of skep's own kinds. {@code
+ * manifest.schema.json} selects among them based on the kind that a document declares.
  *
- * <p>An editor with the YAML language server takes one from a first line such as {@code #
+ * <p>Editors that use the YAML language server select a schema from a first line such as {@code #
  * yaml-language-server: $schema=stack-file.schema.json}.
  */
 @NullMarked

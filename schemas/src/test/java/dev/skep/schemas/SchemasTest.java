@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class SchemasTest {
   @Test
-  void theSchemaOfStackFilesIsThere() {
+  void loadsStackFileSchema() {
     assertThat(Schemas.stackFile()).startsWith("{").contains("\"services\"").endsWith("}\n");
   }
 }

@@ -19,7 +19,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Who may use whom. What a layer may use is the whole list: anything else fails here. */
+/**
+ * Enforces the dependency rules between layers. Each layer may depend only on the packages that are
+ * listed for it.
+ */
 class LayeringTest {
   private static final JavaClasses SKEP =
       new ClassFileImporter()
@@ -27,14 +30,14 @@ class LayeringTest {
           .withImportOption(location -> !location.contains("-tests.jar"))
           .importPackages("dev.skep");
 
-  private static void mayUse(String layer, String... allowed) {
+  private static void assertDependsOnlyOn(String layer, String... allowed) {
     String[] packages = new String[allowed.length + 5];
     System.arraycopy(allowed, 0, packages, 0, allowed.length);
     packages[allowed.length] = layer + "..";
     packages[allowed.length + 1] = "java..";
     packages[allowed.length + 2] = "org.jspecify.annotations..";
     packages[allowed.length + 3] = "javax.net.ssl..";
-    // Annotations for the compiler.
+    // These annotations are only used at compile time.
     packages[allowed.length + 4] = "io.soabase.recordbuilder.core..";
     classes()
         .that()
@@ -42,18 +45,20 @@ class LayeringTest {
         .should()
         .onlyDependOnClassesThat(
             JavaClass.Predicates.resideInAnyPackage(packages)
-                .or(DescribedPredicate.describe("arrays of primitives", LayeringTest::primitive)))
+                .or(
+                    DescribedPredicate.describe(
+                        "arrays of primitives", LayeringTest::isPrimitiveOrPrimitiveArray)))
         .allowEmptyShould(true)
         .check(SKEP);
   }
 
-  private static boolean primitive(JavaClass type) {
+  private static boolean isPrimitiveOrPrimitiveArray(JavaClass type) {
     return type.getBaseComponentType().isPrimitive();
   }
 
   @Test
-  void apiUsesJacksonAndPersistentMaps() {
-    mayUse(
+  void apiDependsOnlyOnJacksonAndVavr() {
+    assertDependsOnlyOn(
         "dev.skep.api",
         "com.fasterxml.jackson.annotation..",
         "tools.jackson..",
@@ -62,8 +67,8 @@ class LayeringTest {
   }
 
   @Test
-  void manifestsUseTheApiAndYaml() {
-    mayUse(
+  void manifestsDependOnlyOnApiAndYamlLibraries() {
+    assertDependsOnlyOn(
         "dev.skep.manifests",
         "dev.skep.api..",
         "dev.skep.schemas..",
@@ -73,17 +78,17 @@ class LayeringTest {
   }
 
   @Test
-  void controllersUseTheApiOnly() {
-    mayUse("dev.skep.controllers", "dev.skep.api..");
+  void controllersDependOnlyOnApi() {
+    assertDependsOnlyOn("dev.skep.controllers", "dev.skep.api..");
   }
 
   @Test
-  void admissionUsesTheApiAndTheControllersAndTheseNeverAdmission() {
-    mayUse("dev.skep.admission", "dev.skep.api..", "dev.skep.controllers..");
+  void admissionDependsOnlyOnApiAndControllers() {
+    assertDependsOnlyOn("dev.skep.admission", "dev.skep.api..", "dev.skep.controllers..");
   }
 
   @Test
-  void admissionAndControllersKnowNoThreadNoClockAndNoChance() {
+  void admissionAndControllersUseNoThreadsClocksOrRandomness() {
     noClasses()
         .that()
         .resideInAnyPackage("dev.skep.admission..", "dev.skep.controllers..")
@@ -107,18 +112,19 @@ class LayeringTest {
   }
 
   @Test
-  void storeUsesAtomixAndNetty() {
-    mayUse("dev.skep.store", "dev.skep.api..", "io.atomix..", "io.netty..", "org.slf4j..");
+  void storeDependsOnlyOnApiAtomixAndNetty() {
+    assertDependsOnlyOn(
+        "dev.skep.store", "dev.skep.api..", "io.atomix..", "io.netty..", "org.slf4j..");
   }
 
   @Test
-  void networkUsesNetty() {
-    mayUse("dev.skep.net", "dev.skep.api..", "io.netty..", "org.slf4j..");
+  void netDependsOnlyOnApiAndNetty() {
+    assertDependsOnlyOn("dev.skep.net", "dev.skep.api..", "io.netty..", "org.slf4j..");
   }
 
   @Test
-  void agentUsesTheNetworkAndTheEngine() {
-    mayUse(
+  void agentDependsOnlyOnApiNetAndDockerClient() {
+    assertDependsOnlyOn(
         "dev.skep.agent",
         "dev.skep.api..",
         "dev.skep.net..",
@@ -128,8 +134,8 @@ class LayeringTest {
   }
 
   @Test
-  void commandLineUsesTheApiAndManifests() {
-    mayUse(
+  void cliDependsOnlyOnApiAndManifests() {
+    assertDependsOnlyOn(
         "dev.skep.cli",
         "dev.skep.api..",
         "dev.skep.manifests..",
@@ -138,13 +144,13 @@ class LayeringTest {
   }
 
   @Test
-  void testBedUsesNothing() {
-    mayUse("dev.skep.testbed");
+  void testBedHasNoDependencies() {
+    assertDependsOnlyOn("dev.skep.testbed");
   }
 
   @Test
-  void serverComposesEverythingAndNobodyUsesIt() {
-    mayUse(
+  void serverMayUseAllModulesAndNoModuleDependsOnIt() {
+    assertDependsOnlyOn(
         "dev.skep.server",
         "dev.skep..",
         "io.vertx..",
@@ -168,22 +174,26 @@ class LayeringTest {
   }
 
   @Test
-  void noPackagesDependOnEachOtherInACircle() {
+  void packagesHaveNoDependencyCycles() {
     slices().matching("dev.skep.(**)").should().beFreeOfCycles().check(SKEP);
   }
 
   @Test
-  void noFoldersOfOneModuleDependOnEachOtherInACircle() {
+  void topLevelPackagesOfModulesHaveNoDependencyCycles() {
     slices().matching("dev.skep.(*).(*)..").should().beFreeOfCycles().check(SKEP);
   }
 
-  /** Who reads a name shall not have to look at the imports; letter case tells nothing apart. */
+  /**
+   * Type names must be unique, ignoring case, so that readers can identify a type without checking
+   * the imports.
+   */
   @Test
-  void noTwoTypesShareAName() {
-    Map<String, List<String>> bearers =
+  void topLevelTypeNamesAreUnique() {
+    Map<String, List<String>> typesByName =
         SKEP.stream()
             .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
-            // Of these only their records are named.
+            // Generated builders are excluded because the code refers to them only through their
+            // records.
             .filter(type ->
                 !type.isAnnotatedWith("io.soabase.recordbuilder.core.RecordBuilderGenerated"))
             .collect(
@@ -191,7 +201,7 @@ class LayeringTest {
                     type -> type.getSimpleName().toLowerCase(Locale.ROOT),
                     TreeMap::new,
                     Collectors.mapping(JavaClass::getName, Collectors.toList())));
-    bearers.values().removeIf(types -> types.size() == 1);
-    assertThat(bearers).isEmpty();
+    typesByName.values().removeIf(types -> types.size() == 1);
+    assertThat(typesByName).isEmpty();
   }
 }

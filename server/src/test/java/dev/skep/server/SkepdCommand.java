@@ -13,9 +13,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Starts a skepd of its own process from the class path of the tests. */
+/** Builds the command that starts skepd as a separate process from the test class path. */
 public final class SkepdCommand {
-  private static final List<String> OPTIONS =
+  private static final List<String> JVM_OPTIONS =
       List.of(
           "-XX:+UseSerialGC",
           "-XX:TieredStopAtLevel=1",
@@ -25,39 +25,42 @@ public final class SkepdCommand {
           "--enable-native-access=ALL-UNNAMED",
           "--sun-misc-unsafe-memory-access=allow");
 
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(2);
 
   private SkepdCommand() {}
 
   /**
-   * The command; skepd's flags are to be added. Benchmarks name a distribution's folder in {@code
-   * skep.dist}, to measure what is released.
+   * Returns the command line, to which the caller appends skepd's flags. Benchmarks set {@code
+   * skep.dist} to the directory of a distribution so that they measure the released build.
    */
-  public static List<String> words() {
+  public static List<String> commandLine() {
     String distribution = System.getProperty("skep.dist", "");
     if (!distribution.isEmpty()) {
       return List.of(Path.of(distribution, "bin", "skepd").toAbsolutePath().toString());
     }
-    return AotCache.ofModule()
+    return AotCache.forCurrentModule()
         .command(
-            OPTIONS, System.getProperty("java.class.path"), Skepd.class, SkepdCommand::rehearse);
+            JVM_OPTIONS,
+            System.getProperty("java.class.path"),
+            Skepd.class,
+            SkepdCommand::runTraining);
   }
 
-  private static void rehearse(List<String> command) throws IOException, InterruptedException {
-    Path directory = Files.createTempDirectory("skepd-rehearsal");
+  private static void runTraining(List<String> command) throws IOException, InterruptedException {
+    Path directory = Files.createTempDirectory("skepd-training");
     Path socket = directory.resolve("s");
     File log = directory.resolve("log").toFile();
-    List<String> words = new ArrayList<>(command);
-    words.addAll(List.of("--runtime", "simulated", "--data-dir", directory + "/data"));
-    words.addAll(List.of("--socket", socket.toString()));
-    words.addAll(List.of("--listen-addr", "127.0.0.1:0", "--raft-addr", "127.0.0.1:0"));
+    List<String> arguments = new ArrayList<>(command);
+    arguments.addAll(List.of("--runtime", "simulated", "--data-dir", directory + "/data"));
+    arguments.addAll(List.of("--socket", socket.toString()));
+    arguments.addAll(List.of("--listen-addr", "127.0.0.1:0", "--raft-addr", "127.0.0.1:0"));
     Process daemon =
-        new ProcessBuilder(words).redirectErrorStream(true).redirectOutput(log).start();
+        new ProcessBuilder(arguments).redirectErrorStream(true).redirectOutput(log).start();
     try {
-      CommandLine skep = new CommandLine(directory, Map.of("SKEP_SOCKET", socket.toString()));
-      // The socket is there a moment before it takes connections.
-      if (!Wait.until(PATIENCE, () -> skep.run("info").succeeded() || !daemon.isAlive())) {
-        throw new AssertionError("skepd does not serve: " + Files.readString(log.toPath()));
+      InProcessCli skep = new InProcessCli(directory, Map.of("SKEP_SOCKET", socket.toString()));
+      // The socket file exists briefly before the daemon accepts connections.
+      if (!Wait.until(STARTUP_TIMEOUT, () -> skep.run("info").succeeded() || !daemon.isAlive())) {
+        throw new AssertionError("skepd did not become ready: " + Files.readString(log.toPath()));
       }
       skep.run("swarm", "init", "--advertise-addr", "127.0.0.1").orThrow();
       skep.run("service", "create", "--name", "web", "--replicas", "2", "web:1").orThrow();

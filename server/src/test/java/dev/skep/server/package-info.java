@@ -1,4 +1,4 @@
-/** Tests that hold the house together: layering, and clusters of real processes. */
+/** Project-wide layering tests, and helpers for tests that run real skepd processes. */
 @NullMarked
 package dev.skep.server;
 

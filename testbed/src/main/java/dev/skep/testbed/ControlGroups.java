@@ -1,6 +1,6 @@
 package dev.skep.testbed;
 
-import dev.skep.testbed.process.BedException;
+import dev.skep.testbed.process.TestBedException;
 import dev.skep.testbed.process.Wait;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,51 +11,49 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The directories that containers of a bed leave below /sys/fs/cgroup, in either version of that
- * interface.
+ * Removes the cgroup directories that a test bed's containers leave under /sys/fs/cgroup. Supports
+ * cgroup v1 and v2.
  */
 final class ControlGroups {
   private static final Path ROOT = Path.of("/sys/fs/cgroup");
 
-  /** A group stays busy for moments after its last process was killed. */
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  /** Timeout for removing a cgroup, which stays busy briefly after its last process is killed. */
+  private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(5);
 
   private ControlGroups() {}
 
   /**
-   * Removes the groups below the given name, which must have no living processes.
+   * Removes the named cgroup and its descendants, which must not contain any running processes.
    *
-   * @param name relative to the root of each hierarchy: "skep0" or "skep0/node-1"
+   * @param name the path relative to the root of each hierarchy, such as "skep0" or "skep0/node-1"
    */
   static void remove(String name) {
     for (Path tree : existing(name)) {
-      if (!Wait.until(PATIENCE, () -> removed(tree))) {
-        throw new BedException(
-            "the control group %s is still in use: see its cgroup.procs".formatted(tree));
+      if (!Wait.until(REMOVAL_TIMEOUT, () -> tryRemove(tree))) {
+        throw new TestBedException(
+            "cgroup %s is still in use; see its cgroup.procs file".formatted(tree));
       }
     }
   }
 
-  /**
-   * Where a group of this name exists: once in version 2, once for each controller in version 1.
-   */
+  /** Returns the directories of the named cgroup: one in cgroup v2, or one per controller in v1. */
   static List<Path> existing(String name) {
     try (Stream<Path> hierarchies = Files.list(ROOT)) {
       return Stream.concat(Stream.of(ROOT), hierarchies)
-          .filter(each -> Files.isDirectory(each, LinkOption.NOFOLLOW_LINKS))
-          .map(each -> each.resolve(name))
+          .filter(path -> Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS))
+          .map(path -> path.resolve(name))
           .filter(Files::isDirectory)
           .toList();
     } catch (IOException e) {
-      return List.of(); // no control groups, so none left behind
+      return List.of(); // Without cgroups, there is nothing to clean up.
     }
   }
 
-  private static boolean removed(Path group) {
+  private static boolean tryRemove(Path group) {
     try (Stream<Path> children = Files.list(group)) {
       for (Path child : children.toList()) {
-        // The files in it belong to the kernel and go with the directory.
-        if (Files.isDirectory(child, LinkOption.NOFOLLOW_LINKS) && !removed(child)) {
+        // The files in a cgroup belong to the kernel and are removed with the directory.
+        if (Files.isDirectory(child, LinkOption.NOFOLLOW_LINKS) && !tryRemove(child)) {
           return false;
         }
       }

@@ -1,9 +1,9 @@
 package dev.skep.testbed;
 
-import dev.skep.testbed.process.BedException;
 import dev.skep.testbed.process.Command;
-import dev.skep.testbed.process.Launch;
+import dev.skep.testbed.process.DetachedProcess;
 import dev.skep.testbed.process.Prerequisites;
+import dev.skep.testbed.process.TestBedException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -18,117 +18,127 @@ import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
 /**
- * Disks that can lose their power: then they forget all that they were not told to keep. Each is a
- * file system of its own in a file, in a mount namespace where only processes begun with {@link
- * #launcher} see them. The kernel removes them with the last of these, however this JVM ends.
+ * Simulated disks that discard all unflushed data on a power failure.
  *
- * <p>What is forgotten is what the file system has not yet written: it is shut down as its own test
- * suite does it. On ext4 an entry that was appended and not flushed can be there afterwards with
- * its length and zeros for its bytes; on XFS the file keeps its old length.
+ * <p>Each disk is a file system in an image file. It is mounted in a private mount namespace that
+ * is visible only to processes started with {@link #launcher}. The kernel unmounts the disks when
+ * the last such process exits, even if this JVM crashes.
+ *
+ * <p>A power failure is simulated by shutting the file system down, as the file system's own test
+ * suite does. On ext4, data that was appended but not flushed may read back as zeros of the same
+ * length. On XFS, the file keeps its old length.
  */
 public final class Disks implements AutoCloseable {
-  /** The smallest that mkfs.xfs makes is 300 MiB; the file is sparse. */
-  private static final long BYTES = 320L << 20;
+  /**
+   * Size of each disk in bytes. mkfs.xfs requires at least 300 MiB, and the image file is sparse.
+   */
+  private static final long DISK_BYTES = 320L << 20;
 
-  /** Stays until its standard input ends, which is when this JVM does. */
-  private static final String HOLDER =
+  /**
+   * A script that keeps the namespace alive until its standard input closes, which happens when
+   * this JVM exits.
+   */
+  private static final String HOLDER_SCRIPT =
       "read -r stat </proc/self/stat; echo \"$stat\"; exec >&2; read -r _";
 
-  /** Which file system a disk has. */
+  /** The file system of a disk. */
   public enum Format {
     EXT4("-F"),
     XFS("-f");
 
-    private final String force;
+    private final String forceFlag;
 
-    Format(String force) {
-      this.force = force;
+    Format(String forceFlag) {
+      this.forceFlag = forceFlag;
     }
 
-    private List<String> make(Path image) {
-      return List.of("mkfs." + name().toLowerCase(Locale.ROOT), "-q", force, image.toString());
+    private List<String> mkfsCommand(Path image) {
+      return List.of("mkfs." + name().toLowerCase(Locale.ROOT), "-q", forceFlag, image.toString());
     }
   }
 
-  private record Disk(Path image, Path place) {}
+  private record Disk(Path image, Path mountPoint) {}
 
   private final Path directory;
-  private final Launch holder;
+  private final DetachedProcess holder;
   private final List<Disk> disks = new ArrayList<>();
 
-  private Disks(Path directory, Launch holder) {
+  private Disks(Path directory, DetachedProcess holder) {
     this.directory = directory;
     this.holder = holder;
   }
 
   /**
-   * Begins without disks. Installs the programs that are missing, as {@link Prerequisites} does.
+   * Creates an empty set of disks, installing any missing tools through {@link Prerequisites}.
    *
-   * @param directory where their content is kept
-   * @throws BedException if something cannot be had; the message says what
+   * @param directory the directory that holds the disk images
+   * @throws TestBedException if a prerequisite is unavailable; the message names it
    */
-  public static Disks in(Path directory) {
+  public static Disks create(Path directory) {
     Prerequisites.ensureForDisks();
     return new Disks(
         directory,
-        Launch.start(
-            List.of("unshare", "--mount", "sh", "-c", HOLDER),
+        DetachedProcess.start(
+            List.of("unshare", "--mount", "sh", "-c", HOLDER_SCRIPT),
             Map.of(),
-            Launch.Input.LIFELINE,
+            DetachedProcess.Input.PARENT_PIPE,
             directory.resolve("disks.log")));
   }
 
-  /** Makes an empty one, and mounts it at a place. */
-  public void add(Format format, Path place) {
-    Disk disk = new Disk(directory.resolve("disk-" + disks.size()), place.toAbsolutePath());
+  /** Creates an empty disk and mounts it at the given path. */
+  public void add(Format format, Path mountPoint) {
+    Disk disk = new Disk(directory.resolve("disk-" + disks.size()), mountPoint.toAbsolutePath());
     try (RandomAccessFile file = new RandomAccessFile(disk.image.toFile(), "rw")) {
-      file.setLength(BYTES);
-      Files.createDirectories(disk.place);
+      file.setLength(DISK_BYTES);
+      Files.createDirectories(disk.mountPoint);
     } catch (IOException e) {
-      throw new BedException("cannot make a disk in %s: %s".formatted(disk.image, e), e);
+      throw new TestBedException("cannot create disk image %s: %s".formatted(disk.image, e), e);
     }
-    Command.of(format.make(disk.image)).run().orThrow();
+    Command.of(format.mkfsCommand(disk.image)).run().orThrow();
     mount(disk);
     disks.add(disk);
   }
 
-  /** The beginning of a command line that runs the words after it where the disks are seen. */
+  /** Returns a command prefix that runs a command in the namespace where the disks are mounted. */
   public List<String> launcher() {
-    return holder.process().enter("mount");
-  }
-
-  /** As {@link #launcher}, but orders of the program to flush have no effect. */
-  public List<String> launcherWithoutFlushing() {
-    Prerequisites.ensureForgetful();
-    List<String> words = launcher();
-    words.add("eatmydata");
-    return words;
-  }
-
-  /** Takes the power from all of them at once; whoever uses them gets errors from now on. */
-  public void losePower() {
-    atOnce(disk -> run("xfs_io", "-x", "-c", "shutdown", disk.place.toString()));
+    return holder.process().nsenterPrefix("mount");
   }
 
   /**
-   * Switches them on again, with what they have kept.
+   * Returns a command prefix like {@link #launcher} that also turns the command's fsync calls into
+   * no-ops.
+   */
+  public List<String> launcherWithoutFlushing() {
+    Prerequisites.ensureEatMyData();
+    List<String> command = launcher();
+    command.add("eatmydata");
+    return command;
+  }
+
+  /** Simulates a simultaneous power failure on all disks. Any subsequent I/O on them fails. */
+  public void losePower() {
+    forEachConcurrently(disk -> run("xfs_io", "-x", "-c", "shutdown", disk.mountPoint.toString()));
+  }
+
+  /**
+   * Remounts all disks with the data that survived the power failure.
    *
-   * @throws BedException if a process still uses one
+   * @throws TestBedException if a process is still using a disk
    */
   public void restorePower() {
-    atOnce(disk -> {
-      run("umount", disk.place.toString());
+    forEachConcurrently(disk -> {
+      run("umount", disk.mountPoint.toString());
       mount(disk);
     });
   }
 
-  private void atOnce(Consumer<Disk> action) {
-    try (var each = Executors.newVirtualThreadPerTaskExecutor()) {
-      all(action, each).join();
+  private void forEachConcurrently(Consumer<Disk> action) {
+    try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      runOnAll(action, executor).join();
     }
   }
 
-  private CompletableFuture<Void> all(Consumer<Disk> action, Executor executor) {
+  private CompletableFuture<Void> runOnAll(Consumer<Disk> action, Executor executor) {
     return CompletableFuture.allOf(
         disks.stream()
             .map(disk -> CompletableFuture.runAsync(() -> action.accept(disk), executor))
@@ -136,17 +146,20 @@ public final class Disks implements AutoCloseable {
   }
 
   private void mount(Disk disk) {
-    run("mount", "-o", "loop", disk.image.toString(), disk.place.toString());
+    run("mount", "-o", "loop", disk.image.toString(), disk.mountPoint.toString());
   }
 
-  private void run(String... words) {
-    Command.of(launcher(), words).run().orThrow();
+  private void run(String... command) {
+    Command.of(launcher(), command).run().orThrow();
   }
 
-  /** Removes them with their content; processes that still use them keep them until they end. */
+  /**
+   * Deletes the disks and their data. A process that still uses a disk keeps access to it until it
+   * exits.
+   */
   @Override
   public void close() {
     holder.process().signal("KILL");
-    disks.forEach(disk -> BedDirectory.deleteTree(disk.image));
+    disks.forEach(disk -> TestBedDirectory.deleteTree(disk.image));
   }
 }

@@ -1,7 +1,7 @@
 package dev.skep.testbed;
 
-import dev.skep.testbed.process.BedException;
 import dev.skep.testbed.process.ProcessSpec;
+import dev.skep.testbed.process.TestBedException;
 import dev.skep.testbed.process.Wait;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -13,17 +13,20 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The Docker Engine of a host. */
+/** Manages the Docker Engine on a test bed host. */
 final class Engine {
   private static final String PROCESS = "dockerd";
 
   /**
-   * A start takes under a second; a loaded machine, or one with many containers to restore, takes
-   * longer.
+   * Timeout for engine startup. It normally takes under a second, but longer on a loaded machine or
+   * with many containers to restore.
    */
   private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
-  /** Longer than the engine grants its containers to stop (15 s). */
+  /**
+   * Timeout for Docker Engine shutdown. It exceeds the engine's 15-second grace period for stopping
+   * containers.
+   */
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
   private final Host host;
@@ -34,22 +37,22 @@ final class Engine {
     this.config = host.directory().resolve("dockerd.json");
   }
 
-  /** Starts it and waits until it answers. */
+  /** Starts the engine and waits until it responds. */
   void start(TestBed bed) {
-    BedDirectory.write(config, configuration(bed));
+    TestBedDirectory.write(config, configuration(bed));
     HostProcess process =
         host.start(
             ProcessSpec.of(PROCESS, PROCESS, "--config-file", config.toString())
-                // Where containerd leaves its dumps.
+                // containerd writes its dumps to this directory.
                 .env("TMPDIR", host.logs().toString()));
-    boolean decided =
-        Wait.until(START_TIMEOUT, () -> answers(host.dockerSocket()) || !process.isAlive());
-    if (!decided || !process.isAlive()) {
-      throw new BedException(
-          "the Docker Engine of %s %s; %s ends with:%n%s"
+    boolean finished =
+        Wait.until(START_TIMEOUT, () -> isResponding(host.dockerSocket()) || !process.isAlive());
+    if (!finished || !process.isAlive()) {
+      throw new TestBedException(
+          "the Docker Engine on %s %s; last lines of %s:%n%s"
               .formatted(
                   host.name(),
-                  decided ? "ended at its start" : "did not answer within " + START_TIMEOUT,
+                  finished ? "exited during startup" : "did not respond within " + START_TIMEOUT,
                   process.log(),
                   process.logTail(8)));
     }
@@ -59,22 +62,23 @@ final class Engine {
     return host.process(PROCESS).filter(HostProcess::isAlive);
   }
 
-  /** SIGKILL; containers stay, as they do when an engine crashes. */
+  /** Kills the engine with SIGKILL. Containers keep running, as they do after an engine crash. */
   void kill() {
     process().ifPresent(HostProcess::kill);
   }
 
-  /** An orderly stop; containers stay only with live restore. */
+  /** Stops the engine gracefully. Containers keep running only if live restore is enabled. */
   void stop() {
     process()
-        .ifPresent(each -> {
-          each.terminate();
-          each.waitFor(STOP_TIMEOUT);
+        .ifPresent(running -> {
+          running.terminate();
+          running.waitFor(STOP_TIMEOUT);
         });
   }
 
   private String configuration(TestBed bed) {
-    // cgroupfs: the other driver would ask the machine's systemd for groups that outlive the bed.
+    // Use the cgroupfs driver, because the systemd driver would create cgroups that outlive the
+    // test bed.
     return """
     {
       "hosts": ["unix:///run/docker.sock"],
@@ -93,18 +97,18 @@ final class Engine {
             bed.spec().liveRestore());
   }
 
-  /** Whether an engine behind the socket answers a ping. */
-  static boolean answers(Path socket) {
+  /** Returns whether an engine responds to a ping on the given socket. */
+  static boolean isResponding(Path socket) {
     try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
       channel.connect(UnixDomainSocketAddress.of(socket));
       channel.write(
           ByteBuffer.wrap(
               "GET /_ping HTTP/1.0\r\nHost: engine\r\n\r\n".getBytes(StandardCharsets.US_ASCII)));
-      ByteBuffer answer = ByteBuffer.allocate("HTTP/1.x 200".length());
-      while (answer.hasRemaining() && channel.read(answer) >= 0) {
-        // until the status is complete
+      ByteBuffer response = ByteBuffer.allocate("HTTP/1.x 200".length());
+      while (response.hasRemaining() && channel.read(response) >= 0) {
+        // Keep reading until the status code has arrived.
       }
-      return new String(answer.array(), StandardCharsets.US_ASCII).endsWith(" 200");
+      return new String(response.array(), StandardCharsets.US_ASCII).endsWith(" 200");
     } catch (IOException e) {
       return false;
     }

@@ -1,56 +1,58 @@
 package dev.skep.testbed;
 
-import dev.skep.testbed.process.BedException;
+import dev.skep.testbed.process.TestBedException;
 import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Which Docker Engines the hosts of a bed run. */
+/** Selects the Docker Engine versions that a test bed's hosts run. */
 public enum Engines {
-  /** No engine. */
+  /** No Docker Engine runs on the hosts. */
   NONE,
   /** The engine that is installed on this machine. */
   INSTALLED,
   /**
-   * The newest of Debian sid. It is fetched when first asked for and about once a week from then
-   * on; this machine's own packages stay as they are.
+   * The latest engine from Debian sid. It is downloaded on first use and refreshed about weekly,
+   * without changing this machine's installed packages.
    */
   NEWEST,
-  /** In turn: the installed one on node-1, the newest on node-2, … */
+  /** Alternating engines: the installed one on node-1, the latest on node-2, and so on. */
   MIXED;
 
-  /** The system property by which one run of tests takes other engines than the last. */
+  /** The system property that selects the engines for a test run. */
   public static final String PROPERTY = "skep.testbed.engines";
 
   /**
-   * What the system property {@value #PROPERTY} says, in lower case; where it is not set, what is
-   * given.
+   * Returns the selection given in lowercase by the system property {@value #PROPERTY}, or the
+   * given default if it is not set.
    *
-   * @throws BedException if it says something else
+   * @throws TestBedException if the property has an invalid value
    */
-  public static Engines chosenOr(Engines otherwise) {
-    String chosen = System.getProperty(PROPERTY, "");
-    return chosen.isEmpty() ? otherwise : parse(chosen);
+  public static Engines configuredOr(Engines defaultValue) {
+    String configured = System.getProperty(PROPERTY, "");
+    return configured.isEmpty() ? defaultValue : parse(configured);
   }
 
-  static Engines parse(String word) {
+  static Engines parse(String label) {
     return Stream.of(values())
-        .filter(each -> each.word().equals(word))
+        .filter(candidate -> candidate.label().equals(label))
         .findFirst()
         .orElseThrow(() ->
-            new BedException(
-                "no engines are called \"%s\": say %s"
+            new TestBedException(
+                "invalid engines value \"%s\": must be one of %s"
                     .formatted(
-                        word,
-                        Stream.of(values()).map(Engines::word).collect(Collectors.joining(", ")))));
+                        label,
+                        Stream.of(values())
+                            .map(Engines::label)
+                            .collect(Collectors.joining(", ")))));
   }
 
-  String word() {
+  String label() {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /** Whether the host of this number, from 1, runs the newest engine. */
-  boolean newestOn(int host) {
+  /** Returns whether the host with the given number, counting from 1, runs the latest engine. */
+  boolean usesNewest(int host) {
     return this == NEWEST || this == MIXED && host % 2 == 0;
   }
 }

@@ -8,19 +8,20 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What the stacks in {@code examples/} run on where public images are out of reach: real servers
- * from Debian's packages, behind the same names, ports and variables, and small pages of our own.
+ * Substitute images for running the stacks in {@code examples/} without access to public
+ * registries. They contain real servers from Debian packages, with the same names, ports and
+ * environment variables, plus small custom web pages.
  *
- * @param name the example's folder; that of our own files, beside the class {@link Layer}, has the
- *     same
- * @param packages what the images are made of
- * @param files places of our own files, in their folder and in the images
- * @param images by the variable of the stack's file that names them
+ * @param name the name of the example's directory, which is also the name of its resource directory
+ *     next to the {@link Layer} class
+ * @param packages the Debian packages to include in the images
+ * @param files the paths of the custom files, both in the resource directory and in the images
+ * @param images the images, keyed by the stack file variable that refers to them
  */
 public record ExampleImages(
     String name, List<String> packages, List<String> files, Map<String, Image> images) {
 
-  /** The images of {@code examples/voting}: a Redis, a PostgreSQL, two pages and a worker. */
+  /** The images for {@code examples/voting}: Redis, PostgreSQL, two web pages and a worker. */
   public static final ExampleImages VOTING =
       new ExampleImages(
           "voting",
@@ -43,7 +44,7 @@ public record ExampleImages(
               "POSTGRES_IMAGE",
               Image.of("skep/voting:postgres", "skep-postgres")));
 
-  /** The images of {@code examples/wordpress}: WordPress in an Apache, and a MariaDB. */
+  /** The images for {@code examples/wordpress}: WordPress on Apache, and MariaDB. */
   public static final ExampleImages WORDPRESS =
       new ExampleImages(
           "wordpress",
@@ -68,7 +69,7 @@ public record ExampleImages(
               "MARIADB_IMAGE",
               Image.of("skep/wordpress:mariadb", "skep-mariadb")));
 
-  /** The images of {@code examples/monitoring}: a Prometheus, and a page in place of Grafana. */
+  /** The images for {@code examples/monitoring}: Prometheus and a placeholder for Grafana. */
   public static final ExampleImages MONITORING =
       new ExampleImages(
           "monitoring",
@@ -87,15 +88,15 @@ public record ExampleImages(
   }
 
   /**
-   * Makes the images available to all hosts of a bed.
+   * Makes the images available to all hosts of a test bed.
    *
-   * @param kept where their packages are kept for the next time
-   * @return what the stack's file is to be given: names of images by variable
+   * @param cacheDirectory the directory in which the packages are cached between runs
+   * @return the image references for the stack file, keyed by variable name
    */
-  public Map<String, String> publish(TestBed bed, Path kept) {
+  public Map<String, String> publish(TestBed bed, Path cacheDirectory) {
     Images target =
         bed.images()
-            .with(new PackageLayer(kept, name, packages).get())
+            .with(new PackageLayer(cacheDirectory, name, packages).get())
             .with(Layer.ofFiles(name, files));
     target.publish(List.copyOf(images.values()));
     Map<String, String> variables = new TreeMap<>();

@@ -1,11 +1,11 @@
 package dev.skep.testbed;
 
-import dev.skep.testbed.process.BedException;
 import dev.skep.testbed.process.Command;
+import dev.skep.testbed.process.DetachedProcess;
 import dev.skep.testbed.process.ExecResult;
-import dev.skep.testbed.process.Launch;
 import dev.skep.testbed.process.ProcessIdentity;
 import dev.skep.testbed.process.ProcessSpec;
+import dev.skep.testbed.process.TestBedException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -14,12 +14,16 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * A machine of a bed. It has for itself: its host name, network (eth0 with {@link #address()}),
- * processes, /run, /etc (changes are lost at a reboot), and, if the bed has engines, a Docker
- * Engine at the usual socket; the rest of the file system is this machine's. Its /run is also
- * {@link #run()}, so the sockets below it can be reached from outside, whatever happens to the
- * network. All methods may be called from any thread, but the faults of one host from one at a
- * time.
+ * A simulated machine in a test bed.
+ *
+ * <p>Each host has its own hostname, network (eth0 with {@link #address()}), processes, /run and
+ * /etc. Changes to /etc are lost on reboot. If the test bed has engines, the host also runs a
+ * Docker Engine on the default socket. The rest of the file system is shared with this machine. The
+ * host's /run is exposed as {@link #runDirectory()}, so its sockets are reachable from outside
+ * regardless of network faults.
+ *
+ * <p>Methods may be called from any thread, but only one thread at a time may inject faults into a
+ * given host.
  */
 public final class Host {
   private final TestBed bed;
@@ -28,7 +32,10 @@ public final class Host {
   private final HostDirectory files;
   private final Consumer<Host> service;
 
-  /** The service is started at each boot: it waits until what it started is ready. */
+  /**
+   * Creates a simulated host. The service callback is invoked on every boot and must block until
+   * the service is ready.
+   */
   Host(TestBed bed, String name, String address, HostDirectory files, Consumer<Host> service) {
     this.bed = bed;
     this.name = name;
@@ -37,69 +44,82 @@ public final class Host {
     this.service = service;
   }
 
-  /** The host's name: "node-1". Other hosts can resolve it. */
+  /** Returns the hostname, such as "node-1", which other hosts can resolve. */
   public String name() {
     return name;
   }
 
-  /** The host's IPv4 address: "10.87.0.1". Reachable from the other hosts and from this machine. */
+  /**
+   * Returns the IPv4 address, such as "10.87.0.1", which is reachable from the other hosts and from
+   * this machine.
+   */
   public String address() {
     return address;
   }
 
-  /** What belongs to the host on disk; outlives its reboots. The same path inside and outside. */
+  /**
+   * Returns the host's data directory, which survives reboots. The path is the same inside and
+   * outside the host.
+   */
   public Path directory() {
     return files.path();
   }
 
-  /** The host's /run, as seen from outside. Empty after a boot. */
-  public Path run() {
+  /**
+   * Returns the path of the host's /run directory as seen from outside the test bed. The directory
+   * is cleared on every boot.
+   */
+  public Path runDirectory() {
     return files.run();
   }
 
-  /** The socket of its Docker Engine, as seen from outside; inside it is /run/docker.sock. */
+  /**
+   * Returns the path of the host's Docker socket as seen from outside the test bed. Inside the
+   * host, it is /run/docker.sock.
+   */
   public Path dockerSocket() {
-    return run().resolve("docker.sock");
+    return runDirectory().resolve("docker.sock");
   }
 
-  /** Where processes log unless told otherwise. */
+  /** Returns the default directory for process logs. */
   public Path logs() {
     return files.path().resolve("log");
   }
 
   /**
-   * A directory on a disk of its own, of the size given to the bed; it outlives reboots and is
-   * visible only inside.
+   * Returns a directory on a dedicated disk of the configured size. It survives reboots and is
+   * visible only inside the host.
    */
   public Path disk() {
     if (bed.spec().diskMebibytes() == 0) {
-      throw new BedException(
-          "the hosts of this bed have no disks: give the builder disks(MEBIBYTES)");
+      throw new TestBedException(
+          "the hosts of this test bed have no disks; call disks(MEBIBYTES) on the builder");
     }
     return files.disk();
   }
 
-  /** Whether the host has been booted and not killed. */
+  /** Returns whether the host has been booted and has not been killed since. */
   public boolean isUp() {
     return files.init().isPresent();
   }
 
   /**
-   * Starts a process on the host. It lives until it ends, is killed, or the host or the bed goes
+   * Starts a process on the host. It runs until it exits, is killed, or the host or test bed goes
    * down.
    *
-   * @throws BedException if the host is down, or has a living process of that name
+   * @throws TestBedException if the host is down or already runs a process with the same name
    */
   public HostProcess start(ProcessSpec spec) {
     process(spec.name())
         .filter(HostProcess::isAlive)
         .ifPresent(running -> {
-          throw new BedException("%s already runs %s: end it first".formatted(name, running));
+          throw new TestBedException(
+              "%s is already running %s; stop it first".formatted(name, running));
         });
-    Path record = files.record(spec.name());
+    Path record = files.recordFile(spec.name());
     Path log = logs().resolve(spec.log()).toAbsolutePath();
-    BedDirectory.deleteTree(HostProcess.exitFile(record));
-    List<String> command = enter();
+    TestBedDirectory.deleteTree(HostProcess.exitFile(record));
+    List<String> command = commandPrefix();
     command.addAll(
         List.of(
             "sh",
@@ -107,39 +127,42 @@ public final class Host {
             files.outerProc().toString(),
             HostProcess.exitFile(record).toString()));
     command.addAll(spec.command());
-    Launch launch = Launch.start(command, spec.environment(), Launch.Input.NOTHING, log);
-    return HostProcess.launched(spec.name(), log, record, launch);
+    DetachedProcess launch =
+        DetachedProcess.start(command, spec.environment(), DetachedProcess.Input.NONE, log);
+    return HostProcess.register(spec.name(), log, record, launch);
   }
 
-  /** The process last started under that name, whether it runs or not. */
+  /** Returns the most recently started process with the given name, even if it has exited. */
   public Optional<HostProcess> process(String processName) {
-    return HostProcess.recorded(processName, files.record(processName));
+    return HostProcess.load(processName, files.recordFile(processName));
   }
 
-  /** All processes started here, whether they run or not, by name. */
+  /**
+   * Returns all processes that were started on this host, including exited ones, sorted by name.
+   */
   public List<HostProcess> processes() {
     return files.processes();
   }
 
-  /** Runs a command on the host to its end; at most a minute. */
+  /** Runs a command on the host and waits up to one minute for it to exit. */
   public ExecResult exec(String... command) {
     return exec(List.of(command), Command.DEFAULT_TIMEOUT);
   }
 
-  /** Runs a command on the host to its end. */
+  /** Runs a command on the host and waits for it to exit. */
   public ExecResult exec(List<String> command, Duration timeout) {
-    ExecResult result = Command.of(enter(), command.toArray(String[]::new)).run(timeout);
+    ExecResult result = Command.of(commandPrefix(), command.toArray(String[]::new)).run(timeout);
     return new ExecResult(command, result.exitCode(), result.stdout(), result.stderr());
   }
 
-  /** Runs the Docker CLI, from outside, against the host's engine. */
+  /** Runs the Docker CLI on this machine against the host's engine. */
   public ExecResult docker(String... arguments) {
     return docker(dockerSocket(), arguments);
   }
 
-  /** The docker command against whoever speaks its API on a socket of this host. */
+  /** Runs the Docker CLI against the Docker-compatible API on one of this host's sockets. */
   public ExecResult docker(Path socket, String... arguments) {
-    // Away from the caller's own configuration.
+    // Isolate the CLI from the calling user's Docker configuration.
     Map<String, String> environment =
         Map.of("DOCKER_CONFIG", files.path().resolve("docker-cli").toString());
     return Command.of(List.of("docker", "--host", "unix://" + socket), arguments)
@@ -148,7 +171,8 @@ public final class Host {
   }
 
   /**
-   * Pulls its network cable: it and its containers keep running, alone. Unix sockets still work.
+   * Disconnects the host from the network. The host and its containers keep running, and Unix
+   * sockets still work.
    */
   public void cutLink() {
     bed.bridge().setLink(name, false);
@@ -158,31 +182,31 @@ public final class Host {
     bed.bridge().setLink(name, true);
   }
 
-  /** Whether its cable is plugged. */
+  /** Returns whether the host is connected to the network. */
   public boolean isLinked() {
     return bed.bridge().isUp(name);
   }
 
-  /** SIGKILL for the engine; its containers go on. */
+  /** Kills the engine with SIGKILL. Its containers keep running. */
   public void killEngine() {
     new Engine(this).kill();
   }
 
-  /** Stops the engine in good order if it runs, starts it, and waits until it answers. */
+  /** Stops the engine gracefully if it is running, starts it again and waits until it responds. */
   public void restartEngine() {
     Engine engine = new Engine(this);
     engine.stop();
     engine.start(bed);
   }
 
-  /** Whether the engine answers. */
+  /** Returns whether the engine responds to a ping. */
   public boolean isEngineUp() {
-    return Engine.answers(dockerSocket());
+    return Engine.isResponding(dockerSocket());
   }
 
   /**
-   * The power fails: the network first, so nobody hears a last word, then every process, containers
-   * too.
+   * Simulates a power failure. The network is disconnected first, so that peers receive no final
+   * packets, and then all processes and containers are killed.
    */
   public void killHard() {
     Optional<ProcessIdentity> init = files.init();
@@ -191,54 +215,56 @@ public final class Host {
     }
     bed.bridge().unplug(name);
     init.get().signal("KILL");
-    files.awaitEnd();
+    files.awaitExit();
     ControlGroups.remove(bed.controlGroup() + "/" + name);
   }
 
   /**
-   * The machine comes back as after a power failure: with its disks, an empty /run, a plugged
-   * cable, and its engine (or the registry) if it has one; the engine starts the containers whose
-   * restart policy says so. Other processes must be started anew. Returns when the engine answers.
+   * Boots the host as if after a power failure. It keeps its disks, has an empty /run and is
+   * connected to the network. Its engine or registry is started, and the engine restarts containers
+   * according to their restart policies. Other processes must be started again by the caller. This
+   * method returns once the engine responds.
    *
-   * @throws BedException if it is up
+   * @throws TestBedException if the host is already running
    */
   public void boot() {
     if (isUp()) {
-      throw new BedException(name + " is up: kill it before booting it");
+      throw new TestBedException(name + " is already running; kill it before booting it");
     }
     files.prepareBoot();
-    List<String> command = bed.bridge().init().enter("mount", "pid");
+    List<String> command = bed.bridge().init().nsenterPrefix("mount", "pid");
     command.addAll(List.of("unshare", "--mount", "--uts", "--net", "--pid", "--fork", "--", "sh"));
     command.addAll(List.of(bed.script("host.sh"), files.path().toString(), name, bed.hostsFile()));
-    Launch launch =
-        Launch.start(command, Map.of(), Launch.Input.NOTHING, logs().resolve("host.log"));
-    BedDirectory.write(files.launcher(), launch.launcher().toString());
-    BedDirectory.write(files.process(), launch.process().toString());
+    DetachedProcess launch =
+        DetachedProcess.start(
+            command, Map.of(), DetachedProcess.Input.NONE, logs().resolve("host.log"));
+    TestBedDirectory.write(files.launcher(), launch.launcher().toString());
+    TestBedDirectory.write(files.process(), launch.process().toString());
     bed.bridge().plug(name, launch.process(), address, bed.addresses().gateway());
     service.accept(this);
   }
 
-  /** Fills the {@linkplain #disk() disk} to the last byte. */
+  /** Fills the {@linkplain #disk() disk} completely. */
   public void fillDisk() {
-    // Ends with "no space left on device", as it should.
-    exec("dd", "if=/dev/zero", "of=" + ballast(), "bs=64k");
-    exec("sh", "-c", "cat /dev/zero >>" + ballast());
+    // These commands are expected to fail with "no space left on device".
+    exec("dd", "if=/dev/zero", "of=" + fillerFile(), "bs=64k");
+    exec("sh", "-c", "cat /dev/zero >>" + fillerFile());
   }
 
-  /** Takes away what {@link #fillDisk()} wrote. */
+  /** Deletes the data that {@link #fillDisk()} wrote. */
   public void freeDisk() {
-    exec("rm", "-f", ballast()).orThrow();
+    exec("rm", "-f", fillerFile()).orThrow();
   }
 
-  /** The beginning of a command line that runs the words after it on this host. */
-  List<String> enter() {
+  /** Returns a command prefix that runs a command on this host. */
+  public List<String> commandPrefix() {
     return files
         .init()
-        .orElseThrow(() -> new BedException(name + " is down: boot it first"))
-        .enter("mount", "uts", "net", "pid");
+        .orElseThrow(() -> new TestBedException(name + " is down; boot it first"))
+        .nsenterPrefix("mount", "uts", "net", "pid");
   }
 
-  private String ballast() {
+  private String fillerFile() {
     return disk().resolve("ballast").toString();
   }
 

@@ -1,8 +1,8 @@
 package dev.skep.testbed;
 
-import dev.skep.testbed.process.BedException;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ProcessIdentity;
+import dev.skep.testbed.process.TestBedException;
 import dev.skep.testbed.process.Wait;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,17 +12,20 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The files of one host.
+ * The directory that holds one host's files.
  *
- * @param path absolute, the same inside the host
+ * @param path the absolute path, which is the same inside the host
  */
 record HostDirectory(Path path) {
-  /** The first process of the host. */
+  /** Returns the file that identifies the host's init process. */
   Path process() {
     return path.resolve("host.process");
   }
 
-  /** The process outside the bed that waits for the first one. */
+  /**
+   * Returns the file that identifies the launcher, the process that waits for the host's init
+   * process from outside its namespaces.
+   */
   Path launcher() {
     return path.resolve("host.launcher");
   }
@@ -31,7 +34,10 @@ record HostDirectory(Path path) {
     return path.resolve("run");
   }
 
-  /** Where the outer /proc is mounted inside, by which processes learn their outer ids. */
+  /**
+   * Returns the path at which the parent namespace's /proc is mounted inside the host. Processes
+   * use it to find their PIDs in the parent namespace.
+   */
   Path outerProc() {
     return path.resolve("outer-proc");
   }
@@ -41,42 +47,42 @@ record HostDirectory(Path path) {
   }
 
   /**
-   * Lays a folder over the host's /usr from the next boot on, in place of this machine's files of
-   * the same names.
+   * Overlays a directory on the host's /usr, effective from the next boot. Files in the overlay
+   * take precedence over local files with the same name.
    */
-  void layOverUsr(Path folder) {
+  void overlayUsr(Path directory) {
     try {
       Files.createDirectories(path);
-      Files.createSymbolicLink(path.resolve("usr"), folder);
+      Files.createSymbolicLink(path.resolve("usr"), directory);
     } catch (IOException e) {
-      throw new BedException("cannot link %s to %s: %s".formatted(path, folder, e), e);
+      throw new TestBedException("cannot link %s to %s: %s".formatted(path, directory, e), e);
     }
   }
 
-  /** Makes the places that a boot needs, with an empty /run. */
+  /** Creates the directories needed for a boot and clears /run. */
   void prepareBoot() {
-    BedDirectory.deleteTree(run());
+    TestBedDirectory.deleteTree(run());
     try {
-      for (String each : List.of("run", "etc", "etc-docker", "outer-proc", "processes", "disk")) {
-        Files.createDirectories(path.resolve(each));
+      for (String entry : List.of("run", "etc", "etc-docker", "outer-proc", "processes", "disk")) {
+        Files.createDirectories(path.resolve(entry));
       }
     } catch (IOException e) {
-      throw new BedException(
-          "cannot make the directories of a host in %s: %s".formatted(path, e), e);
+      throw new TestBedException(
+          "cannot create the host directories in %s: %s".formatted(path, e), e);
     }
   }
 
-  /** The first process, if it is alive. */
+  /** Returns the host's init process if it is running. */
   Optional<ProcessIdentity> init() {
-    return BedDirectory.recorded(process()).filter(ProcessIdentity::isAlive);
+    return TestBedDirectory.readProcess(process()).filter(ProcessIdentity::isAlive);
   }
 
-  /** Where a process of that name is recorded. */
-  Path record(String processName) {
+  /** Returns the file that stores the identity of the named process. */
+  Path recordFile(String processName) {
     return path.resolve("processes").resolve(processName);
   }
 
-  /** All processes ever started on the host, the last of each name, by name. */
+  /** Returns the most recently started process for each name, sorted by name. */
   List<HostProcess> processes() {
     Path records = path.resolve("processes");
     if (!Files.isDirectory(records)) {
@@ -86,26 +92,29 @@ record HostDirectory(Path path) {
       return files
           .filter(file -> !file.toString().endsWith(".exit") && !file.toString().endsWith(".new"))
           .sorted()
-          .flatMap(file -> HostProcess.recorded(file.getFileName().toString(), file).stream())
+          .flatMap(file -> HostProcess.load(file.getFileName().toString(), file).stream())
           .toList();
     } catch (IOException e) {
-      throw new BedException("cannot list " + records + ": " + e, e);
+      throw new TestBedException("cannot list " + records + ": " + e, e);
     }
   }
 
-  /** Waits until nothing of the host runs any more, launchers outside the bed included. */
-  void awaitEnd() {
-    boolean ended =
+  /**
+   * Waits until all of the host's processes have exited, including their launchers outside the test
+   * bed.
+   */
+  void awaitExit() {
+    boolean exited =
         Wait.until(
             Command.DEFAULT_TIMEOUT,
             () ->
                 Stream.of(process(), launcher())
-                        .flatMap(file -> BedDirectory.recorded(file).stream())
+                        .flatMap(file -> TestBedDirectory.readProcess(file).stream())
                         .noneMatch(ProcessIdentity::isAlive)
-                    && processes().stream().allMatch(each -> each.exitCode().isPresent()));
-    if (!ended) {
-      throw new BedException(
-          "processes recorded in %s do not end although they were killed".formatted(path));
+                    && processes().stream().allMatch(entry -> entry.exitCode().isPresent()));
+    if (!exited) {
+      throw new TestBedException(
+          "the processes recorded in %s did not exit after being killed".formatted(path));
     }
   }
 }

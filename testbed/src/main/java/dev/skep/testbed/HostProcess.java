@@ -1,10 +1,10 @@
 package dev.skep.testbed;
 
-import dev.skep.testbed.process.BedException;
 import dev.skep.testbed.process.Command;
-import dev.skep.testbed.process.Launch;
+import dev.skep.testbed.process.DetachedProcess;
 import dev.skep.testbed.process.LogTail;
 import dev.skep.testbed.process.ProcessIdentity;
+import dev.skep.testbed.process.TestBedException;
 import dev.skep.testbed.process.Wait;
 import java.io.IOException;
 import java.io.StringReader;
@@ -18,27 +18,28 @@ import java.util.OptionalInt;
 import java.util.Properties;
 
 /**
- * A process on a host. It is known by what was recorded of it, so any JVM that attaches to the bed
- * can act on it.
+ * A process running on a test bed host. Its identity is stored on disk, so any JVM that attaches to
+ * the test bed can control it.
  *
- * @param log the file that has its output
- * @param exitFile where its exit code goes
- * @param process its own process
- * @param launcher the process that waits for it
+ * @param log the file that receives the process's output
+ * @param exitFile the file that receives the process's exit code
+ * @param process the identity of the process itself
+ * @param launcher the identity of the launcher process that waits for it to exit
  */
 public record HostProcess(
     String name, Path log, Path exitFile, ProcessIdentity process, ProcessIdentity launcher) {
   /**
-   * What the shell reports for a process killed by SIGKILL; so do we if that shell was killed too.
+   * The exit code that a shell reports for SIGKILL. It is also used if the launcher shell was
+   * killed as well.
    */
-  private static final int KILLED = 128 + 9;
+  private static final int SIGKILL_EXIT_CODE = 128 + 9;
 
-  /** Where the exit code of the process recorded in this file goes. */
+  /** Returns the path of the exit code file for the given process record file. */
   static Path exitFile(Path record) {
     return record.resolveSibling(record.getFileName() + ".exit");
   }
 
-  static HostProcess launched(String name, Path log, Path record, Launch launch) {
+  static HostProcess register(String name, Path log, Path record, DetachedProcess launch) {
     Properties properties = new Properties();
     properties.setProperty("log", log.toString());
     properties.setProperty("process", launch.process().toString());
@@ -46,16 +47,16 @@ public record HostProcess(
     try {
       StringWriter text = new StringWriter();
       properties.store(text, null);
-      BedDirectory.write(record, text.toString());
+      TestBedDirectory.write(record, text.toString());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     return new HostProcess(name, log, exitFile(record), launch.process(), launch.launcher());
   }
 
-  /** The process recorded in this file; empty if there is no such file. */
-  static Optional<HostProcess> recorded(String name, Path record) {
-    return BedDirectory.read(record)
+  /** Loads a process from its record, or returns empty if the file does not exist. */
+  static Optional<HostProcess> load(String name, Path record) {
+    return TestBedDirectory.read(record)
         .map(text -> {
           Properties properties = new Properties();
           try {
@@ -76,7 +77,9 @@ public record HostProcess(
     return Objects.requireNonNull(properties.getProperty(key), key);
   }
 
-  /** The process id outside the bed; inside its host it has another one. */
+  /**
+   * Returns the PID as seen from outside the test bed, which differs from the PID inside the host.
+   */
   public long pid() {
     return process.pid();
   }
@@ -85,54 +88,57 @@ public record HostProcess(
     return process.isAlive();
   }
 
-  /** SIGKILL: it ends without a chance to clean up. Returns once it has ended. */
+  /** Sends SIGKILL and waits for the process to exit. */
   public void kill() {
     process.signal("KILL");
     waitFor(Command.DEFAULT_TIMEOUT);
   }
 
-  /** SIGTERM: asks it to end, and does not wait; see {@link #waitFor}. */
+  /** Sends SIGTERM without waiting for the process to exit; see {@link #waitFor}. */
   public void terminate() {
     process.signal("TERM");
   }
 
-  /** SIGSTOP: it stays, with its connections, but does nothing. Its own child processes go on. */
+  /**
+   * Suspends the process with SIGSTOP. Its connections stay open, and its child processes keep
+   * running.
+   */
   public void pause() {
     process.signal("STOP");
   }
 
-  /** SIGCONT: ends a {@link #pause()}. */
+  /** Resumes the process with SIGCONT after {@link #pause()}. */
   public void resume() {
     process.signal("CONT");
   }
 
   /**
-   * Waits for the end.
+   * Waits for the process to exit.
    *
-   * @return its exit code, 128 + n after signal n
-   * @throws BedException if it has not ended by then; the message has the end of its log
+   * @return the exit code, or 128 + n if it was killed by signal n
+   * @throws TestBedException if the timeout elapses; the message includes the last lines of the log
    */
   public int waitFor(Duration timeout) {
     if (!Wait.until(timeout, () -> !process.isAlive() && !launcher.isAlive())) {
-      throw new BedException(
-          "%s (process %d) did not end within %s; %s ends with:%n%s"
+      throw new TestBedException(
+          "%s (process %d) did not exit within %s; last lines of %s:%n%s"
               .formatted(name, pid(), timeout, log, logTail(10)));
     }
-    return exitCode().orElse(KILLED);
+    return exitCode().orElse(SIGKILL_EXIT_CODE);
   }
 
-  /** The exit code, 128 + n after signal n; empty while the process runs. */
+  /** Returns the exit code (128 + n for signal n), or empty if the process is still running. */
   public OptionalInt exitCode() {
     if (process.isAlive() || launcher.isAlive()) {
       return OptionalInt.empty();
     }
-    // The launcher writes the code before it ends, unless the whole host was killed.
-    return BedDirectory.read(exitFile)
+    // The launcher writes the exit code before it exits, unless the whole host was killed.
+    return TestBedDirectory.read(exitFile)
         .map(text -> OptionalInt.of(Integer.parseInt(text.strip())))
-        .orElse(OptionalInt.of(KILLED));
+        .orElse(OptionalInt.of(SIGKILL_EXIT_CODE));
   }
 
-  /** The last lines of its output, at most so many. */
+  /** Returns up to the given number of lines from the end of the process's output. */
   public String logTail(int lines) {
     return LogTail.of(log, lines);
   }

@@ -1,7 +1,7 @@
 package dev.skep.testbed;
 
-import dev.skep.testbed.process.BedException;
 import dev.skep.testbed.process.ProcessSpec;
+import dev.skep.testbed.process.TestBedException;
 import dev.skep.testbed.process.Wait;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -10,8 +10,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * An image registry on a host of its own. It speaks plain HTTP, and every engine of the bed is told
- * to accept that.
+ * An image registry on a dedicated test bed host. It serves plain HTTP, so every Docker Engine in
+ * the test bed is configured to accept it as an insecure registry.
  */
 public final class Registry {
   static final int PORT = 5000;
@@ -19,13 +19,14 @@ public final class Registry {
   private static final String PROCESS = "docker-registry";
   private static final int PRIVATE_PORT = 5001;
 
-  /** Who may have images from {@link #startPrivate}. */
+  /** The username for the registry started by {@link #startPrivate}. */
   public static final String USER = "ann";
 
   public static final String PASSWORD = "s3cret-of-the-registry";
 
-  /** As htpasswd has it, with the least work that bcrypt allows. */
-  private static final String HASH = "$2b$05$abcdefghijklmnopqrstuuW1e3orFpi1hSyUIjjQsvB7886Cb.S5.";
+  /** The password hash in htpasswd format, with a low bcrypt cost. */
+  private static final String PASSWORD_HASH =
+      "$2b$05$abcdefghijklmnopqrstuuW1e3orFpi1hSyUIjjQsvB7886Cb.S5.";
 
   private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
   private static final int CONNECT_TIMEOUT_MILLIS = 1000;
@@ -36,29 +37,33 @@ public final class Registry {
     this.host = host;
   }
 
-  /** How images begin that are to come from here: "10.87.0.250:5000". */
+  /** Returns the registry address that prefixes image references, such as "10.87.0.250:5000". */
   public String address() {
     return host.address() + ":" + PORT;
   }
 
-  /** The host it runs on, without an engine: cut its link or kill it to take the registry away. */
+  /**
+   * Returns the registry's host, which has no engine. Disconnect or kill it to simulate a registry
+   * outage.
+   */
   public Host host() {
     return host;
   }
 
-  /** Starts the registry on its host, which is up, and waits until it accepts connections. */
+  /** Starts the registry and waits until it accepts connections. Its host must be running. */
   public void start() {
     start(PROCESS, PORT, "");
   }
 
   /**
-   * Offers the same images a second time, only to {@link #USER}, until the host goes down.
+   * Starts a second registry that serves the same images but requires {@link #USER} to
+   * authenticate. It runs until the host goes down.
    *
-   * @return how they begin there
+   * @return the address of the private registry
    */
   public String startPrivate() {
     Path users = host.directory().resolve("registry.users");
-    BedDirectory.write(users, USER + ":" + HASH + "\n");
+    TestBedDirectory.write(users, USER + ":" + PASSWORD_HASH + "\n");
     start(
         PROCESS + "-private",
         PRIVATE_PORT,
@@ -66,9 +71,9 @@ public final class Registry {
     return host.address() + ":" + PRIVATE_PORT;
   }
 
-  private void start(String name, int port, String access) {
+  private void start(String name, int port, String authConfig) {
     Path config = host.directory().resolve(name + ".yml");
-    BedDirectory.write(
+    TestBedDirectory.write(
         config,
         """
         version: 0.1
@@ -79,17 +84,17 @@ public final class Registry {
         http: {addr: "%s:%d"}
         """
                 .formatted(host.directory().resolve("images"), host.address(), port)
-            + access);
+            + authConfig);
     HostProcess process = host.start(ProcessSpec.of(name, PROCESS, "serve", config.toString()));
-    Wait.until(START_TIMEOUT, () -> accepts(port) || !process.isAlive());
-    if (!process.isAlive() || !accepts(port)) {
-      throw new BedException(
-          "the registry at %s:%d does not come up; %s ends with:%n%s"
+    Wait.until(START_TIMEOUT, () -> acceptsConnections(port) || !process.isAlive());
+    if (!process.isAlive() || !acceptsConnections(port)) {
+      throw new TestBedException(
+          "the registry at %s:%d failed to start; last lines of %s:%n%s"
               .formatted(host.address(), port, process.log(), process.logTail(5)));
     }
   }
 
-  private boolean accepts(int port) {
+  private boolean acceptsConnections(int port) {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress(host.address(), port), CONNECT_TIMEOUT_MILLIS);
       return true;

@@ -1,8 +1,8 @@
 package dev.skep.testbed;
 
-import dev.skep.testbed.process.BedException;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ExecResult;
+import dev.skep.testbed.process.TestBedException;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -16,31 +16,34 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The newest packages of Debian sid, kept on this machine for all beds.
+ * A set of the latest Debian sid packages, cached on this machine and shared by all test beds.
  *
- * @param name of the folder in which they are kept
- * @param packages the first gives the version
+ * @param name the name of the cache subdirectory
+ * @param packages the package names; the first one determines the version
  */
 record SidPackages(String name, List<String> packages) {
   /**
-   * The Docker Engine. Its runc needs a newer C library than stable has; every other program of a
-   * host runs with that one too.
+   * The Docker Engine. Its runc needs a newer C library than Debian stable provides, and all other
+   * processes on the host then use that library too.
    */
   static final SidPackages ENGINE =
       new SidPackages(
           "docker",
           List.of("docker.io", "containerd", "runc", "tini-static", "libc6", "libseccomp2"));
 
-  /** Docker's command with its plugins. */
+  /** The Docker CLI and its plugins. */
   static final SidPackages CLIENT =
       new SidPackages("client", List.of("docker-cli", "docker-compose", "docker-buildx"));
 
-  private static final Path KEPT = Path.of("/var/cache/skep/engines");
+  private static final Path CACHE_DIRECTORY = Path.of("/var/cache/skep/engines");
 
-  /** Sid changes daily, Docker's release monthly. */
-  private static final Duration FRESH = Duration.ofDays(7);
+  /**
+   * How long cached packages are used before checking for updates. Sid changes daily, but Docker
+   * releases about monthly.
+   */
+  private static final Duration MAX_CACHE_AGE = Duration.ofDays(7);
 
-  /** For 70 MB, and apt's patience with a mirror. */
+  /** Timeout for downloading about 70 MB, allowing for apt's own mirror timeouts. */
   private static final Duration FETCH_TIMEOUT = Duration.ofMinutes(10);
 
   SidPackages {
@@ -48,65 +51,70 @@ record SidPackages(String name, List<String> packages) {
   }
 
   /**
-   * What is kept, or new ones if the last look at sid was over a week ago.
+   * Returns the cached packages, updating them first if the last check was more than a week ago.
    *
-   * @param script the one that fetches them
-   * @return what is to be laid over the /usr of a host that shall run them
-   * @throws BedException if none are kept and sid cannot be reached
+   * @param script the script that downloads the packages
+   * @return the directory to overlay on a host's /usr
+   * @throws TestBedException if nothing is cached and Debian sid is unreachable
    */
   Path get(Path script) {
     try {
-      Files.createDirectories(KEPT);
-      // Tests of several processes, and threads, may ask at once.
-      synchronized (KEPT) {
+      Files.createDirectories(CACHE_DIRECTORY);
+      // Several threads and test processes may call this method concurrently.
+      synchronized (CACHE_DIRECTORY) {
         try (FileChannel lock =
             FileChannel.open(
-                KEPT.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+                CACHE_DIRECTORY.resolve("lock"),
+                StandardOpenOption.CREATE,
+                StandardOpenOption.WRITE)) {
           lock.lock();
-          Optional<Path> kept = kept();
-          if (kept.isPresent() && lookedFor(kept.get()).plus(FRESH).isAfter(Instant.now())) {
-            return kept.get();
+          Optional<Path> cached = cached();
+          if (cached.isPresent()
+              && lastCheckedAt(cached.get()).plus(MAX_CACHE_AGE).isAfter(Instant.now())) {
+            return cached.get();
           }
-          return fetch(script, kept);
+          return fetch(script, cached);
         }
       }
     } catch (IOException e) {
-      throw new BedException("cannot keep %s in %s: %s".formatted(packages, KEPT, e), e);
+      throw new TestBedException(
+          "cannot cache %s in %s: %s".formatted(packages, CACHE_DIRECTORY, e), e);
     }
   }
 
-  private Path fetch(Path script, Optional<Path> kept) throws IOException {
-    System.err.println("Looking for the newest " + packages.getFirst() + " of Debian sid");
+  private Path fetch(Path script, Optional<Path> cached) throws IOException {
+    System.err.println("Checking for the latest " + packages.getFirst() + " in Debian sid");
     ExecResult result =
         Command.of(
-                List.of("sh", script.toString(), KEPT.toString(), name),
+                List.of("sh", script.toString(), CACHE_DIRECTORY.toString(), name),
                 packages.toArray(String[]::new))
             .run(FETCH_TIMEOUT);
     if (result.succeeded()) {
-      return kept().orElseThrow();
+      return cached().orElseThrow();
     }
-    if (kept.isPresent()) {
-      System.err.println("Debian sid cannot be reached: going on with " + kept.get());
-      return kept.get();
+    if (cached.isPresent()) {
+      System.err.println("Debian sid is unreachable; using cached " + cached.get());
+      return cached.get();
     }
-    throw new BedException(
-        "the newest %s cannot be fetched from Debian sid: let apt reach its mirror of Debian, or run with -D%s=%s. %s"
+    throw new TestBedException(
+        ("cannot download the latest %s from Debian sid; make sure that apt can reach a Debian"
+                + " mirror, or run with -D%s=%s. %s")
             .formatted(
                 packages.getFirst(),
                 Engines.PROPERTY,
-                Engines.INSTALLED.word(),
+                Engines.INSTALLED.label(),
                 result.stderr().strip()));
   }
 
-  private Optional<Path> kept() throws IOException {
-    try (Stream<Path> files = Files.list(KEPT)) {
+  private Optional<Path> cached() throws IOException {
+    try (Stream<Path> files = Files.list(CACHE_DIRECTORY)) {
       return files
-          .filter(each -> each.getFileName().toString().startsWith(name + "-"))
-          .max(Comparator.comparing(SidPackages::lookedFor));
+          .filter(entry -> entry.getFileName().toString().startsWith(name + "-"))
+          .max(Comparator.comparing(SidPackages::lastCheckedAt));
     }
   }
 
-  private static Instant lookedFor(Path folder) {
-    return Instant.ofEpochMilli(folder.toFile().lastModified());
+  private static Instant lastCheckedAt(Path directory) {
+    return Instant.ofEpochMilli(directory.toFile().lastModified());
   }
 }

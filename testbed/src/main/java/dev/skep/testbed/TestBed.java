@@ -1,8 +1,8 @@
 package dev.skep.testbed;
 
-import dev.skep.testbed.process.BedException;
-import dev.skep.testbed.process.Launch;
+import dev.skep.testbed.process.DetachedProcess;
 import dev.skep.testbed.process.ProcessIdentity;
+import dev.skep.testbed.process.TestBedException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Several hosts on one machine, and the network between them.
+ * A set of simulated hosts on one machine, and the network that connects them.
  *
  * <pre>{@code
  * try (TestBed bed = TestBed.builder(directory).hosts(3).registry(true).start()) {
@@ -24,37 +24,41 @@ import java.util.stream.Stream;
  * }
  * }</pre>
  *
- * <p>A bed ends with {@link #close()} or with the JVM that started it, however that ends, unless it
- * was started {@linkplain Builder#detached() detached}; keep the object for as long. Several beds
- * may exist at once, in different directories.
+ * <p>Unless it was started {@linkplain Builder#detached() detached}, a test bed stops when {@link
+ * #close()} is called or when the JVM that started it exits for any reason. Keep a reference to
+ * this object while the test bed is in use. Several test beds can run concurrently in different
+ * directories.
  */
 public final class TestBed implements AutoCloseable {
-  private final BedDirectory files;
-  private final BedSpec spec;
-  private final BedAddresses addresses;
-  private final Switch bridge;
+  private final TestBedDirectory files;
+  private final TestBedSpec spec;
+  private final TestBedAddresses addresses;
+  private final VirtualSwitch bridge;
   private final List<Host> hosts;
   private final Optional<Registry> registry;
 
-  /** Made when first asked for: it takes a moment, and many uses of a bed need none. */
+  /**
+   * The test bed's container images. They are built lazily because building is slow and many tests
+   * do not need them.
+   */
   private Optional<Images> images = Optional.empty();
 
   /**
-   * If this JVM started the bed: referring to it keeps the pipe open that the bed's first process
-   * waits on.
+   * The init process, if this JVM started the test bed. Holding this reference keeps its standard
+   * input pipe open, which keeps the test bed running.
    */
-  private final Optional<Launch> lifeline;
+  private final Optional<DetachedProcess> lifeline;
 
   TestBed(
-      BedDirectory files,
-      BedSpec spec,
-      BedAddresses addresses,
+      TestBedDirectory files,
+      TestBedSpec spec,
+      TestBedAddresses addresses,
       ProcessIdentity init,
-      Optional<Launch> lifeline) {
+      Optional<DetachedProcess> lifeline) {
     this.files = files;
     this.spec = spec;
     this.addresses = addresses;
-    this.bridge = new Switch(init);
+    this.bridge = new VirtualSwitch(init);
     this.lifeline = lifeline;
     this.hosts =
         IntStream.rangeClosed(1, spec.hosts())
@@ -82,136 +86,143 @@ public final class TestBed implements AutoCloseable {
   }
 
   /**
-   * A bed to be started in the directory, with three hosts that have engines, and no registry,
-   * unless told otherwise.
+   * Returns a builder for a test bed in the given directory. The default is three hosts with
+   * engines and no registry.
    *
-   * @param directory made if it does not exist; its path must be short, for the sockets below it
+   * @param directory the state directory, which is created if necessary; its path must be short
+   *     enough for the Unix sockets in it
    */
   public static Builder builder(Path directory) {
-    return new Builder(new BedDirectory(directory));
+    return new Builder(new TestBedDirectory(directory));
   }
 
   /**
-   * The living bed in the directory, whichever process started it.
+   * Attaches to the test bed that is running in the given directory, regardless of which process
+   * started it.
    *
-   * @throws BedException if there is none
+   * @throws TestBedException if no test bed is running there
    */
   public static TestBed attach(Path directory) {
-    BedDirectory files = new BedDirectory(directory);
+    TestBedDirectory files = new TestBedDirectory(directory);
     Optional<ProcessIdentity> init =
-        BedDirectory.recorded(files.process()).filter(ProcessIdentity::isAlive);
-    Optional<BedSpec> spec = BedDirectory.read(files.spec()).map(BedSpec::read);
+        TestBedDirectory.readProcess(files.process()).filter(ProcessIdentity::isAlive);
+    Optional<TestBedSpec> spec = TestBedDirectory.read(files.spec()).map(TestBedSpec::parse);
     if (init.isEmpty() || spec.isEmpty()) {
-      throw new BedException("no bed is up in %s: start one there first".formatted(files.path()));
+      throw new TestBedException(
+          "no test bed is running in %s; start one first".formatted(files.path()));
     }
     return new TestBed(
         files, spec.get(), files.addresses().orElseThrow(), init.get(), Optional.empty());
   }
 
   /**
-   * Removes every trace of a bed in the directory: one that is up, or what a crash left. Does
-   * nothing if there is none.
+   * Removes the test bed in the given directory, whether it is running or was left behind by a
+   * crash. Does nothing if there is none.
    */
   public static void remove(Path directory) {
-    Lifecycle.remove(new BedDirectory(directory));
+    TestBedLifecycle.remove(new TestBedDirectory(directory));
   }
 
-  /** Where the bed's files are. */
+  /** Returns the test bed's state directory. */
   public Path directory() {
     return files.path();
   }
 
-  /** Unique among the living beds of this machine, and the name of its link here: "skep0". */
+  /**
+   * Returns the test bed's name, such as "skep0". It is unique among running test beds and is also
+   * the name of its network interface on this machine.
+   */
   public String name() {
     return addresses.name();
   }
 
-  /** This machine's address on the bed's network: "10.87.0.254". */
+  /** Returns this machine's address on the test bed's network, such as "10.87.0.254". */
   public String gateway() {
     return addresses.gateway();
   }
 
-  /** In the order of their numbers; the registry's is not among them. */
+  /** Returns the hosts in numerical order, excluding the registry host. */
   public List<Host> hosts() {
     return hosts;
   }
 
-  /** The host with this number; the first is 1. */
+  /** Returns the host with the given number, counting from 1. */
   public Host host(int number) {
     if (number < 1 || number > hosts.size()) {
-      throw new BedException("no host %d: this bed has 1 to %d".formatted(number, hosts.size()));
+      throw new TestBedException(
+          "host %d does not exist; valid hosts are 1 to %d".formatted(number, hosts.size()));
     }
     return hosts.get(number - 1);
   }
 
-  /** The host of this name, the registry's included. */
+  /** Returns the host with the given name, which may be the registry host. */
   public Host host(String name) {
-    return everyHost()
-        .filter(each -> each.name().equals(name))
+    return allHosts()
+        .filter(candidate -> candidate.name().equals(name))
         .findFirst()
         .orElseThrow(() ->
-            new BedException(
-                "no host \"%s\": this bed has %s"
+            new TestBedException(
+                "host \"%s\" does not exist; valid hosts are %s"
                     .formatted(
-                        name, everyHost().map(Host::name).collect(Collectors.joining(", ")))));
+                        name, allHosts().map(Host::name).collect(Collectors.joining(", ")))));
   }
 
   public Optional<Registry> registry() {
     return registry;
   }
 
-  /** The images that the hosts can run. */
+  /** Returns the images that the hosts can run. */
   public synchronized Images images() {
     if (images.isEmpty()) {
-      images = Optional.of(new Images(this, Images.make()));
+      images = Optional.of(new Images(this, Images.buildBase()));
     }
     return images.get();
   }
 
-  /**
-   * Lets nothing pass between a host of the one side and one of the other. Adds to earlier
-   * partitions.
-   */
-  public void partition(Set<Host> oneSide, Set<Host> otherSide) {
-    List<Switch.PortPair> pairs = new ArrayList<>();
-    for (Host one : oneSide) {
-      for (Host other : otherSide) {
-        pairs.add(new Switch.PortPair(one.name(), other.name()));
-        pairs.add(new Switch.PortPair(other.name(), one.name()));
+  /** Blocks all traffic between the two sets of hosts, in addition to any existing partitions. */
+  public void partition(Set<Host> sideA, Set<Host> sideB) {
+    List<VirtualSwitch.PortPair> pairs = new ArrayList<>();
+    for (Host hostA : sideA) {
+      for (Host hostB : sideB) {
+        pairs.add(new VirtualSwitch.PortPair(hostA.name(), hostB.name()));
+        pairs.add(new VirtualSwitch.PortPair(hostB.name(), hostA.name()));
       }
     }
     bridge.drop(pairs);
   }
 
-  /** Drops what goes one way and lets the answers pass. */
+  /** Drops traffic in one direction only. Traffic in the opposite direction still passes. */
   public void drop(Host from, Host to) {
-    bridge.drop(List.of(new Switch.PortPair(from.name(), to.name())));
+    bridge.drop(List.of(new VirtualSwitch.PortPair(from.name(), to.name())));
   }
 
-  /** Ends every partition and plugs every cable of the hosts that are up. */
+  /** Removes all partitions and reconnects all running hosts. */
   public void healAll() {
-    bridge.dropNothing();
-    everyHost().filter(Host::isUp).filter(each -> !each.isLinked()).forEach(Host::healLink);
+    bridge.clearDropRules();
+    allHosts()
+        .filter(Host::isUp)
+        .filter(candidate -> !candidate.isLinked())
+        .forEach(Host::healLink);
   }
 
-  /** Ends all that runs in the bed and deletes its files. May be called again. */
+  /** Stops everything in the test bed and deletes its files. This method is idempotent. */
   @Override
   public void close() {
-    // Not if the directory has become another bed's in the meantime.
-    if (BedDirectory.recorded(files.process()).filter(bridge.init()::equals).isPresent()) {
-      Lifecycle.remove(files);
+    // Do nothing if another test bed has since taken over the directory.
+    if (TestBedDirectory.readProcess(files.process()).filter(bridge.init()::equals).isPresent()) {
+      TestBedLifecycle.remove(files);
     }
   }
 
-  Stream<Host> everyHost() {
+  Stream<Host> allHosts() {
     return Stream.concat(hosts.stream(), registry.stream().map(Registry::host));
   }
 
-  Switch bridge() {
+  VirtualSwitch bridge() {
     return bridge;
   }
 
-  BedAddresses addresses() {
+  TestBedAddresses addresses() {
     return addresses;
   }
 
@@ -219,65 +230,72 @@ public final class TestBed implements AutoCloseable {
     return files.script(name).toString();
   }
 
-  BedSpec spec() {
+  TestBedSpec spec() {
     return spec;
   }
 
-  /** Below which all control groups of the bed are; no other bed of this boot has the same. */
+  /**
+   * Returns the parent of all of the test bed's cgroups. The name is unique within the current
+   * boot.
+   */
   String controlGroup() {
-    return Lifecycle.controlGroup(bridge.init());
+    return TestBedLifecycle.controlGroup(bridge.init());
   }
 
-  /** The lines of /etc/hosts that all hosts have. */
+  /** Returns the /etc/hosts entries shared by all hosts. */
   String hostsFile() {
-    return everyHost()
-        .map(each -> each.address() + " " + each.name())
+    return allHosts()
+        .map(candidate -> candidate.address() + " " + candidate.name())
         .collect(Collectors.joining("\n"));
   }
 
-  /** Settings of a bed to be started. Not for several threads. */
+  /** Configures and starts a test bed. This class is not thread-safe. */
   public static final class Builder {
-    private final BedDirectory files;
+    private final TestBedDirectory files;
     private int hosts = 3;
-    private Engines engines = Engines.chosenOr(Engines.INSTALLED);
+    private Engines engines = Engines.configuredOr(Engines.INSTALLED);
     private boolean registry;
     private boolean liveRestore = true;
     private int diskMebibytes;
     private boolean detached;
 
-    private Builder(BedDirectory files) {
+    private Builder(TestBedDirectory files) {
       this.files = files;
     }
 
-    /** Sets how many hosts there are, 1 to 200. */
+    /** Sets the number of hosts, from 1 to 200. */
     public Builder hosts(int count) {
       hosts = count;
       return this;
     }
 
-    /** Default: {@link Engines#chosenOr chosen} by the system property, otherwise installed. */
-    public Builder engines(Engines wanted) {
-      engines = wanted;
-      return this;
-    }
-
     /**
-     * Sets whether there is a registry; default false. With it the standard images are in it and
-     * hosts pull them; without it they are loaded into each engine.
+     * Sets the engines that the hosts run. The default comes from the {@linkplain
+     * Engines#configuredOr system property}, or is the installed engine.
      */
-    public Builder registry(boolean wanted) {
-      registry = wanted;
-      return this;
-    }
-
-    /** Whether containers outlive an orderly restart of their engine; default true. */
-    public Builder liveRestore(boolean wanted) {
-      liveRestore = wanted;
+    public Builder engines(Engines desired) {
+      engines = desired;
       return this;
     }
 
     /**
-     * Gives each host a {@linkplain Host#disk() disk} of this size, held in memory; default none.
+     * Sets whether to run a registry. The default is false. With a registry, hosts pull the
+     * standard images from it. Without one, the images are loaded into each engine.
+     */
+    public Builder registry(boolean desired) {
+      registry = desired;
+      return this;
+    }
+
+    /** Sets whether containers survive a graceful engine restart. The default is true. */
+    public Builder liveRestore(boolean desired) {
+      liveRestore = desired;
+      return this;
+    }
+
+    /**
+     * Gives each host an in-memory {@linkplain Host#disk() disk} of the given size. By default,
+     * hosts have no disk.
      */
     public Builder disks(int mebibytes) {
       diskMebibytes = mebibytes;
@@ -285,8 +303,8 @@ public final class TestBed implements AutoCloseable {
     }
 
     /**
-     * The bed and what runs in it outlive this JVM, until {@link TestBed#remove} or an attached
-     * close.
+     * Keeps the test bed running after this JVM exits, until {@link TestBed#remove} is called or an
+     * attached instance is closed.
      */
     public Builder detached() {
       detached = true;
@@ -294,15 +312,15 @@ public final class TestBed implements AutoCloseable {
     }
 
     /**
-     * Starts the bed, and returns when all engines and the registry answer. What a crashed bed left
-     * in the directory is removed first; missing Debian packages are installed.
+     * Starts the test bed and returns once all engines and the registry respond. It first removes
+     * leftovers of a crashed test bed and installs missing Debian packages.
      *
-     * @throws BedException if that fails, everything begun being taken down again; or if a bed is
-     *     up in the directory
+     * @throws TestBedException if a test bed is already running in the directory, or if startup
+     *     fails, in which case everything started so far is removed
      */
     public TestBed start() {
-      return Lifecycle.start(
-          files, new BedSpec(hosts, engines, registry, liveRestore, diskMebibytes, detached));
+      return TestBedLifecycle.start(
+          files, new TestBedSpec(hosts, engines, registry, liveRestore, diskMebibytes, detached));
     }
   }
 }

@@ -1,22 +1,24 @@
 /**
- * Several hosts on one machine, for integration tests, the demonstration and benchmarks.
+ * Simulates several hosts on one machine, for integration tests, the demo and benchmarks.
  *
- * <p>A {@link dev.skep.testbed.TestBed} is one process with namespaces of its own (mounts, network,
- * process ids) that holds a bridge; each {@link dev.skep.testbed.Host} is a process nested in it,
- * again with namespaces of its own, a cable to the bridge and, if asked for, a Docker Engine. What
- * always holds: everything a bed runs or mounts, and every link but one, lives inside the first
- * process's namespaces, so killing that process removes all of it; the one link in the outer
- * network namespace goes with its peer. The rest (data of engines, process records) is files below
- * the bed's directory, which are also the only state: any process may {@linkplain
- * dev.skep.testbed.TestBed#attach attach}.
+ * <p>A {@link dev.skep.testbed.TestBed} is a process with its own mount, network and PID namespaces
+ * that holds a bridge. Each {@link dev.skep.testbed.Host} is a nested process with its own
+ * namespaces, a link to the bridge and, optionally, a Docker Engine.
  *
- * <p>A host sees this machine's file system. One that runs {@linkplain dev.skep.testbed.Engines
- * another Docker Engine} has that engine's programs and libraries laid over its /usr, as if they
- * had been upgraded there, so paths and everything else are the same.
+ * <p>All of a test bed's processes, mounts and links live in the namespaces of its init process, so
+ * killing that process removes them. The one link in the outer network namespace is removed
+ * together with its peer. All other state, such as engine data and process records, is stored in
+ * the test bed's directory, so any process can {@linkplain dev.skep.testbed.TestBed#attach attach}
+ * to it.
  *
- * <p>All of them share this machine's kernel. A {@link dev.skep.testbed.Guest} has another.
+ * <p>Hosts see this machine's file system. On a host that runs {@linkplain dev.skep.testbed.Engines
+ * a different Docker Engine}, that engine's binaries and libraries are overlaid on /usr as if they
+ * had been upgraded, so all paths stay the same.
  *
- * <p>Linux, root, and a few Debian packages are needed ({@link
+ * <p>All hosts share this machine's kernel. Use a {@link dev.skep.testbed.QemuGuest} to run on a
+ * different one.
+ *
+ * <p>A test bed requires Linux, root privileges and a few Debian packages (see {@link
  * dev.skep.testbed.process.Prerequisites}).
  */
 @NullMarked

@@ -1,5 +1,5 @@
-# The first process of a bed's namespaces (mount, network, UTS, PID): everything in the bed dies with it.
-# It stays until its standard input ends, which is when its starter does; after a line there it stays until killed.
+# The init process of the test bed's mount, network, UTS, and PID namespaces. When it exits, all test bed processes are killed.
+# It exits when its standard input is closed, which happens when its parent exits. If it reads a line first, it runs until killed.
 set -e
 read -r stat </proc/self/stat
 ip link set lo up
@@ -10,7 +10,7 @@ table bridge faults {
   set dropped { type ifname . ifname; }
   chain forward {
     type filter hook forward priority 0; policy accept;
-    # Hosts keep finding each other's hardware addresses, so that one direction can be lost without the other.
+    # Never drop ARP, so that traffic can be blocked in one direction without affecting the other.
     ether type != arp iifname . oifname @dropped drop
   }
 }

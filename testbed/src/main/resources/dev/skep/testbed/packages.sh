@@ -1,5 +1,5 @@
-# Makes a layer of Debian packages and all that they need: unpacked, not configured.
-# $1 = the archive to write, then the packages' names.
+# Builds an image layer from Debian packages and their dependencies. The packages are unpacked but not configured.
+# $1 = the archive to write. The remaining arguments are package names.
 set -e
 archive=$1
 shift
@@ -8,21 +8,21 @@ trap 'rm -rf "$scratch"' EXIT
 mkdir -p "$scratch/packages" "$scratch/tree/usr"
 cd "$scratch/packages"
 
-# What is needed to install and configure packages, and not by their programs. PostgreSQL does without LLVM, and WordPress
-# without resizing pictures.
-needless='adduser|debconf|default-mysql-client|dpkg|gawk|init-system-helpers|iproute2|libc-bin|libc-l10n|libllvm.*
+# Skip packages that are needed only for installation and configuration, not at run time. Also skip LLVM for PostgreSQL
+# and image resizing for WordPress, which are optional.
+excluded='adduser|debconf|default-mysql-client|dpkg|gawk|init-system-helpers|iproute2|libc-bin|libc-l10n|libllvm.*
 |libpam-modules.*|libperl.*|libsemanage.*|libz3.*|.*-perl|locales|lsb-base|lsof|mariadb-client|mariadb-server|netbase|openssl
 |passwd|perl.*|php.*-gd|postgresql.*-common|procps|readline-common|rsync|sensible-utils|socat|ssl-cert|sysvinit-utils|tar|ucf
 |usrmerge'
 
 fetch() {
-  # With an empty list of what is installed, apt names everything.
+  # With an empty dpkg status file, apt lists every dependency, including those installed on this machine.
   : >"$scratch/status"
   names=$(apt-get -s -o Dir::State::status="$scratch/status" --no-install-recommends install "$@" \
-    | sed -n 's/^Inst \([^ ]*\) .*/\1/p' | grep -vxE "$(echo "$needless" | tr -d '\n')") &&
+    | sed -n 's/^Inst \([^ ]*\) .*/\1/p' | grep -vxE "$(echo "$excluded" | tr -d '\n')") &&
     apt-get -q -o APT::Sandbox::User=root -o Acquire::Retries=3 download $names
 }
-fetch "$@" || { apt-get -q update && fetch "$@"; }
+fetch "$@" || { flock /run/skep-apt.lock apt-get -q update && fetch "$@"; }
 
 cd "$scratch/tree"
 for directory in lib lib64 sbin; do
@@ -34,7 +34,7 @@ for each in "$scratch"/packages/*.deb; do
     --exclude=./usr/share/doc --exclude=./usr/share/man --exclude=./usr/share/locale --exclude=./usr/share/zoneinfo/right \
     --exclude=bitcode --exclude=gconv
 done
-# Where everybody looks for them; the packages' own wrappers need Perl.
+# Link the PostgreSQL binaries into /usr/bin, because the wrappers that Debian provides require Perl.
 for each in usr/lib/postgresql/*/bin/*; do
   if [ -e "$each" ]; then ln -s "/$each" usr/bin/; fi
 done

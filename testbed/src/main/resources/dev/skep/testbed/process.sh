@@ -1,5 +1,5 @@
-# Runs a command inside a host, tells the outside who it is, and keeps its exit code.
-# $1 = the outer /proc, $2 = file for the exit code, then the command. Standard error is the log.
+# Runs a command inside a test bed host, prints its /proc stat line as seen from outside the host, and saves its exit code.
+# $1 = the outer /proc, $2 = the exit code file. The remaining arguments are the command, whose output goes to standard error.
 proc=$1 exit=$2
 shift 2
 (

@@ -11,14 +11,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 class EnginesTest {
   @ParameterizedTest
   @CsvSource({"NONE,0000", "INSTALLED,0000", "NEWEST,1111", "MIXED,0101"})
-  void each_host_has_its_engine(Engines engines, String newest) {
-    assertThat(IntStream.rangeClosed(1, 4).mapToObj(host -> engines.newestOn(host) ? "1" : "0"))
+  void selectsEngineVersionPerHost(Engines engines, String newest) {
+    assertThat(IntStream.rangeClosed(1, 4).mapToObj(host -> engines.usesNewest(host) ? "1" : "0"))
         .containsExactly(newest.split(""));
   }
 
   @Test
-  void an_unknown_word_is_answered_with_the_known_ones() {
+  void listsValidValuesWhenRejectingUnknownValue() {
     assertThatThrownBy(() -> Engines.parse("28"))
-        .hasMessage("no engines are called \"28\": say none, installed, newest, mixed");
+        .hasMessage("invalid engines value \"28\": must be one of none, installed, newest, mixed");
   }
 }

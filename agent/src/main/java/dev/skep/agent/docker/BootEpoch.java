@@ -9,33 +9,34 @@ import java.nio.file.StandardOpenOption;
 import java.util.UUID;
 
 /**
- * What tells one boot of a host from the next: the kernel's own id, and a mark in a directory that
- * a boot empties. The mark is for hosts that boot without their kernel, such as system containers.
+ * Identifies the current boot of the host. The identifier combines the kernel's boot ID with a
+ * marker file in a directory that is cleared at boot. The marker covers hosts that reboot without
+ * restarting the kernel, such as system containers.
  */
 final class BootEpoch {
-  /** See random(4). */
+  /** The kernel file that contains a unique ID for the current boot; see random(4). */
   private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
   private BootEpoch() {}
 
   /**
-   * The present one; the first agent after a boot leaves the mark.
+   * Returns the current boot epoch. The first agent to start after a boot creates the marker file.
    *
    * @throws UncheckedIOException if the directory cannot be used
    */
   static String of(Path directory) {
-    Path mark = directory.resolve("boot");
+    Path markerFile = directory.resolve("boot");
     try {
       Files.createDirectories(directory);
       try {
-        Files.writeString(mark, UUID.randomUUID().toString(), StandardOpenOption.CREATE_NEW);
+        Files.writeString(markerFile, UUID.randomUUID().toString(), StandardOpenOption.CREATE_NEW);
       } catch (FileAlreadyExistsException e) {
-        // An earlier agent of this boot left it.
+        // A previous agent process already created the marker during this boot.
       }
-      return Files.readString(BOOT_ID).strip() + ":" + Files.readString(mark);
+      return Files.readString(BOOT_ID).strip() + ":" + Files.readString(markerFile);
     } catch (IOException e) {
       throw new UncheckedIOException(
-          "the runtime directory " + directory + " cannot be used; it should be below /run", e);
+          "cannot use runtime directory " + directory + "; it should be under /run", e);
     }
   }
 }

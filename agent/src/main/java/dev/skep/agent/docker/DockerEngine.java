@@ -24,41 +24,45 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
-/** The connection to a Docker Engine; its errors become {@link RuntimeFailure}s. */
+/** HTTP client for a Docker Engine. It translates errors into {@link RuntimeFailure}s. */
 final class DockerEngine implements AutoCloseable {
-  /** More than the agent's tasks and pulls at a time, so that no call waits for a connection. */
+  /**
+   * Size of the connection pool. It exceeds the agent's concurrent tasks and pulls combined, so
+   * that no call waits for a connection.
+   */
   private static final int MAX_CONNECTIONS = 32;
 
-  /** A living engine answers a ping in a millisecond. */
-  private static final Duration PING_LIMIT = Duration.ofSeconds(5);
+  /** Timeout for a ping. A healthy engine responds in about a millisecond. */
+  private static final Duration PING_TIMEOUT = Duration.ofSeconds(5);
 
-  private static final String START = "start the Docker Engine";
+  private static final String START_ENGINE_HINT = "start the Docker Engine";
 
   private final String host;
-  private final Limits limits;
+  private final Timeouts timeouts;
   private final DockerHttpClient http;
 
   /**
-   * How long the engine may take.
+   * Timeouts for engine calls.
    *
-   * @param question to tell what it knows
-   * @param work to change something; copying an image's files into a new volume takes minutes
+   * @param read the timeout for read-only requests
+   * @param write the timeout for requests that change state; copying an image's files into a new
+   *     volume can take minutes
    */
-  record Limits(Duration question, Duration work) {
-    /** Far above what a living engine needs. */
-    static Limits generous() {
-      return new Limits(Duration.ofSeconds(30), Duration.ofMinutes(5));
+  record Timeouts(Duration read, Duration write) {
+    /** Returns the default timeouts, which are far longer than a healthy engine needs. */
+    static Timeouts defaults() {
+      return new Timeouts(Duration.ofSeconds(30), Duration.ofMinutes(5));
     }
   }
 
   /**
-   * A connection that is made when it is first used.
+   * Creates a client that connects on first use.
    *
    * @param host the engine's address, for example {@code unix:///var/run/docker.sock}
    */
-  DockerEngine(String host, Limits limits) {
+  DockerEngine(String host, Timeouts timeouts) {
     this.host = host;
-    this.limits = limits;
+    this.timeouts = timeouts;
     this.http =
         new ZerodepDockerHttpClient.Builder()
             .dockerHost(URI.create(host))
@@ -66,112 +70,124 @@ final class DockerEngine implements AutoCloseable {
             .build();
   }
 
-  /** Asks the engine what it knows. */
-  Tree ask(EngineRequest request) throws RuntimeFailure {
-    return call(limits.question(), () -> EngineAnswer.json(send(request)));
+  /** Sends a read-only request and returns the JSON response. */
+  Tree query(EngineRequest request) throws RuntimeFailure {
+    return call(timeouts.read(), () -> EngineResponseReader.parseJson(send(request)));
   }
 
-  /** Asks the engine about one thing; empty if it has no such thing. */
+  /** Sends a request for a single object. Returns empty if the object does not exist. */
   Optional<Tree> find(EngineRequest request) throws RuntimeFailure {
     try {
-      return Optional.of(ask(request));
-    } catch (RuntimeFailure.Refused e) {
-      if (EngineRefusal.statusOf(e) != HTTP_NOT_FOUND) {
+      return Optional.of(query(request));
+    } catch (RuntimeFailure.Rejected e) {
+      if (EngineApiException.statusOf(e) != HTTP_NOT_FOUND) {
         throw e;
       }
       return Optional.empty();
     }
   }
 
-  /** Lets the engine make something, and returns its id. */
+  /** Sends a create request and returns the ID of the new object. */
   String create(EngineRequest request) throws RuntimeFailure {
-    return call(limits.work(), () -> EngineAnswer.json(send(request))).at("Id").text();
+    return call(timeouts.write(), () -> EngineResponseReader.parseJson(send(request)))
+        .at("Id")
+        .text();
   }
 
   /**
-   * Lets the engine change something.
+   * Sends a request that changes state.
    *
-   * @param harmless HTTP statuses which say that there was nothing to do
+   * @param ignoredStatuses HTTP error statuses to ignore because they mean that there was nothing
+   *     to do
    */
-  void run(EngineRequest request, int... harmless) throws RuntimeFailure {
+  void run(EngineRequest request, int... ignoredStatuses) throws RuntimeFailure {
     try {
-      call(limits.work(), () -> send(request));
-    } catch (RuntimeFailure.Refused e) {
-      if (IntStream.of(harmless).noneMatch(status -> status == EngineRefusal.statusOf(e))) {
+      call(timeouts.write(), () -> send(request));
+    } catch (RuntimeFailure.Rejected e) {
+      if (IntStream.of(ignoredStatuses)
+          .noneMatch(status -> status == EngineApiException.statusOf(e))) {
         throw e;
       }
     }
   }
 
   /**
-   * Lets the engine work for as long as it tells of progress.
+   * Sends a long-running request and waits as long as the engine keeps reporting progress.
    *
-   * @param silence how long there may be none
-   * @param progress called with each report, in another thread
-   * @return whether it ended; false if it stood still and was called off
+   * @param stallTimeout the maximum time between progress messages
+   * @param progress called on another thread with each progress message
+   * @return true if the request completed, or false if it stalled and was canceled
    */
-  boolean runWithProgress(EngineRequest request, Duration silence, Consumer<Tree> progress)
+  boolean runWithProgress(EngineRequest request, Duration stallTimeout, Consumer<Tree> progress)
       throws RuntimeFailure, InterruptedException {
-    AtomicLong deadline = new AtomicLong(System.nanoTime() + silence.toNanos());
-    Consumer<Tree> heard =
+    AtomicLong deadline = new AtomicLong(System.nanoTime() + stallTimeout.toNanos());
+    Consumer<Tree> onProgress =
         report -> {
-          deadline.set(System.nanoTime() + silence.toNanos());
+          deadline.set(System.nanoTime() + stallTimeout.toNanos());
           progress.accept(report);
         };
-    FutureTask<Boolean> ended =
-        begin(() -> {
-          follow(request, () -> {}, heard);
+    FutureTask<Boolean> completion =
+        startAsync(() -> {
+          stream(request, () -> {}, onProgress);
           return true;
         });
     try {
-      for (long left = silence.toNanos(); left > 0; left = deadline.get() - System.nanoTime()) {
+      for (long remaining = stallTimeout.toNanos();
+          remaining > 0;
+          remaining = deadline.get() - System.nanoTime()) {
         try {
-          return ended.get(left, TimeUnit.NANOSECONDS);
+          return completion.get(remaining, TimeUnit.NANOSECONDS);
         } catch (TimeoutException _) {
-          // Progress may have moved the deadline.
+          // A progress message may have extended the deadline.
         }
       }
       return false;
     } catch (ExecutionException e) {
-      throw failure(e);
+      throw translateFailure(e);
     } finally {
-      ended.cancel(true);
+      completion.cancel(true);
     }
   }
 
   /**
-   * Reads a stream of objects until it ends or the calling thread is interrupted. That has to be a
-   * virtual one: others go on reading from TCP.
+   * Reads a stream of JSON objects until it ends or the calling thread is interrupted. The caller
+   * must be a virtual thread, because interrupting a platform thread does not abort a TCP read.
    *
-   * @param opened called when the engine has taken the request
-   * @throws IOException if the engine is away or refuses, or the stream breaks
+   * @param onOpened called once the engine has accepted the request
+   * @throws IOException if the engine is unavailable, rejects the request or breaks the stream
    */
-  void follow(EngineRequest request, Runnable opened, Consumer<Tree> each) throws IOException {
+  void stream(EngineRequest request, Runnable onOpened, Consumer<Tree> consumer)
+      throws IOException {
     try (DockerHttpClient.Response response = open(request)) {
-      opened.run();
-      EngineAnswer.objects(response.getBody(), each);
+      onOpened.run();
+      EngineResponseReader.readObjects(response.getBody(), consumer);
     }
   }
 
   private String send(EngineRequest request) throws IOException {
     try (DockerHttpClient.Response response = open(request)) {
-      return EngineAnswer.text(response.getBody());
+      return EngineResponseReader.readText(response.getBody());
     }
   }
 
-  /** Callers close the response and never its body, which would first be read to its end. */
+  /**
+   * Sends a request. Callers must close the response rather than its body, because closing the body
+   * first reads it to the end.
+   */
   private DockerHttpClient.Response open(EngineRequest request) throws IOException {
-    var sent = DockerHttpClient.Request.builder().method(request.method()).path(request.target());
-    if (!request.login().isEmpty()) {
-      sent.putHeader("X-Registry-Auth", request.login());
+    var builder =
+        DockerHttpClient.Request.builder().method(request.method()).path(request.target());
+    if (!request.registryAuth().isEmpty()) {
+      builder.putHeader("X-Registry-Auth", request.registryAuth());
     }
     if (!request.body().isEmpty()) {
-      sent.putHeader("Content-Type", "application/json")
+      builder
+          .putHeader("Content-Type", "application/json")
           .bodyBytes(request.body().getBytes(StandardCharsets.UTF_8));
     }
     DockerHttpClient.Response response;
     try {
-      response = http.execute(sent.build());
+      response = http.execute(builder.build());
     } catch (RuntimeException e) {
       if (e.getCause() instanceof IOException wrapped) {
         throw wrapped;
@@ -182,67 +198,74 @@ final class DockerEngine implements AutoCloseable {
       return response;
     }
     try (response) {
-      throw new EngineRefusal(response.getStatusCode(), EngineAnswer.text(response.getBody()));
+      throw new EngineApiException(
+          response.getStatusCode(), EngineResponseReader.readText(response.getBody()));
     }
   }
 
-  private <T> T call(Duration limit, Callable<T> call) throws RuntimeFailure {
-    FutureTask<T> answer = begin(call);
+  private <T> T call(Duration timeout, Callable<T> call) throws RuntimeFailure {
+    FutureTask<T> result = startAsync(call);
     try {
-      return answer.get(limit.toNanos(), TimeUnit.NANOSECONDS);
+      return result.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
-      throw failure(e);
+      throw translateFailure(e);
     } catch (TimeoutException e) {
-      throw unavailable("no answer within " + limit.toSeconds() + " s; see its log", e);
+      throw unavailable(
+          "no response within " + timeout.toSeconds() + " s; check the engine logs", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw unavailable("interrupted", e);
     } finally {
-      answer.cancel(true);
+      result.cancel(true);
     }
   }
 
   /**
-   * Makes a call in a thread of its own, because the transport's timeouts have no effect on Unix
-   * sockets, while an interrupt ends a read at once.
+   * Runs a call on its own thread. The transport's timeouts have no effect on Unix sockets, but an
+   * interrupt aborts a read immediately.
    */
-  private static <T> FutureTask<T> begin(Callable<T> call) {
-    FutureTask<T> answer = new FutureTask<>(call);
-    Thread.ofVirtual().name("engine-call").start(answer);
-    return answer;
+  private static <T> FutureTask<T> startAsync(Callable<T> call) {
+    FutureTask<T> result = new FutureTask<>(call);
+    Thread.ofVirtual().name("engine-call").start(result);
+    return result;
   }
 
   /**
-   * What a failed call means. An engine that is going down fails requests with whatever broke
-   * first, so an internal error counts only if the engine is there afterwards.
+   * Translates a failed call into a runtime failure. An engine that is shutting down returns
+   * arbitrary internal errors, so such an error counts as a rejection only if the engine still
+   * responds to a ping.
    *
-   * @throws RuntimeException if the fault is neither the engine's nor the connection's
+   * @throws RuntimeException if the failure was not caused by the engine or the connection
    */
-  private RuntimeFailure failure(ExecutionException failed) {
+  private RuntimeFailure translateFailure(ExecutionException failed) {
     return switch (failed.getCause()) {
-      case EngineRefusal e ->
-          e.isInternal() && !answers()
-              ? unavailable(START, e)
-              : new RuntimeFailure.Refused(String.valueOf(e.getMessage()), e);
+      case EngineApiException e ->
+          e.isServerError() && !isResponsive()
+              ? unavailable(START_ENGINE_HINT, e)
+              : new RuntimeFailure.Rejected(String.valueOf(e.getMessage()), e);
       case ProtocolException e ->
-          unavailable("its answer cannot be read (" + e.getMessage() + "); see its log", e);
-      case IOException e when isDenial(e) ->
-          unavailable("permission denied; run skepd as root or in the socket's group", e);
-      case IOException e -> unavailable(START, e);
+          unavailable("invalid response (" + e.getMessage() + "); check the engine logs", e);
+      case IOException e when isPermissionDenied(e) ->
+          unavailable(
+              "permission denied; run skepd as root or as a member of the socket's group", e);
+      case IOException e -> unavailable(START_ENGINE_HINT, e);
       case RuntimeException e -> throw e;
-      case null, default -> throw new IllegalStateException("a call of the engine failed", failed);
+      case null, default -> throw new IllegalStateException("Docker Engine call failed", failed);
     };
   }
 
-  private boolean answers() {
+  private boolean isResponsive() {
     try {
-      return call(PING_LIMIT, this::ping);
+      return call(PING_TIMEOUT, this::ping);
     } catch (RuntimeFailure e) {
       return false;
     }
   }
 
-  /** It throws nothing, or an internal error would lead to one ping after another. */
+  /**
+   * Pings the engine and returns whether it responded. This method never throws, because
+   * translating the failure would trigger another ping.
+   */
   private boolean ping() {
     try {
       send(EngineRequest.get("/_ping"));
@@ -252,11 +275,11 @@ final class DockerEngine implements AutoCloseable {
     }
   }
 
-  private RuntimeFailure.Unavailable unavailable(String why, Exception cause) {
-    return new RuntimeFailure.Unavailable("engine unavailable at " + host + ": " + why, cause);
+  private RuntimeFailure.Unavailable unavailable(String reason, Exception cause) {
+    return new RuntimeFailure.Unavailable("engine unavailable at " + host + ": " + reason, cause);
   }
 
-  private static boolean isDenial(IOException e) {
+  private static boolean isPermissionDenied(IOException e) {
     return e instanceof AccessDeniedException
         || String.valueOf(e.getMessage()).contains("Permission denied");
   }

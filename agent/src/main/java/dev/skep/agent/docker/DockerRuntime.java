@@ -8,13 +8,13 @@ import static java.net.HttpURLConnection.HTTP_NOT_MODIFIED;
 import dev.skep.agent.docker.Endpoints.Endpoint;
 import dev.skep.agent.files.TaskFiles;
 import dev.skep.agent.files.TaskFiles.TaskFile;
+import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerRuntime;
-import dev.skep.agent.runtime.Handle;
-import dev.skep.agent.runtime.ImageShelf;
+import dev.skep.agent.runtime.ContainerSummary;
+import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.agent.runtime.Sighting;
-import dev.skep.agent.task.Misconfiguration;
-import dev.skep.agent.task.Observed;
+import dev.skep.agent.task.ConfigErrorClassifier;
+import dev.skep.agent.task.ObservedContainer;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
@@ -36,10 +36,13 @@ import java.util.Set;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Tasks as containers of one Docker Engine. */
+/** A container runtime that runs tasks as containers on one Docker Engine. */
 public final class DockerRuntime implements ContainerRuntime {
-  /** What the engine says of a container that was connected before, when an answer was lost. */
-  private static final String CONNECTED = "already exists in network";
+  /**
+   * The engine's error text for a container that is already connected, which happens when a request
+   * is retried after a lost response.
+   */
+  private static final String ALREADY_CONNECTED = "already exists in network";
 
   private final Settings settings;
   private final DockerEngine engine;
@@ -48,34 +51,35 @@ public final class DockerRuntime implements ContainerRuntime {
   private final String epoch;
   private volatile Node.@Nullable Description host;
 
-  /** Of the engine that answers now; null until it was asked. */
+  /**
+   * Cached {@code /version} response of the current engine, or null if it has not been queried yet.
+   */
   private volatile @Nullable Tree version;
 
-  /** Where the images were when the engine was described last. */
+  /** The image directory from the most recent {@code /info} response. */
   private volatile @Nullable Path images;
 
   /**
-   * Where a runtime works.
+   * Settings of a Docker runtime.
    *
-   * @param node the node whose containers it makes and touches
+   * @param node the ID of the node whose containers the runtime manages
    * @param engine the engine's address, for example {@code unix:///var/run/docker.sock}
-   * @param directory below /run, for what is lost with a boot. Secrets and configs are in it; where
-   *     it does not lie on a tmpfs, one is mounted on a directory in it. The engine has to see the
-   *     same directory.
-   * @param skepVersion for the node's description
-   * @param processes the proc(5) file system that has the engine's processes by the numbers that
-   *     the engine gives them
+   * @param directory a directory under /run for state that is discarded on reboot, including
+   *     secrets and configs. If it is not on a tmpfs, one is mounted on a subdirectory. The engine
+   *     must see the same directory.
+   * @param skepVersion the skep version to report in the node description
+   * @param procRoot the proc(5) file system of the engine's PID namespace
    */
   public record Settings(
-      Id node, String engine, Path directory, String skepVersion, Path processes) {
-    /** Settings for an engine in this process's namespace of processes. */
+      Id node, String engine, Path directory, String skepVersion, Path procRoot) {
+    /** Creates settings for an engine that shares this process's PID namespace. */
     public Settings(Id node, String engine, Path directory, String skepVersion) {
       this(node, engine, directory, skepVersion, Path.of("/proc"));
     }
   }
 
   /**
-   * A runtime on an engine, which need not be there yet.
+   * Creates a runtime. The engine does not have to be running yet.
    *
    * @throws java.io.UncheckedIOException if the directory cannot be used
    */
@@ -84,22 +88,22 @@ public final class DockerRuntime implements ContainerRuntime {
   }
 
   /**
-   * A runtime on an engine, which need not be there yet.
+   * Creates a runtime. The engine does not have to be running yet.
    *
-   * @param mtu the largest packet that containers on a network may send, in bytes
+   * @param mtu returns the MTU of a network, in bytes
    * @throws java.io.UncheckedIOException if the directory cannot be used
    */
   public DockerRuntime(Settings settings, ToIntFunction<Overlay> mtu) {
     this.settings = settings;
-    this.engine = new DockerEngine(settings.engine(), DockerEngine.Limits.generous());
-    this.networks = new OverlayNetworks(engine, settings.node(), mtu, settings.processes());
+    this.engine = new DockerEngine(settings.engine(), DockerEngine.Timeouts.defaults());
+    this.networks = new OverlayNetworks(engine, settings.node(), mtu, settings.procRoot());
     this.files = new TaskFiles(settings.directory().resolve("task-files"));
     this.epoch = BootEpoch.of(settings.directory());
   }
 
   /**
-   * The largest packet that containers on a network may send, in bytes: as its user chose, or what
-   * plain Ethernet between the nodes leaves.
+   * Returns the MTU of a network in bytes: the user-configured value, or else the largest that fits
+   * in standard Ethernet frames between nodes.
    */
   public static int defaultMtu(Overlay network) {
     return OverlayBridge.mtu(network);
@@ -107,21 +111,21 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public Node.Description describe() throws RuntimeFailure {
-    Tree info = engine.ask(EngineRequest.get("/info"));
+    Tree info = engine.query(EngineRequest.get("/info"));
     Node.Description found = EngineInfo.describe(info, settings.skepVersion());
     host = found;
-    images = DockerImageShelf.folder(info);
+    images = DockerImageStore.imageDirectory(info);
     return found;
   }
 
   @Override
   public Node.Description describeHost() {
-    return HostFacts.describe(settings.skepVersion());
+    return HostInfo.describe(settings.skepVersion());
   }
 
   @Override
-  public List<String> neighbours() throws RuntimeFailure {
-    return EngineSwarm.of(engine).addresses(engine);
+  public List<String> foreignClusterAddresses() throws RuntimeFailure {
+    return EngineSwarmInfo.of(engine).addresses(engine);
   }
 
   @Override
@@ -130,223 +134,243 @@ public final class DockerRuntime implements ContainerRuntime {
   }
 
   @Override
-  public List<Sighting> list() throws RuntimeFailure {
+  public List<ContainerSummary> list() throws RuntimeFailure {
     List<Tree> containers =
         engine
-            .ask(
+            .query(
                 EngineRequest.get("/containers/json")
-                    .with("all", "true")
+                    .withParameter("all", "true")
                     .withFilters(Map.of("label", Labels.filter(settings.node()))))
             .items();
-    List<Sighting> sightings = new ArrayList<>();
+    List<ContainerSummary> summaries = new ArrayList<>();
     Set<Id> tasks = new HashSet<>();
     for (Tree container : containers) {
-      owner(container)
+      taskHandle(container)
           .ifPresent(handle -> {
             tasks.add(handle.task());
-            sightings.add(new Sighting(handle, phase(container.at("State").text())));
+            summaries.add(new ContainerSummary(handle, phase(container.at("State").text())));
           });
     }
-    for (Id task : withFiles()) {
+    for (Id task : tasksWithFiles()) {
       if (tasks.add(task)) {
-        // Files that a crash left behind; there is no container to find by this name.
-        Handle nothing = new Handle(task, task.toString(), Duration.ZERO);
-        sightings.add(new Sighting(nothing, Sighting.Phase.ENDED));
+        // A crash left task files without a container. Return a placeholder entry whose name
+        // matches no container.
+        ContainerHandle placeholder = new ContainerHandle(task, task.toString(), Duration.ZERO);
+        summaries.add(new ContainerSummary(placeholder, ContainerSummary.Phase.EXITED));
       }
     }
-    return sightings;
+    return summaries;
   }
 
   @Override
-  public Observed observe(Handle handle) throws RuntimeFailure {
-    return inspect(handle).map(Inspection::observed).orElseGet(Observed.Absent::new);
+  public ObservedContainer observe(ContainerHandle handle) throws RuntimeFailure {
+    return inspect(handle)
+        .map(ContainerInspection::observed)
+        .orElseGet(ObservedContainer.Absent::new);
   }
 
   @Override
-  public Provided provide(List<Overlay> wanted) throws RuntimeFailure {
-    return networks.provide(wanted);
+  public NetworkResult ensureNetworks(List<Overlay> desired) throws RuntimeFailure {
+    return networks.reconcile(desired);
   }
 
   @Override
   public boolean hasImage(AssignedTask task) throws RuntimeFailure {
-    String image = ImageName.of(task.spec().container().image()).complete();
+    String image = ImageName.of(task.spec().container().image()).withDefaultTag();
     return engine.find(EngineRequest.get("/images/" + image + "/json")).isPresent();
   }
 
   @Override
-  public void fetchImage(AssignedTask task, Optional<Bytes> login)
+  public void pullImage(AssignedTask task, Optional<Bytes> credentials)
       throws RuntimeFailure, InterruptedException {
-    new ImageFetch(engine).fetch(ImageName.of(task.spec().container().image()), login);
+    new ImagePuller(engine).pullImage(ImageName.of(task.spec().container().image()), credentials);
   }
 
   @Override
-  public Optional<ImageShelf> images() {
-    return Optional.of(new DockerImageShelf(engine, images));
+  public Optional<ImageStore> images() {
+    return Optional.of(new DockerImageStore(engine, images));
   }
 
   @Override
-  public Observed create(AssignedTask task, Map<String, Bytes> payloads) throws RuntimeFailure {
-    check(task);
-    Endpoints endpoints = Endpoints.of(task, networks.of(task), networks::nameOf);
+  public ObservedContainer create(AssignedTask task, Map<String, Bytes> payloads)
+      throws RuntimeFailure {
+    validate(task);
+    Endpoints endpoints = Endpoints.of(task, networks.ensureForTask(task), networks::nameOf);
     List<TaskFile> written = writeFiles(task, payloads, endpoints);
     ContainerRequest request =
         new ContainerRequest(task, settings.node(), host(), written, endpoints);
-    int first = takesAllNetworks(endpoints) ? endpoints.all().size() : 1;
-    Observed made = make(task, request.body(first));
-    connect(task, endpoints.all().subList(first, endpoints.all().size()));
-    return made;
+    int initialCount = canCreateWithAllNetworks(endpoints) ? endpoints.all().size() : 1;
+    ObservedContainer created = createContainer(task, request.body(initialCount));
+    connect(task, endpoints.all().subList(initialCount, endpoints.all().size()));
+    return created;
   }
 
-  private Observed make(AssignedTask task, Mapping body) throws RuntimeFailure {
+  private ObservedContainer createContainer(AssignedTask task, Mapping body) throws RuntimeFailure {
     try {
-      boolean move = InterfaceSysctls.areIn(body) && EngineInfo.takesInterfaceSysctls(version());
+      boolean moveSysctls =
+          InterfaceSysctls.arePresentIn(body) && EngineInfo.supportsInterfaceSysctls(version());
       EngineRequest request =
           EngineRequest.post("/containers/create")
-              .with("name", task.name())
-              .withBody(move ? InterfaceSysctls.movedToNetworks(body) : body);
-      return new Observed.Created(engine.create(request), "");
-    } catch (RuntimeFailure.Refused e) {
-      if (EngineRefusal.statusOf(e) == HTTP_CONFLICT) {
-        return settleConflict(task, e);
+              .withParameter("name", task.name())
+              .withBody(moveSysctls ? InterfaceSysctls.moveToEndpoints(body) : body);
+      return new ObservedContainer.Created(engine.create(request), "");
+    } catch (RuntimeFailure.Rejected e) {
+      if (EngineApiException.statusOf(e) == HTTP_CONFLICT) {
+        return resolveNameConflict(task, e);
       }
-      throw isForMisconfiguration(e) ? e.forMisconfiguration() : e;
+      throw isConfigError(e) ? e.asConfigError() : e;
     }
   }
 
-  /** Asked once for each connection to its events: another engine comes with another one. */
+  /**
+   * Returns the engine's version. It is cached until the event stream reconnects, because replacing
+   * the engine always breaks that stream.
+   */
   private Tree version() throws RuntimeFailure {
-    @Nullable Tree known = version;
-    if (known == null) {
-      known = engine.ask(EngineRequest.get("/version"));
-      version = known;
+    @Nullable Tree cached = version;
+    if (cached == null) {
+      cached = engine.query(EngineRequest.get("/version"));
+      version = cached;
     }
-    return known;
+    return cached;
   }
 
   private List<TaskFile> writeFiles(
       AssignedTask task, Map<String, Bytes> payloads, Endpoints endpoints) throws RuntimeFailure {
     ContainerSpec.Dns dns = task.spec().container().dns();
-    return ResolverFile.isNeeded(dns, endpoints)
+    return ContainerResolvConf.isNeeded(dns, endpoints)
         ? files.write(
-            ResolverFile.addTo(task), host(), ResolverFile.addTo(payloads, dns, endpoints))
+            ContainerResolvConf.addTo(task),
+            host(),
+            ContainerResolvConf.addTo(payloads, dns, endpoints))
         : files.write(task, host(), payloads);
   }
 
-  private boolean takesAllNetworks(Endpoints endpoints) throws RuntimeFailure {
-    return endpoints.all().size() <= 1 || EngineInfo.takesSeveralNetworks(version());
+  private boolean canCreateWithAllNetworks(Endpoints endpoints) throws RuntimeFailure {
+    return endpoints.all().size() <= 1 || EngineInfo.supportsMultipleNetworks(version());
   }
 
   private void connect(AssignedTask task, List<Endpoint> endpoints) throws RuntimeFailure {
     for (Endpoint endpoint : endpoints) {
       try {
-        engine.run(endpoint.connection(task.name()));
-      } catch (RuntimeFailure.Refused e) {
-        if (!e.text().contains(CONNECTED)) {
-          // It would start without this network.
-          remove(Handle.of(task));
+        engine.run(endpoint.connectRequest(task.name()));
+      } catch (RuntimeFailure.Rejected e) {
+        if (!e.message().contains(ALREADY_CONNECTED)) {
+          // Remove the container, which would otherwise start without this network.
+          remove(ContainerHandle.of(task));
           throw e;
         }
       }
     }
   }
 
-  /** Refuses what can be known before anything is made, so that it leaves nothing behind. */
-  private void check(AssignedTask task) throws RuntimeFailure {
+  /**
+   * Validates a task before any resources are created, so that a rejected task needs no cleanup.
+   */
+  private void validate(AssignedTask task) throws RuntimeFailure {
     ContainerSpec container = task.spec().container();
     Node.Description node = host();
     List<ContainerSpec.Mount> volumes;
     try {
-      if (EngineInfo.needsCheck(container)) {
+      if (EngineInfo.needsVersionCheck(container)) {
         EngineInfo.check(container, version());
       }
-      volumes = new ContainerRequest(task, settings.node(), node, List.of()).describedVolumes();
-    } catch (RuntimeFailure.Refused e) {
-      throw e.forMisconfiguration();
+      volumes = new ContainerRequest(task, settings.node(), node, List.of()).declaredVolumes();
+    } catch (RuntimeFailure.Rejected e) {
+      throw e.asConfigError();
     }
     for (ContainerSpec.Mount volume : volumes) {
       Optional<String> problem =
           ExistingVolume.find(engine, volume.source())
-              .flatMap(existing -> existing.problem(volume, node.hostname()));
+              .flatMap(existing -> existing.findMismatch(volume, node.hostname()));
       if (problem.isPresent()) {
-        throw new RuntimeFailure.Refused(problem.get()).forMisconfiguration();
+        throw new RuntimeFailure.Rejected(problem.get()).asConfigError();
       }
     }
   }
 
-  /** The engine calls a request that it does not understand a bad one. */
-  private static boolean isForMisconfiguration(RuntimeFailure.Refused refused) {
-    return EngineRefusal.statusOf(refused) == HTTP_BAD_REQUEST
-        || Misconfiguration.isToldBy(refused.text());
+  /**
+   * Returns whether a rejection was caused by an invalid task spec, which the engine usually
+   * reports as 400 Bad Request.
+   */
+  private static boolean isConfigError(RuntimeFailure.Rejected rejection) {
+    return EngineApiException.statusOf(rejection) == HTTP_BAD_REQUEST
+        || ConfigErrorClassifier.isConfigError(rejection.message());
   }
 
-  /** The name is taken. Perhaps by the very container, when an earlier answer was lost. */
-  private Observed settleConflict(AssignedTask task, RuntimeFailure.Refused conflict)
+  /**
+   * Resolves a container name conflict. The name may belong to this task's own container if an
+   * earlier create response was lost.
+   */
+  private ObservedContainer resolveNameConflict(AssignedTask task, RuntimeFailure.Rejected conflict)
       throws RuntimeFailure {
     Optional<Tree> found = find(task.name());
     if (found.isEmpty()) {
-      throw new RuntimeFailure.Unavailable("the engine is still making " + task.name());
+      throw new RuntimeFailure.Unavailable("the engine is still creating container " + task.name());
     }
-    if (!isOf(found.get(), task.id())) {
+    if (!belongsTo(found.get(), task.id())) {
       throw conflict;
     }
-    return Inspection.observed(found.get());
+    return ContainerInspection.observed(found.get());
   }
 
   @Override
-  public void start(Handle handle) throws RuntimeFailure {
-    // It may run already.
+  public void start(ContainerHandle handle) throws RuntimeFailure {
+    // The container may already be running.
     engine.run(EngineRequest.post("/containers/" + handle.name() + "/start"), HTTP_NOT_MODIFIED);
   }
 
   @Override
-  public void signal(Handle handle) throws RuntimeFailure {
+  public void signal(ContainerHandle handle) throws RuntimeFailure {
     Optional<Tree> found = inspect(handle);
     if (found.isPresent()) {
-      send(handle, Inspection.stopSignal(found.get()));
+      sendSignal(handle, ContainerInspection.stopSignal(found.get()));
     }
   }
 
   @Override
-  public void kill(Handle handle) throws RuntimeFailure {
+  public void kill(ContainerHandle handle) throws RuntimeFailure {
     if (inspect(handle).isPresent()) {
-      send(handle, "SIGKILL");
+      sendSignal(handle, "SIGKILL");
     }
   }
 
-  private void send(Handle handle, String signal) throws RuntimeFailure {
-    // It may have ended by itself meanwhile.
+  private void sendSignal(ContainerHandle handle, String signal) throws RuntimeFailure {
+    // The container may have exited in the meantime.
     engine.run(
-        EngineRequest.post("/containers/" + handle.name() + "/kill").with("signal", signal),
+        EngineRequest.post("/containers/" + handle.name() + "/kill")
+            .withParameter("signal", signal),
         HTTP_NOT_FOUND,
         HTTP_CONFLICT);
   }
 
   @Override
-  public void remove(Handle handle) throws RuntimeFailure {
+  public void remove(ContainerHandle handle) throws RuntimeFailure {
     if (inspect(handle).isEmpty()) {
       return;
     }
-    // It may be gone, or somebody else may be removing it.
+    // The container may already be deleted, or another client may be removing it.
     engine.run(
         EngineRequest.delete("/containers/" + handle.name())
-            .with("v", "true")
-            .with("force", "true"),
+            .withParameter("v", "true")
+            .withParameter("force", "true"),
         HTTP_NOT_FOUND,
         HTTP_CONFLICT);
   }
 
   @Override
-  public void release(Handle handle) throws RuntimeFailure {
+  public void removeFiles(ContainerHandle handle) throws RuntimeFailure {
     try {
       files.remove(handle.task());
     } catch (IOException e) {
-      throw new RuntimeFailure.Refused("its files cannot be removed: " + e.getMessage(), e);
+      throw new RuntimeFailure.Rejected(
+          "cannot remove the task's secret and config files: " + e.getMessage(), e);
     }
   }
 
   @Override
   public Watch watch(Watcher watcher) {
-    return EngineEvents.ofTasks(engine, settings.node(), () -> version = null, watcher);
+    return EngineEvents.forTasks(engine, settings.node(), () -> version = null, watcher);
   }
 
   @Override
@@ -355,34 +379,38 @@ public final class DockerRuntime implements ContainerRuntime {
     engine.close();
   }
 
-  /** The task's container; others are not seen. */
-  private Optional<Tree> inspect(Handle handle) throws RuntimeFailure {
-    return find(handle.name()).filter(container -> isOf(container, handle.task()));
+  /**
+   * Inspects the task's container. Returns empty if no container has the expected name or the
+   * container is not owned by this task.
+   */
+  private Optional<Tree> inspect(ContainerHandle handle) throws RuntimeFailure {
+    return find(handle.name()).filter(container -> belongsTo(container, handle.task()));
   }
 
   private Optional<Tree> find(String name) throws RuntimeFailure {
     return engine.find(EngineRequest.get("/containers/" + name + "/json"));
   }
 
-  private boolean isOf(Tree container, Id task) {
-    String name = plain(container.at("Name").text());
-    return Labels.owner(name, container.at("Config").at("Labels").pairs(), settings.node())
-        .filter(owner -> owner.task().equals(task))
+  private boolean belongsTo(Tree container, Id task) {
+    String name = stripLeadingSlash(container.at("Name").text());
+    return Labels.findOwner(name, container.at("Config").at("Labels").stringMap(), settings.node())
+        .filter(taskHandle -> taskHandle.task().equals(task))
         .isPresent();
   }
 
-  private Optional<Handle> owner(Tree container) {
-    for (String name : container.at("Names").texts()) {
-      Optional<Handle> owner =
-          Labels.owner(plain(name), container.at("Labels").pairs(), settings.node());
-      if (owner.isPresent()) {
-        return owner;
+  private Optional<ContainerHandle> taskHandle(Tree container) {
+    for (String name : container.at("Names").strings()) {
+      Optional<ContainerHandle> taskHandle =
+          Labels.findOwner(
+              stripLeadingSlash(name), container.at("Labels").stringMap(), settings.node());
+      if (taskHandle.isPresent()) {
+        return taskHandle;
       }
     }
     return Optional.empty();
   }
 
-  private List<Id> withFiles() {
+  private List<Id> tasksWithFiles() {
     try {
       return files.tasks();
     } catch (IOException e) {
@@ -391,20 +419,20 @@ public final class DockerRuntime implements ContainerRuntime {
   }
 
   private Node.Description host() throws RuntimeFailure {
-    Node.Description known = host;
-    return known == null ? describe() : known;
+    Node.Description cached = host;
+    return cached == null ? describe() : cached;
   }
 
-  private static Sighting.Phase phase(String state) {
+  private static ContainerSummary.Phase phase(String state) {
     return switch (state) {
-      case "created" -> Sighting.Phase.CREATED;
-      case "exited", "dead", "removing" -> Sighting.Phase.ENDED;
-      default -> Sighting.Phase.RUNNING;
+      case "created" -> ContainerSummary.Phase.CREATED;
+      case "exited", "dead", "removing" -> ContainerSummary.Phase.EXITED;
+      default -> ContainerSummary.Phase.RUNNING;
     };
   }
 
-  /** The engine puts a slash before names. */
-  private static String plain(String name) {
+  /** Strips the leading slash that the engine adds to container names. */
+  private static String stripLeadingSlash(String name) {
     return name.startsWith("/") ? name.substring(1) : name;
   }
 }

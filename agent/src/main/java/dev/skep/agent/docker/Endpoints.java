@@ -3,11 +3,11 @@ package dev.skep.agent.docker;
 import dev.skep.api.model.Network;
 import dev.skep.api.session.AssignedTask;
 import dev.skep.api.session.NodeNetworks.Overlay;
+import dev.skep.api.tree.JsonObjectBuilder;
 import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.RecordBuilder;
 import dev.skep.api.tree.Tree;
 import dev.skep.api.value.Ipv4;
-import dev.skep.net.netlink.HardwareAddress;
+import dev.skep.net.netlink.MacAddress;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,54 +16,55 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
- * A container's interfaces on the cluster's networks, in the order of the task: the first one is
- * {@code eth0}.
+ * A container's endpoints on cluster networks, in the order specified by the task. The first
+ * endpoint becomes {@code eth0}.
  */
 record Endpoints(List<Endpoint> all) {
-  /** The option of an endpoint that names its interface. */
-  static final String DEVICE = "com.docker.network.endpoint.ifname";
+  /** The endpoint driver option that sets the interface name. */
+  static final String INTERFACE_NAME_OPTION = "com.docker.network.endpoint.ifname";
 
   /**
-   * An interface.
+   * A container's endpoint on one network.
    *
-   * @param network that it is on
-   * @param name by which the engine knows the network
-   * @param address its own
+   * @param network the network that the endpoint is attached to
+   * @param name the network's name in the engine
+   * @param address the endpoint's IP address
    */
   record Endpoint(Overlay network, String name, Ipv4 address) {
     /**
-     * The hardware address by which other nodes reach it without asking. Engines before 25 choose
-     * the same by themselves, later ones a random one.
+     * Returns the MAC address, which is derived from the IP address so that other nodes need no ARP
+     * lookup. Engines before version 25 derive the same address by default, while later ones pick a
+     * random one.
      */
     String hardwareAddress() {
-      return HardwareAddress.of(address).toString();
+      return MacAddress.of(address).toString();
     }
 
-    /** A request to connect a container that was made without it. */
-    EngineRequest connection(String container) {
+    /** Returns a request that connects an existing container to this endpoint's network. */
+    EngineRequest connectRequest(String container) {
       return EngineRequest.post("/networks/" + name + "/connect")
           .withBody(
-              new RecordBuilder()
+              new JsonObjectBuilder()
                   .put("Container", Tree.of(container))
                   .put("EndpointConfig.IPAMConfig.IPv4Address", Tree.of(address.toString()))
                   .build());
     }
 
-    private boolean isOfMesh() {
+    private boolean isIngress() {
       return network.name().equals(Network.INGRESS);
     }
   }
 
-  /** The interfaces of a container on none of the cluster's networks. */
+  /** Returns the endpoints of a container that is not attached to any cluster network. */
   static Endpoints none() {
     return new Endpoints(List.of());
   }
 
   /**
-   * The interfaces of a task.
+   * Returns the endpoints of a task.
    *
-   * @param networks in the order of its addresses
-   * @param names by which the engine knows them
+   * @param networks the task's networks, in the same order as its addresses
+   * @param names maps each network to its name in the engine
    */
   static Endpoints of(AssignedTask task, List<Overlay> networks, Function<Overlay, String> names) {
     return new Endpoints(
@@ -80,52 +81,58 @@ record Endpoints(List<Endpoint> all) {
     return all.isEmpty();
   }
 
-  /** How the engine calls the network that a container is made on. */
+  /**
+   * Returns the engine's name for the first network, which is used as the container's network mode.
+   */
   Optional<String> first() {
     return all.stream().map(Endpoint::name).findFirst();
   }
 
   /**
-   * Where names are asked for: the gateway of the first network, on this very host. The one of the
-   * mesh comes last, because services have no names there.
+   * Returns the container's DNS server, which is the local gateway address of its first network.
+   * The ingress network is used only as a last resort, because services have no DNS names on it.
    */
   Optional<Ipv4> nameserver() {
     return all.stream()
-        .filter(endpoint -> !endpoint.isOfMesh())
+        .filter(endpoint -> !endpoint.isIngress())
         .findFirst()
         .or(() -> all.stream().findFirst())
         .map(endpoint -> endpoint.network().subnets().getFirst().gateway());
   }
 
   /**
-   * The network by which the container reaches the rest of the world; empty when none leads out.
+   * Returns the endpoint that provides the default route, or empty if all networks are internal.
    */
-  private Optional<Endpoint> wayOut() {
-    List<Endpoint> open = all.stream().filter(endpoint -> !endpoint.network().internal()).toList();
-    return open.stream()
-        .filter(endpoint -> !endpoint.isOfMesh())
+  private Optional<Endpoint> defaultGateway() {
+    List<Endpoint> external =
+        all.stream().filter(endpoint -> !endpoint.network().internal()).toList();
+    return external.stream()
+        .filter(endpoint -> !endpoint.isIngress())
         .findFirst()
-        .or(() -> open.stream().findFirst());
+        .or(() -> external.stream().findFirst());
   }
 
   /**
-   * What the engine's API calls {@code EndpointsConfig}, by network.
+   * Returns the value of {@code EndpointsConfig} in the Engine API, keyed by network name.
    *
-   * @param first how many of them
+   * @param count the number of endpoints to include
    */
-  Mapping config(int first) {
+  Mapping config(int count) {
     Map<String, Tree> config = new LinkedHashMap<>();
-    for (int i = 0; i < first; i++) {
+    for (int i = 0; i < count; i++) {
       Endpoint endpoint = all.get(i);
       config.put(
           endpoint.name(),
-          new RecordBuilder()
+          new JsonObjectBuilder()
               .put("IPAMConfig.IPv4Address", Tree.of(endpoint.address().toString()))
               .put("MacAddress", Tree.of(endpoint.hardwareAddress()))
-              // Engine 28 deals the names of interfaces anew at each start.
-              .put("DriverOpts", Tree.ofPairs(Map.of(DEVICE, "eth" + i)))
-              // Known since API 1.48; before, the network whose name sorts first leads out.
-              .put("GwPriority", Tree.of(wayOut().filter(endpoint::equals).isPresent() ? 1 : 0))
+              // Pin the interface name, because Docker Engine 28 reassigns names on every start.
+              .put("DriverOpts", Tree.ofStringMap(Map.of(INTERFACE_NAME_OPTION, "eth" + i)))
+              // GwPriority requires API 1.48. Older engines use the network whose name sorts first
+              // as the default gateway.
+              .put(
+                  "GwPriority",
+                  Tree.of(defaultGateway().filter(endpoint::equals).isPresent() ? 1 : 0))
               .build());
     }
     return Tree.of(config);

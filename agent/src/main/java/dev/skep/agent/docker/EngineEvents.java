@@ -16,80 +16,87 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows events of the engine and connects again when the stream ends. After each connection it
- * asks for a look at everything, because what happened in between was not told.
+ * Subscribes to the engine's event stream and reconnects when it ends. It requests a full resync
+ * after every connection, because events may have been missed while it was disconnected.
  */
 final class EngineEvents implements Watch {
   private static final Logger LOG = LoggerFactory.getLogger(EngineEvents.class);
 
-  private static final Duration FIRST_RETRY = Duration.ofMillis(100);
+  private static final Duration INITIAL_RETRY_DELAY = Duration.ofMillis(100);
 
-  /** An engine that is back is noticed this much later at most. */
-  private static final Duration LAST_RETRY = Duration.ofSeconds(2);
+  /**
+   * Maximum delay between reconnection attempts, so that an engine restart is detected promptly.
+   */
+  private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(2);
 
   private static final String START = "start";
 
-  /** Of a container's events those that change a task; health checks would flood it otherwise. */
+  /**
+   * The container events that can change a task's state. Without this filter, health check events
+   * would flood the stream.
+   */
   private static final List<String> ACTIONS =
       List.of(START, "die", "destroy", "rename", "health_status");
 
   private final DockerEngine engine;
   private final EngineRequest request;
-  private final Runnable lookAgain;
-  private final BiConsumer<String, Map<String, String>> happened;
+  private final Runnable resync;
+  private final BiConsumer<String, Map<String, String>> eventListener;
   private final Thread thread;
   private volatile boolean closed;
 
-  /** Before the next connection; only the thread that follows uses it. */
-  private Duration delay = FIRST_RETRY;
+  /** Delay before the next connection attempt. Only the event thread accesses it. */
+  private Duration delay = INITIAL_RETRY_DELAY;
 
   /**
-   * Begins at once.
+   * Creates a subscription and starts it immediately.
    *
-   * @param filters say which events, as the engine's API has them
-   * @param lookAgain called after each connection
-   * @param happened called with an event's action and its attributes, such as the labels of a
-   *     container
+   * @param filters the event filters, in Engine API format
+   * @param resync called after every connection
+   * @param eventListener called with each event's action and attributes, such as the container's
+   *     labels
    */
   EngineEvents(
       DockerEngine engine,
       Map<String, List<String>> filters,
-      Runnable lookAgain,
-      BiConsumer<String, Map<String, String>> happened) {
+      Runnable resync,
+      BiConsumer<String, Map<String, String>> eventListener) {
     this.engine = engine;
     this.request = EngineRequest.get("/events").withFilters(filters);
-    this.lookAgain = lookAgain;
-    this.happened = happened;
-    this.thread = Thread.ofVirtual().name("engine-events").start(this::follow);
+    this.resync = resync;
+    this.eventListener = eventListener;
+    this.thread = Thread.ofVirtual().name("engine-events").start(this::streamEvents);
   }
 
   /**
-   * Follows the containers of a node's tasks.
+   * Subscribes to events for the containers of a node's tasks.
    *
-   * @param connected called first after each connection, which may be to another engine
+   * @param onConnected called before the resync on every connection, because the engine may have
+   *     been replaced
    */
-  static EngineEvents ofTasks(DockerEngine engine, Id node, Runnable connected, Watcher watcher) {
+  static EngineEvents forTasks(
+      DockerEngine engine, Id node, Runnable onConnected, Watcher watcher) {
     return new EngineEvents(
         engine,
         Map.of("type", List.of("container"), "event", ACTIONS, "label", Labels.filter(node)),
         () -> {
-          connected.run();
-          watcher.lookAgain();
+          onConnected.run();
+          watcher.onEventsLost();
         },
         (action, attributes) ->
-            tell(
-                action.equals(START) ? watcher::started : watcher::changed,
+            notifyWatcher(
+                action.equals(START) ? watcher::onStarted : watcher::onChanged,
                 attributes.get(Labels.TASK_ID)));
   }
 
-  private static void tell(Consumer<Id> watcher, @Nullable String task) {
+  private static void notifyWatcher(Consumer<Id> watcher, @Nullable String task) {
     if (task == null) {
       return;
     }
     try {
       watcher.accept(Id.parse(task));
     } catch (IllegalArgumentException e) {
-      LOG.debug("an event of a container whose label is no task's id: {}", task);
+      LOG.debug("ignoring event for a container with an invalid task ID label: {}", task);
     }
   }
 
@@ -99,40 +106,41 @@ final class EngineEvents implements Watch {
     thread.interrupt();
   }
 
-  private void follow() {
+  private void streamEvents() {
     while (!closed) {
-      delay = longer(delay);
+      delay = backOff(delay);
       try {
-        engine.follow(request, this::connected, this::heard);
+        engine.stream(request, this::onConnected, this::onEvent);
       } catch (IOException | RuntimeException e) {
-        LOG.debug("no events from the engine", e);
+        LOG.debug("engine event stream failed", e);
       }
       LockSupport.parkNanos(delay.toNanos());
     }
   }
 
-  private void connected() {
-    delay = FIRST_RETRY;
-    whileOpen(lookAgain);
+  private void onConnected() {
+    delay = INITIAL_RETRY_DELAY;
+    runIfOpen(resync);
   }
 
-  private void heard(Tree event) {
-    whileOpen(() ->
-        happened.accept(event.at("Action").text(), event.at("Actor").at("Attributes").pairs()));
+  private void onEvent(Tree event) {
+    runIfOpen(() ->
+        eventListener.accept(
+            event.at("Action").text(), event.at("Actor").at("Attributes").stringMap()));
   }
 
-  private void whileOpen(Runnable listener) {
+  private void runIfOpen(Runnable listener) {
     if (!closed) {
       listener.run();
     }
     if (closed) {
-      // The listener may have used up the interrupt that ends the stream.
+      // The listener may have consumed the interrupt that stops the stream, so set it again.
       Thread.currentThread().interrupt();
     }
   }
 
-  private static Duration longer(Duration delay) {
-    Duration twice = delay.multipliedBy(2);
-    return twice.compareTo(LAST_RETRY) < 0 ? twice : LAST_RETRY;
+  private static Duration backOff(Duration delay) {
+    Duration doubled = delay.multipliedBy(2);
+    return doubled.compareTo(MAX_RETRY_DELAY) < 0 ? doubled : MAX_RETRY_DELAY;
   }
 }

@@ -10,25 +10,25 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Reads what the engine tells of itself and its host in {@code /info} and {@code /version}. */
+/** Parses the engine's {@code /info} and {@code /version} responses. */
 final class EngineInfo {
   private static final long NANOS_PER_CPU = 1_000_000_000L;
 
-  /** The API since which a health check has a pace of its own in the start period. */
+  /** The first API minor version that supports a health check start interval. */
   private static final int START_INTERVAL_MINOR = 44;
 
-  /** The API since which containers have annotations. */
+  /** The first API minor version that supports container annotations. */
   private static final int ANNOTATIONS_MINOR = 43;
 
-  /** The API since which a request for a container may name several networks. */
-  private static final int SEVERAL_NETWORKS_MINOR = 44;
+  /** The first API minor version that accepts multiple networks in a container create request. */
+  private static final int MULTIPLE_NETWORKS_MINOR = 44;
 
-  /** The API since which an interface's kernel settings may stand beside its network. */
+  /** The first API minor version that accepts per-interface sysctls as endpoint options. */
   private static final int INTERFACE_SYSCTLS_MINOR = 46;
 
   private EngineInfo() {}
 
-  /** The node's description. */
+  /** Builds the node description from an {@code /info} response. */
   static Node.Description describe(Tree info, String skepVersion) {
     return new Node.Description(
         info.at("Name").text(),
@@ -46,52 +46,53 @@ final class EngineInfo {
         List.of());
   }
 
-  /** Refuses what an older engine would leave out silently. */
-  static void check(ContainerSpec container, Tree version) throws RuntimeFailure.Refused {
+  /** Rejects settings that an older engine would silently ignore. */
+  static void check(ContainerSpec container, Tree version) throws RuntimeFailure.Rejected {
     if (container.healthCheck() != null && container.healthCheck().startInterval() != null) {
-      atLeast(
+      requireVersion(
           START_INTERVAL_MINOR,
           version,
-          "health check: a start interval needs Docker Engine 25 or newer");
+          "a health check start interval requires Docker Engine 25 or later");
     }
     if (!container.engine().annotations().isEmpty()) {
-      atLeast(ANNOTATIONS_MINOR, version, "annotations need Docker Engine 24 or newer");
+      requireVersion(ANNOTATIONS_MINOR, version, "annotations require Docker Engine 24 or later");
     }
   }
 
-  /** Whether the engine's version matters to a container. */
-  static boolean needsCheck(ContainerSpec container) {
+  /** Returns whether the container uses a feature that requires a minimum engine version. */
+  static boolean needsVersionCheck(ContainerSpec container) {
     ContainerSpec.HealthCheck check = container.healthCheck();
     return check != null && check.startInterval() != null
         || !container.engine().annotations().isEmpty();
   }
 
-  /** Whether a container can be made on several networks at once, and not only on one. */
-  static boolean takesSeveralNetworks(Tree version) {
-    return isAtLeast(SEVERAL_NETWORKS_MINOR, version);
+  /** Returns whether the engine can create a container with more than one network attached. */
+  static boolean supportsMultipleNetworks(Tree version) {
+    return isAtLeast(MULTIPLE_NETWORKS_MINOR, version);
   }
 
-  /** Whether kernel settings of an interface stand beside its network. */
-  static boolean takesInterfaceSysctls(Tree version) {
+  /** Returns whether the engine accepts per-interface sysctls as endpoint options. */
+  static boolean supportsInterfaceSysctls(Tree version) {
     return isAtLeast(INTERFACE_SYSCTLS_MINOR, version);
   }
 
-  private static boolean isAtLeast(int needed, Tree version) {
+  private static boolean isAtLeast(int requiredMinor, Tree version) {
     String api = version.at("ApiVersion").text();
     String minor = api.substring(api.indexOf('.') + 1);
-    return !api.startsWith("1.") || Integer.parseInt(minor) >= needed;
+    return !api.startsWith("1.") || Integer.parseInt(minor) >= requiredMinor;
   }
 
-  private static void atLeast(int needed, Tree version, String problem)
-      throws RuntimeFailure.Refused {
-    if (!isAtLeast(needed, version)) {
-      throw new RuntimeFailure.Refused(problem + ", this is " + version.at("Version").text());
+  private static void requireVersion(int requiredMinor, Tree version, String problem)
+      throws RuntimeFailure.Rejected {
+    if (!isAtLeast(requiredMinor, version)) {
+      throw new RuntimeFailure.Rejected(
+          problem + ", but this node runs " + version.at("Version").text());
     }
   }
 
   private static Map<String, String> labels(Tree info) {
     Map<String, String> labels = new HashMap<>();
-    for (String pair : info.at("Labels").texts()) {
+    for (String pair : info.at("Labels").strings()) {
       int equals = pair.indexOf('=');
       labels.put(
           equals < 0 ? pair : pair.substring(0, equals),
@@ -104,14 +105,14 @@ final class EngineInfo {
     List<String> plugins = new ArrayList<>();
     info.at("Plugins")
         .fields()
-        .forEach((type, names) -> names.texts().forEach(name -> plugins.add(type + "/" + name)));
+        .forEach((type, names) -> names.strings().forEach(name -> plugins.add(type + "/" + name)));
     return plugins.stream().sorted().toList();
   }
 
   /**
-   * From the engine's {@code node-generic-resources}: a list of {@code
-   * {"DiscreteResourceSpec":{"Kind":"gpu","Value":2}}} and of {@code
-   * {"NamedResourceSpec":{"Kind":"gpu","Value":"UUID1"}}}, which count one each.
+   * Parses the engine's {@code node-generic-resources}. Entries have the form {@code
+   * {"DiscreteResourceSpec":{"Kind":"gpu","Value":2}}} or {@code
+   * {"NamedResourceSpec":{"Kind":"gpu","Value":"UUID1"}}}, and each named resource counts as one.
    */
   private static Map<String, Long> genericResources(Tree info) {
     Map<String, Long> resources = new HashMap<>();

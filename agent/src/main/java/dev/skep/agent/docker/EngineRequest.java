@@ -9,56 +9,64 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A request of the Docker Engine's API. It names no version, so each engine speaks its newest.
+ * A Docker Engine API request. The path has no version prefix, so each engine uses its latest API
+ * version.
  *
- * @param method of HTTP
- * @param target the path and the query, escaped
- * @param login for a registry, as {@link RegistryCredentials} has it; empty for none
- * @param body JSON; empty for none
+ * @param method the HTTP method
+ * @param target the URL-encoded path and query
+ * @param registryAuth the registry credentials, encoded by {@link RegistryCredentials}, or an empty
+ *     string for none
+ * @param body the JSON body, or an empty string for none
  */
-record EngineRequest(String method, String target, String login, String body) {
-  /** A GET of a path that is not escaped yet. */
+record EngineRequest(String method, String target, String registryAuth, String body) {
+  /** Returns a GET request for the given unencoded path. */
   static EngineRequest get(String path) {
     return of("GET", path);
   }
 
-  /** A POST to a path that is not escaped yet. */
+  /** Returns a POST request for the given unencoded path. */
   static EngineRequest post(String path) {
     return of("POST", path);
   }
 
-  /** A DELETE of a path that is not escaped yet. */
+  /** Returns a DELETE request for the given unencoded path. */
   static EngineRequest delete(String path) {
     return of("DELETE", path);
   }
 
   private static EngineRequest of(String method, String path) {
-    return new EngineRequest(method, escaped(path), "", "");
+    return new EngineRequest(method, encode(path), "", "");
   }
 
-  /** A copy with one more parameter in its query, whose value is not escaped yet. */
-  EngineRequest with(String name, String value) {
-    String parameter = (target.contains("?") ? "&" : "?") + name + "=" + escaped(value);
-    return new EngineRequest(method, target + parameter, login, body);
+  /** Returns a copy with an additional query parameter. The value must not be URL-encoded yet. */
+  EngineRequest withParameter(String name, String value) {
+    String parameter = (target.contains("?") ? "&" : "?") + name + "=" + encode(value);
+    return new EngineRequest(method, target + parameter, registryAuth, body);
   }
 
-  /** A copy that asks only for what passes all filters, each given by its name and its values. */
+  /**
+   * Returns a copy with a {@code filters} query parameter, built from filter names and their
+   * values.
+   */
   EngineRequest withFilters(Map<String, List<String>> filters) {
     Map<String, Tree> lists = new TreeMap<>();
-    filters.forEach((name, values) -> lists.put(name, Tree.ofTexts(values)));
-    return with("filters", JsonWriter.compact(Tree.of(lists)));
+    filters.forEach((name, values) -> lists.put(name, Tree.ofStrings(values)));
+    return withParameter("filters", JsonWriter.compact(Tree.of(lists)));
   }
 
-  EngineRequest withLogin(String header) {
+  EngineRequest withRegistryAuth(String header) {
     return new EngineRequest(method, target, header, body);
   }
 
   EngineRequest withBody(Tree json) {
-    return new EngineRequest(method, target, login, JsonWriter.compact(json));
+    return new EngineRequest(method, target, registryAuth, JsonWriter.compact(json));
   }
 
-  /** Paths and queries may both have the marks of an image's name (RFC 3986, 3.3 and 3.4). */
-  private static String escaped(String text) {
+  /**
+   * URL-encodes a string, except for the separators in image names, which are valid in both paths
+   * and queries (RFC 3986, sections 3.3 and 3.4).
+   */
+  private static String encode(String text) {
     return URLEncoder.encode(text, StandardCharsets.UTF_8)
         .replace("+", "%20")
         .replace("%2F", "/")
@@ -66,7 +74,7 @@ record EngineRequest(String method, String target, String login, String body) {
         .replace("%40", "@");
   }
 
-  /** The method and the target; the rest may have passwords in it. */
+  /** Returns only the method and the target, because the other fields may contain passwords. */
   @Override
   public String toString() {
     return method + " " + target;

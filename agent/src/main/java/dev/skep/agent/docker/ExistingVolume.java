@@ -11,22 +11,25 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * A volume that a node has already. An engine takes it for a mount of the same name, whatever
- * driver and options the mount asks for; so it is compared before, lest a task runs on other data
- * than its service says.
+ * A volume that already exists on the node. The engine reuses it for any mount with the same name,
+ * even if the mount specifies a different driver or options. The agent checks for such mismatches
+ * first, so that a task never uses the wrong data.
  *
- * @param name of the volume
- * @param driver as the engine tells it
- * @param options of the driver; none where the engine does not know them
+ * @param name the volume name
+ * @param driver the volume driver reported by the engine
+ * @param options the driver options, or an empty map if the engine does not report them
  */
 record ExistingVolume(String name, String driver, Map<String, String> options) {
-  /** Marks what a stack declares; an external volume has no labels there. */
-  private static final String STACK = "com.docker.stack.namespace";
+  /**
+   * The label that marks a volume as declared by a stack. Mounts of external volumes have no
+   * labels.
+   */
+  private static final String STACK_LABEL = "com.docker.stack.namespace";
 
   private static final String LATEST = ":latest";
   private static final String MOUNT_OPTIONS = "o";
 
-  /** The volume of a name, if the node has it. */
+  /** Returns the volume with the given name, if it exists on the node. */
   static Optional<ExistingVolume> find(DockerEngine engine, String name) throws RuntimeFailure {
     return engine
         .find(EngineRequest.get("/volumes/" + name))
@@ -34,72 +37,78 @@ record ExistingVolume(String name, String driver, Map<String, String> options) {
             new ExistingVolume(
                 name,
                 found.at("Driver").isNull() ? VolumeOptions.LOCAL : found.at("Driver").text(),
-                found.at("Options").pairs()));
+                found.at("Options").stringMap()));
   }
 
-  /** Whether a mount says what its volume is to be like, instead of taking what there is. */
-  static boolean isDescribed(Mount mount) {
+  /**
+   * Returns whether a mount declares a volume configuration. A mount that does not can use any
+   * existing volume with the same name.
+   */
+  static boolean isDeclared(Mount mount) {
     return mount.type() == Mount.Type.VOLUME
         && !mount.source().isEmpty()
         && (!mount.volumeDriver().isEmpty()
             || !mount.volumeOptions().isEmpty()
-            || mount.volumeLabels().containsKey(STACK));
+            || mount.volumeLabels().containsKey(STACK_LABEL));
   }
 
   /**
-   * Why a mount cannot have this volume, with the way out; empty when it can. Options are named and
-   * not repeated: there may be a password in them.
+   * Returns why the mount cannot use this volume, including a suggested fix, or empty if it can.
+   * The message lists option names but not values, which may contain passwords.
    *
-   * @param host the node's name
+   * @param host the node's hostname
    */
-  Optional<String> problem(Mount mount, String host) {
-    List<String> different = new ArrayList<>();
-    String wanted = mount.volumeDriver().isEmpty() ? VolumeOptions.LOCAL : mount.volumeDriver();
-    if (!plain(wanted).equals(plain(driver))) {
-      different.add("driver");
+  Optional<String> findMismatch(Mount mount, String host) {
+    List<String> mismatched = new ArrayList<>();
+    String desired = mount.volumeDriver().isEmpty() ? VolumeOptions.LOCAL : mount.volumeDriver();
+    if (!stripLatestTag(desired).equals(stripLatestTag(driver))) {
+      mismatched.add("driver");
     }
-    // Engines do not know the options of a plugin's volume that another engine has made.
-    if (wanted.equals(VolumeOptions.LOCAL) || !options.isEmpty()) {
-      different.addAll(differences(mount.volumeOptions()));
+    // The engine does not report the options of a plugin volume that was created through another
+    // engine.
+    if (desired.equals(VolumeOptions.LOCAL) || !options.isEmpty()) {
+      mismatched.addAll(differences(mount.volumeOptions()));
     }
-    return different.isEmpty()
+    return mismatched.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            ("volume %s exists on %s with other options: remove it or give it another name%s "
-                    + "(different: %s)")
+            ("volume %s already exists on %s with different options: remove it or use a different"
+                    + " name%s (mismatched: %s)")
                 .formatted(
                     name,
                     host,
-                    isPlain(mount) ? ", or declare it as external to use it as it is" : "",
-                    String.join(", ", different)));
+                    usesDefaults(mount) ? ", or declare it as external to use it unchanged" : "",
+                    String.join(", ", mismatched)));
   }
 
-  private static boolean isPlain(Mount mount) {
+  private static boolean usesDefaults(Mount mount) {
     return mount.volumeDriver().isEmpty() && mount.volumeOptions().isEmpty();
   }
 
-  private List<String> differences(Map<String, String> wanted) {
-    TreeSet<String> names = new TreeSet<>(wanted.keySet());
+  private List<String> differences(Map<String, String> desired) {
+    TreeSet<String> names = new TreeSet<>(desired.keySet());
     names.addAll(options.keySet());
     return names.stream()
-        .filter(option -> !isSame(option, text(wanted, option), text(options, option)))
+        .filter(
+            option -> !isSame(option, optionValue(desired, option), optionValue(options, option)))
         .toList();
   }
 
-  /** The order of mount options says nothing. */
-  private static boolean isSame(String option, String one, String other) {
-    return one.equals(other) || option.equals(MOUNT_OPTIONS) && sorted(one).equals(sorted(other));
+  /** Compares two values of an option, ignoring the order of mount options. */
+  private static boolean isSame(String option, String expected, String actual) {
+    return expected.equals(actual)
+        || option.equals(MOUNT_OPTIONS) && sorted(expected).equals(sorted(actual));
   }
 
   private static List<String> sorted(String mountOptions) {
     return Arrays.stream(mountOptions.split(",")).map(String::strip).sorted().toList();
   }
 
-  private static String text(Map<String, String> options, String name) {
+  private static String optionValue(Map<String, String> options, String name) {
     return options.getOrDefault(name, "");
   }
 
-  private static String plain(String driver) {
+  private static String stripLatestTag(String driver) {
     return driver.endsWith(LATEST)
         ? driver.substring(0, driver.length() - LATEST.length())
         : driver;

@@ -13,12 +13,16 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * The subnets that this host itself is on. The engine compares a new network only with its other
- * ones; one with addresses of the host's own subnet would cut the host off from its neighbours.
+ * The subnets that the host itself is attached to. The engine checks a new network for overlaps
+ * only against its other networks. A network that overlaps a host subnet would disconnect the host
+ * from that subnet.
  */
 record HostSubnets(List<Subnet> all) {
-  /** The engine's own bridges, which it compares by itself, and the ends of containers' links. */
-  private static final Pattern OF_ENGINE =
+  /**
+   * Matches engine bridges and container veth interfaces. They are skipped because the engine
+   * checks its own networks for overlaps.
+   */
+  private static final Pattern ENGINE_INTERFACES =
       Pattern.compile("docker0|docker_gwbridge|br-.*|veth.*|skep.*");
 
   HostSubnets {
@@ -28,21 +32,23 @@ record HostSubnets(List<Subnet> all) {
   /**
    * A subnet of the host.
    *
-   * @param device on which it is
-   * @param range its addresses
+   * @param device the name of the network interface
+   * @param range the address range
    */
   record Subnet(String device, Cidr range) {}
 
-  /** The subnets that the host has now; none if the kernel does not tell. */
-  static HostSubnets now() {
+  /** Returns the host's current subnets, or an empty list if they cannot be read. */
+  static HostSubnets current() {
     List<Subnet> found = new ArrayList<>();
     try {
       for (NetworkInterface device : Collections.list(NetworkInterface.getNetworkInterfaces())) {
-        for (InterfaceAddress own : device.getInterfaceAddresses()) {
-          if (own.getAddress() instanceof Inet4Address address) {
+        for (InterfaceAddress interfaceAddress : device.getInterfaceAddresses()) {
+          if (interfaceAddress.getAddress() instanceof Inet4Address address) {
             Ipv4 parsed = Ipv4.parse(address.getHostAddress());
             found.add(
-                new Subnet(device.getName(), Cidr.around(parsed, own.getNetworkPrefixLength())));
+                new Subnet(
+                    device.getName(),
+                    Cidr.containing(parsed, interfaceAddress.getNetworkPrefixLength())));
           }
         }
       }
@@ -52,14 +58,14 @@ record HostSubnets(List<Subnet> all) {
     return new HostSubnets(found);
   }
 
-  /** Why a network may not have these addresses; empty when it may. */
-  Optional<String> problem(Cidr wanted) {
+  /** Returns an error message if the given range overlaps a host subnet, or empty otherwise. */
+  Optional<String> findOverlap(Cidr desired) {
     return all.stream()
-        .filter(subnet -> !OF_ENGINE.matcher(subnet.device()).matches())
-        .filter(subnet -> subnet.range().overlaps(wanted))
+        .filter(subnet -> !ENGINE_INTERFACES.matcher(subnet.device()).matches())
+        .filter(subnet -> subnet.range().overlaps(desired))
         .findFirst()
         .map(subnet ->
-            "its addresses %s overlap with %s, which this node is connected to by %s"
-                .formatted(wanted, subnet.range(), subnet.device()));
+            "subnet %s overlaps with host subnet %s on interface %s"
+                .formatted(desired, subnet.range(), subnet.device()));
   }
 }

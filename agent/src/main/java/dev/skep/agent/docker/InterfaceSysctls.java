@@ -9,9 +9,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Kernel settings of single interfaces, such as {@code net.ipv4.conf.eth0.rp_filter}, in a request
- * for a container. Older engines take them among the container's others, newer ones refuse that and
- * want them beside the interface's network, without its name.
+ * Handles per-interface sysctls, such as {@code net.ipv4.conf.eth0.rp_filter}, in a container
+ * create request. Older engines accept them with the container's other sysctls. Newer engines
+ * reject that and require them as endpoint options, with a placeholder for the interface name.
  */
 final class InterfaceSysctls {
   private static final Pattern NAME =
@@ -19,52 +19,59 @@ final class InterfaceSysctls {
 
   private InterfaceSysctls() {}
 
-  /** Whether any stand among the container's. */
-  static boolean areIn(Mapping request) {
+  /** Returns whether the request's container sysctls include any per-interface sysctls. */
+  static boolean arePresentIn(Mapping request) {
     return !names(sysctls(request)).isEmpty();
   }
 
   /**
-   * A request with them beside their networks. Those of an interface that the container will not
-   * have stay, for the engine to refuse.
+   * Returns a copy of the request with per-interface sysctls moved to their endpoints. Sysctls for
+   * an interface that the container will not have are left in place, so that the engine rejects
+   * them.
    */
-  static Mapping movedToNetworks(Mapping request) {
-    Mapping host = request.within("HostConfig");
-    Mapping staying = sysctls(request);
+  static Mapping moveToEndpoints(Mapping request) {
+    Mapping host = request.mappingOrEmpty("HostConfig");
+    Mapping remaining = sysctls(request);
     Mapping endpoints = endpoints(request);
     for (String network : endpoints.names()) {
-      Mapping endpoint = endpoints.within(network);
-      Mapping options = endpoint.within("DriverOpts");
-      List<String> taken = new ArrayList<>();
-      for (Matcher name : names(staying)) {
-        if (name.group("device").equals(options.text(Endpoints.DEVICE))) {
-          String value = staying.text(name.group());
-          taken.add(name.group("before") + "IFNAME" + name.group("after") + "=" + value);
-          staying = staying.without(name.group());
+      Mapping endpoint = endpoints.mappingOrEmpty(network);
+      Mapping options = endpoint.mappingOrEmpty("DriverOpts");
+      List<String> moved = new ArrayList<>();
+      for (Matcher name : names(remaining)) {
+        if (name.group("device").equals(options.text(Endpoints.INTERFACE_NAME_OPTION))) {
+          String value = remaining.text(name.group());
+          moved.add(name.group("before") + "IFNAME" + name.group("after") + "=" + value);
+          remaining = remaining.without(name.group());
         }
       }
-      if (!taken.isEmpty()) {
+      if (!moved.isEmpty()) {
         options =
-            options.with("com.docker.network.endpoint.sysctls", Tree.of(String.join(",", taken)));
+            options.with("com.docker.network.endpoint.sysctls", Tree.of(String.join(",", moved)));
         endpoints = endpoints.with(network, endpoint.with("DriverOpts", options));
       }
     }
     return request
-        .with("HostConfig", host.with("Sysctls", staying))
+        .with("HostConfig", host.with("Sysctls", remaining))
         .with("NetworkingConfig", Tree.of(Map.of("EndpointsConfig", endpoints)));
   }
 
-  /** A container that names none has one, on the network of its mode. */
+  /**
+   * Returns the request's endpoints. A request that lists none has one implicit endpoint on the
+   * network given by its network mode.
+   */
   private static Mapping endpoints(Mapping request) {
-    Mapping named = request.within("NetworkingConfig").within("EndpointsConfig");
-    Mapping only = Tree.of(Map.of("DriverOpts", Tree.ofPairs(Map.of(Endpoints.DEVICE, "eth0"))));
-    return named.isPresent()
-        ? named
-        : named.with(request.within("HostConfig").text("NetworkMode"), only);
+    Mapping explicit = request.mappingOrEmpty("NetworkingConfig").mappingOrEmpty("EndpointsConfig");
+    Mapping implicit =
+        Tree.of(
+            Map.of(
+                "DriverOpts", Tree.ofStringMap(Map.of(Endpoints.INTERFACE_NAME_OPTION, "eth0"))));
+    return explicit.isPresent()
+        ? explicit
+        : explicit.with(request.mappingOrEmpty("HostConfig").text("NetworkMode"), implicit);
   }
 
   private static Mapping sysctls(Mapping request) {
-    return request.within("HostConfig").within("Sysctls");
+    return request.mappingOrEmpty("HostConfig").mappingOrEmpty("Sysctls");
   }
 
   private static List<Matcher> names(Mapping sysctls) {

@@ -1,6 +1,6 @@
 package dev.skep.agent.docker;
 
-import dev.skep.agent.runtime.Handle;
+import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.api.Id;
 import dev.skep.api.session.AssignedTask;
 import java.time.Duration;
@@ -10,18 +10,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The labels by which a node's containers are known: swarm's, and skep's own. */
+/** The labels that identify a node's containers, including both Swarm's labels and skep's. */
 final class Labels {
   private static final String SWARM = "com.docker.swarm.";
 
-  /** Swarm's; its value is the task's id. */
+  /** Swarm's label that holds the task ID. */
   static final String TASK_ID = SWARM + "task.id";
 
-  /** Whose container it is: the id of the node. No other container is ever touched. */
+  /**
+   * The label that holds the ID of the owning node. The agent never modifies a container without
+   * it.
+   */
   static final String NODE = "dev.skep.node";
 
   /**
-   * Time between the stop signal and the end, so that a container of no known task can be ended.
+   * The label that stores the stop grace period, so that the agent can stop a container gracefully
+   * even without its task spec.
    */
   private static final String STOP_GRACE = "dev.skep.stop-grace-period";
 
@@ -29,7 +33,10 @@ final class Labels {
 
   private Labels() {}
 
-  /** All labels of a task's container; the user's cannot replace the others. */
+  /**
+   * Returns all labels for a task's container. User-defined labels cannot override the system
+   * labels.
+   */
   static Map<String, String> of(AssignedTask task, Id node) {
     Map<String, String> labels = new HashMap<>(task.spec().container().labels());
     labels.put(SWARM + "task", "");
@@ -43,25 +50,27 @@ final class Labels {
     return labels;
   }
 
-  /** The values of the engine's filter {@code label} that finds what belongs to a node. */
+  /** Returns the values for the engine's {@code label} filter that select a node's objects. */
   static List<String> filter(Id node) {
     return List.of(NODE + "=" + node);
   }
 
   /**
-   * Whose container this is; empty when it is none of this node's tasks.
+   * Returns the handle of the task that owns a container, or empty if the container does not belong
+   * to this node.
    *
-   * <p>The name has to agree as well: an image made from a task's container ({@code docker commit})
-   * takes the labels along, and what a user runs from it is not ours.
+   * <p>The container name must match as well. An image created with {@code docker commit} inherits
+   * the task's labels, but containers that a user runs from it are not managed by skep.
    */
-  static Optional<Handle> owner(String containerName, Map<String, String> labels, Id node) {
+  static Optional<ContainerHandle> findOwner(
+      String containerName, Map<String, String> labels, Id node) {
     if (!node.toString().equals(labels.get(NODE)) || !containerName.equals(labels.get(TASK_NAME))) {
       return Optional.empty();
     }
     try {
       Id task = Id.parse(labels.getOrDefault(TASK_ID, ""));
       Duration grace = Duration.parse(labels.getOrDefault(STOP_GRACE, ""));
-      return Optional.of(new Handle(task, containerName, grace));
+      return Optional.of(new ContainerHandle(task, containerName, grace));
     } catch (IllegalArgumentException | DateTimeParseException e) {
       return Optional.empty();
     }

@@ -3,31 +3,40 @@ package dev.skep.agent.docker;
 import dev.skep.agent.files.TaskFiles.TaskFile;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.tree.JsonObjectBuilder;
 import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.RecordBuilder;
 import dev.skep.api.tree.Tree;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Mounts as the engine wants them, with swarm's checks and texts. */
+/**
+ * Converts mounts to the Engine API format, using the same validation rules and error messages as
+ * Swarm.
+ */
 final class Mounts {
-  /** Engines before take the option and mount the whole volume. */
-  private static final int FIRST_WITH_SUBPATHS = 26;
+  /**
+   * The first engine major version that supports volume subpaths. Older engines accept the option
+   * but mount the whole volume.
+   */
+  private static final int MIN_SUBPATH_VERSION = 26;
 
   private static final Set<String> PROPAGATIONS =
       Set.of("private", "rprivate", "shared", "rshared", "slave", "rslave");
 
   private Mounts() {}
 
-  /** Whether a mount is one of the engine's structured ones, which know few options of a tmpfs. */
+  /**
+   * Returns whether a mount can be expressed in {@code HostConfig.Mounts}, which supports only a
+   * few tmpfs options.
+   */
   static boolean isStructured(Mount mount) {
     return mount.type() != Mount.Type.TMPFS || mount.tmpfsOptions().isEmpty();
   }
 
-  /** The options of a tmpfs in one text, as {@code docker run --tmpfs} takes them. */
-  static String tmpfsText(Mount mount) {
+  /** Returns the tmpfs options as a single string, in the format of {@code docker run --tmpfs}. */
+  static String tmpfsOptions(Mount mount) {
     List<String> options = new ArrayList<>();
     if (mount.readOnly()) {
       options.add("ro");
@@ -43,95 +52,98 @@ final class Mounts {
   }
 
   /**
-   * The engine's form of a mount.
+   * Converts a mount to the Engine API format.
    *
-   * @param engineVersion for example {@code 28.5.2}; older engines ignore some options
+   * @param engineVersion the engine version, such as {@code 28.5.2}, used to reject options that an
+   *     older engine would ignore
    */
-  static Mapping of(Mount mount, String engineVersion) throws RuntimeFailure.Refused {
-    if (!mount.subpath().isEmpty() && isBefore(engineVersion, FIRST_WITH_SUBPATHS)) {
+  static Mapping of(Mount mount, String engineVersion) throws RuntimeFailure.Rejected {
+    if (!mount.subpath().isEmpty() && isBefore(engineVersion, MIN_SUBPATH_VERSION)) {
       throw unsupported(
           mount,
-          "the engine %s would mount the whole volume; a part of one needs Docker %s or newer"
-              .formatted(engineVersion, FIRST_WITH_SUBPATHS));
+          ("Docker Engine %s would mount the whole volume; volume subpaths require version %s or"
+                  + " later")
+              .formatted(engineVersion, MIN_SUBPATH_VERSION));
     }
     if (!mount.target().startsWith("/")) {
-      throw new RuntimeFailure.Refused(
+      throw new RuntimeFailure.Rejected(
           "invalid mount target, must be an absolute path: " + mount.target());
     }
     return switch (mount.type()) {
       case BIND -> bind(mount);
       case VOLUME -> volume(mount);
       case TMPFS -> tmpfs(mount);
-      case NPIPE -> throw unsupported(mount, "named pipes exist only on Windows");
-      case CLUSTER -> throw unsupported(mount, "this agent has no cluster volumes");
+      case NPIPE -> throw unsupported(mount, "named pipes are only supported on Windows");
+      case CLUSTER -> throw unsupported(mount, "cluster volumes are not supported");
     };
   }
 
-  /** The engine's form of the mount that shows a secret or a config to its container. */
-  static Mapping of(TaskFile file) throws RuntimeFailure.Refused {
+  /** Returns the read-only bind mount that exposes a secret or config file to its container. */
+  static Mapping of(TaskFile file) throws RuntimeFailure.Rejected {
     return bind(Mount.of(Mount.Type.BIND, file.source().toString(), file.target(), true));
   }
 
-  /** Refuses two mounts at one place, in swarm's words. */
-  static void checkDistinct(Iterable<Mount> mounts) throws RuntimeFailure.Refused {
+  /** Rejects mounts that share a target path, using Swarm's error message. */
+  static void checkDistinct(Iterable<Mount> mounts) throws RuntimeFailure.Rejected {
     Set<String> targets = new HashSet<>();
     for (Mount mount : mounts) {
       if (!targets.add(mount.target())) {
-        throw new RuntimeFailure.Refused("duplicate mount point: " + mount.target());
+        throw new RuntimeFailure.Rejected("duplicate mount point: " + mount.target());
       }
     }
   }
 
-  private static Mapping bind(Mount mount) throws RuntimeFailure.Refused {
+  private static Mapping bind(Mount mount) throws RuntimeFailure.Rejected {
     if (!mount.source().startsWith("/")) {
-      throw new RuntimeFailure.Refused(
+      throw new RuntimeFailure.Rejected(
           "invalid bind mount source, must be an absolute path: " + mount.source());
     }
     if (!mount.propagation().isEmpty() && !PROPAGATIONS.contains(mount.propagation())) {
-      throw unsupported(mount, "propagation \"" + mount.propagation() + "\" is unknown");
+      throw unsupported(mount, "unknown propagation mode \"" + mount.propagation() + "\"");
     }
     return common("bind", mount)
-        .say("BindOptions.Propagation", Tree.of(mount.propagation()))
+        .putIfNotEmpty("BindOptions.Propagation", Tree.of(mount.propagation()))
         .build();
   }
 
-  private static Mapping volume(Mount mount) throws RuntimeFailure.Refused {
+  private static Mapping volume(Mount mount) throws RuntimeFailure.Rejected {
     if (mount.source().startsWith("/")) {
-      throw new RuntimeFailure.Refused(
+      throw new RuntimeFailure.Rejected(
           "invalid volume mount source, must not be an absolute path: " + mount.source());
     }
     if (!mount.propagation().isEmpty()) {
-      throw unsupported(mount, "only bind mounts have a propagation");
+      throw unsupported(mount, "propagation is only supported for bind mounts");
     }
-    RecordBuilder options =
-        new RecordBuilder()
+    JsonObjectBuilder options =
+        new JsonObjectBuilder()
             .put("NoCopy", Tree.of(mount.noCopy()))
-            .put("Labels", Tree.ofPairs(mount.volumeLabels()))
-            .say("Subpath", Tree.of(mount.subpath()));
+            .put("Labels", Tree.ofStringMap(mount.volumeLabels()))
+            .putIfNotEmpty("Subpath", Tree.of(mount.subpath()));
     if (!mount.volumeDriver().isEmpty() || !mount.volumeOptions().isEmpty()) {
       String driver = mount.volumeDriver().isEmpty() ? "local" : mount.volumeDriver();
       options
           .put("DriverConfig.Name", Tree.of(driver))
-          .put("DriverConfig.Options", Tree.ofPairs(mount.volumeOptions()));
+          .put("DriverConfig.Options", Tree.ofStringMap(mount.volumeOptions()));
     }
     return common("volume", mount).put("VolumeOptions", options.build()).build();
   }
 
-  private static Mapping tmpfs(Mount mount) throws RuntimeFailure.Refused {
+  private static Mapping tmpfs(Mount mount) throws RuntimeFailure.Rejected {
     if (!mount.source().isEmpty()) {
-      throw new RuntimeFailure.Refused("invalid tmpfs source, source must be empty");
+      throw new RuntimeFailure.Rejected("invalid tmpfs source, source must be empty");
     }
     return common("tmpfs", mount)
-        .say("TmpfsOptions.SizeBytes", EngineSettings.amount(mount.tmpfsSizeBytes()))
-        .say("TmpfsOptions.Mode", Tree.of(mount.tmpfsMode()))
+        .putIfNotEmpty(
+            "TmpfsOptions.SizeBytes", EngineOptionsMapper.nonNegative(mount.tmpfsSizeBytes()))
+        .putIfNotEmpty("TmpfsOptions.Mode", Tree.of(mount.tmpfsMode()))
         .build();
   }
 
-  private static RecordBuilder common(String type, Mount mount) {
-    return new RecordBuilder()
+  private static JsonObjectBuilder common(String type, Mount mount) {
+    return new JsonObjectBuilder()
         .put("Type", Tree.of(type))
-        // A volume without a source is an anonymous one, which goes with the container.
-        .say("Source", Tree.of(mount.source()))
+        // A volume without a source is anonymous and is removed with the container.
+        .putIfNotEmpty("Source", Tree.of(mount.source()))
         .put("Target", Tree.of(mount.target()))
         .put("ReadOnly", Tree.of(mount.readOnly()));
   }
@@ -145,7 +157,7 @@ final class Mounts {
     }
   }
 
-  private static RuntimeFailure.Refused unsupported(Mount mount, String why) {
-    return new RuntimeFailure.Refused("mount " + mount.target() + ": " + why);
+  private static RuntimeFailure.Rejected unsupported(Mount mount, String reason) {
+    return new RuntimeFailure.Rejected("mount " + mount.target() + ": " + reason);
   }
 }

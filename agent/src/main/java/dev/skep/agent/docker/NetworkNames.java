@@ -7,40 +7,44 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * How the engine calls the cluster's networks: as the cluster does, or with {@value #PREFIX} before
- * it if the engine was in a swarm of its own when the network was made. That swarm may have a
- * network of the same name, and brings it to this engine only with the first task on it.
+ * Maps cluster networks to their names in the engine. A network normally keeps its cluster name,
+ * but it gets the prefix {@value #PREFIX} if the engine was in Swarm mode when the network was
+ * created. The prefix avoids conflicts with Swarm networks, which appear on an engine only when a
+ * task needs them.
  */
 final class NetworkNames {
   private static final String PREFIX = "skep-";
 
-  /** By the ids in the cluster. */
+  /** Engine network names, keyed by cluster network ID. */
   private final Map<String, String> names = new ConcurrentHashMap<>();
 
-  /** Takes note of what the engine has, by the ids in the cluster. */
-  void learn(Map<String, Tree> existing) {
+  /** Updates the mapping from the engine's networks, which are keyed by cluster network ID. */
+  void update(Map<String, Tree> existing) {
     names.keySet().retainAll(existing.keySet());
     existing.forEach((id, network) -> names.put(id, network.at("Name").text()));
   }
 
-  /** Takes note of a new one. */
-  void made(Overlay overlay, String name) {
+  /** Records the name of a newly created network. */
+  void register(Overlay overlay, String name) {
     names.put(overlay.id().toString(), name);
   }
 
-  /** The name of a network that is there. */
-  String of(Overlay overlay) {
+  /** Returns the engine's name for an existing network. */
+  String nameOf(Overlay overlay) {
     return names.getOrDefault(overlay.id().toString(), overlay.name());
   }
 
-  /** The name for one that is to be made. */
+  /** Chooses the name for a network that is about to be created. */
   static String choose(DockerEngine engine, Overlay overlay) throws RuntimeFailure {
-    return EngineSwarm.of(engine).isThere() ? PREFIX + overlay.name() : overlay.name();
+    return EngineSwarmInfo.of(engine).isActive() ? PREFIX + overlay.name() : overlay.name();
   }
 
-  /** Whether a network of the engine has a name that another one may need. */
-  static boolean isInTheWay(Tree former, Overlay wanted) {
-    return former.at("Name").text().equals(wanted.name())
-        || former.at("Name").text().equals(PREFIX + wanted.name());
+  /**
+   * Returns whether the name of an existing engine network may conflict with the name of the
+   * desired network.
+   */
+  static boolean conflictsWith(Tree existing, Overlay desired) {
+    return existing.at("Name").text().equals(desired.name())
+        || existing.at("Name").text().equals(PREFIX + desired.name());
   }
 }

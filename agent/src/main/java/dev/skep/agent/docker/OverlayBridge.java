@@ -4,22 +4,25 @@ import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.net.DeviceNames;
 
 /**
- * The bridge of a network of the cluster on this host. The engine makes it and plugs containers in;
- * the data plane finds it by its name and plugs the way to the other hosts in.
+ * The bridge device of a cluster network on this host. The engine creates the bridge and attaches
+ * containers to it. The data plane looks up the bridge by name and connects it to the other hosts
+ * through a VXLAN tunnel.
  */
 final class OverlayBridge {
-  /** Ethernet's 1500 less the 50 bytes that VXLAN puts before each packet (RFC 7348). */
-  private static final int MTU = 1_450;
+  /**
+   * The default MTU: the Ethernet MTU of 1500 bytes minus 50 bytes of VXLAN overhead (RFC 7348).
+   */
+  private static final int DEFAULT_MTU = 1_450;
 
   private OverlayBridge() {}
 
-  /** Its device. */
+  /** Returns the name of the network's bridge device. */
   static String name(Overlay network) {
     return DeviceNames.bridge(network.vni());
   }
 
-  /** The largest packet on it, in bytes, where nodes are connected by plain Ethernet. */
+  /** Returns the network's MTU in bytes, assuming that nodes are connected by standard Ethernet. */
   static int mtu(Overlay network) {
-    return network.mtu() == 0 ? MTU : network.mtu();
+    return network.mtu() == 0 ? DEFAULT_MTU : network.mtu();
   }
 }

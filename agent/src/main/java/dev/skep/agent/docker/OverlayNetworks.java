@@ -2,15 +2,15 @@ package dev.skep.agent.docker;
 
 import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 
-import dev.skep.agent.runtime.ContainerRuntime.Provided;
+import dev.skep.agent.runtime.ContainerRuntime.NetworkResult;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
 import dev.skep.api.engine.OverlayOptions;
 import dev.skep.api.session.AssignedTask;
 import dev.skep.api.session.AssignedTask.NetworkAddress;
 import dev.skep.api.session.NodeNetworks.Overlay;
+import dev.skep.api.tree.JsonObjectBuilder;
 import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.RecordBuilder;
 import dev.skep.api.tree.Tree;
 import dev.skep.api.value.Cidr;
 import java.nio.file.Path;
@@ -29,14 +29,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The cluster's networks as bridge networks of the engine, known by their labels. Only those with
- * this node's label are touched. One call at a time, so that none is made twice.
+ * Manages the engine bridge networks that implement the cluster's networks on this node. Only
+ * networks with this node's label are modified. Calls are serialized, so that no network is created
+ * twice.
  */
 final class OverlayNetworks implements AutoCloseable {
-  /** The id of the cluster's network that it is a part of. */
-  static final String NETWORK = "dev.skep.network";
+  /** The engine network label that holds the ID of the corresponding cluster network. */
+  static final String NETWORK_LABEL = "dev.skep.network";
 
-  private static final String BRIDGE = "com.docker.network.bridge.name";
+  private static final String BRIDGE_NAME_OPTION = "com.docker.network.bridge.name";
 
   private static final Pattern ENGINE_ID = Pattern.compile("\\b[0-9a-f]{64} ");
 
@@ -45,67 +46,72 @@ final class OverlayNetworks implements AutoCloseable {
   private final DockerEngine engine;
   private final Id node;
   private final ToIntFunction<Overlay> mtu;
-  private final PlainContainers plain;
+  private final StandaloneContainers standalone;
   private Map<Id, Overlay> known = Map.of();
   private final NetworkNames names = new NetworkNames();
 
-  /** Why some cannot be made, so that each reason is logged once. */
-  private final Map<Id, String> refusals = new HashMap<>();
+  /** The last creation error of each network, used to log each error only once. */
+  private final Map<Id, String> lastErrors = new HashMap<>();
 
   /**
-   * @param mtu the largest packet that containers on a network may send, in bytes
-   * @param processes as in {@link DockerRuntime.Settings}
+   * Creates a manager for the networks of one node.
+   *
+   * @param mtu returns the MTU of a network, in bytes
+   * @param procRoot the proc(5) file system of the engine's PID namespace; see {@link
+   *     DockerRuntime.Settings}
    */
-  OverlayNetworks(DockerEngine engine, Id node, ToIntFunction<Overlay> mtu, Path processes) {
+  OverlayNetworks(DockerEngine engine, Id node, ToIntFunction<Overlay> mtu, Path procRoot) {
     this.mtu = mtu;
     this.engine = engine;
     this.node = node;
-    this.plain = new PlainContainers(engine, processes);
+    this.standalone = new StandaloneContainers(engine, procRoot);
   }
 
   /**
-   * Makes what is missing and removes what is not listed, unless a container is on it. One that
-   * would give plain containers other addresses than it should is made anew.
+   * Creates missing networks and removes obsolete ones that have no containers attached. A network
+   * is recreated if its address range for standalone containers has changed.
    */
-  synchronized Provided provide(List<Overlay> wanted) throws RuntimeFailure {
-    known = wanted.stream().collect(Collectors.toMap(Overlay::id, Function.identity()));
-    refusals.keySet().retainAll(known.keySet());
+  synchronized NetworkResult reconcile(List<Overlay> desired) throws RuntimeFailure {
+    known = desired.stream().collect(Collectors.toMap(Overlay::id, Function.identity()));
+    lastErrors.keySet().retainAll(known.keySet());
     Map<String, Tree> existing = existing();
     for (Map.Entry<String, Tree> entry : List.copyOf(existing.entrySet())) {
-      if (wanted.stream().noneMatch(overlay -> isAsWanted(overlay, entry.getValue()))
+      if (desired.stream().noneMatch(overlay -> isUpToDate(overlay, entry.getValue()))
           && removeUnused(entry.getValue())) {
         existing.remove(entry.getKey());
       }
     }
-    List<Overlay> there = new ArrayList<>();
+    List<Overlay> available = new ArrayList<>();
     Map<Id, String> delayed = new HashMap<>();
-    for (Overlay overlay : wanted) {
-      Optional<String> obstacle = obstacle(overlay, existing.values());
-      if (obstacle.isPresent()) {
-        delayed.put(overlay.id(), obstacle.get());
+    for (Overlay overlay : desired) {
+      Optional<String> conflict = conflict(overlay, existing.values());
+      if (conflict.isPresent()) {
+        delayed.put(overlay.id(), conflict.get());
         continue;
       }
       try {
         ensure(overlay, existing.get(overlay.id().toString()));
-        refusals.remove(overlay.id());
-        there.add(overlay);
-      } catch (RuntimeFailure.Refused e) {
-        if (!e.text().equals(refusals.put(overlay.id(), e.text()))) {
-          LOG.warn("{}", e.text());
+        lastErrors.remove(overlay.id());
+        available.add(overlay);
+      } catch (RuntimeFailure.Rejected e) {
+        if (!e.message().equals(lastErrors.put(overlay.id(), e.message()))) {
+          LOG.warn("{}", e.message());
         }
       }
     }
-    plain.show(there.stream().collect(Collectors.toMap(Function.identity(), names::of)));
-    return new Provided(there, delayed);
+    standalone.setNetworks(
+        available.stream().collect(Collectors.toMap(Function.identity(), names::nameOf)));
+    return new NetworkResult(available, delayed);
   }
 
   /**
-   * The networks of a task, which are there afterwards.
+   * Returns the networks of a task, creating them in the engine if necessary.
    *
-   * @throws RuntimeFailure.Refused if the engine cannot make one, with the reason and the way out
-   * @throws RuntimeFailure.Unavailable if this node has not been told of one
+   * @throws RuntimeFailure.Rejected if the engine cannot create a network; the message includes the
+   *     cause and a suggested fix
+   * @throws RuntimeFailure.Unavailable if this node has not received one of the networks yet
    */
-  synchronized List<Overlay> of(AssignedTask task) throws RuntimeFailure {
+  synchronized List<Overlay> ensureForTask(AssignedTask task) throws RuntimeFailure {
     if (task.addresses().isEmpty()) {
       return List.of();
     }
@@ -114,9 +120,9 @@ final class OverlayNetworks implements AutoCloseable {
     for (NetworkAddress address : task.addresses()) {
       @Nullable Overlay overlay = known.get(address.network());
       if (overlay == null) {
-        // The managers tell of it in a moment, or take the task away.
+        // The managers will shortly either send the network or unassign the task.
         throw new RuntimeFailure.Unavailable(
-            "network " + address.name() + " is not on this node yet");
+            "network " + address.name() + " is not available on this node yet");
       }
       ensure(overlay, existing.get(overlay.id().toString()));
       overlays.add(overlay);
@@ -124,156 +130,170 @@ final class OverlayNetworks implements AutoCloseable {
     return overlays;
   }
 
-  /** By which name the engine knows a network that is there. */
+  /** Returns the engine's name for an existing network. */
   String nameOf(Overlay overlay) {
-    return names.of(overlay);
+    return names.nameOf(overlay);
   }
 
-  /** This node's networks, by their ids in the cluster. */
+  /** Returns this node's engine networks, keyed by cluster network ID. */
   private Map<String, Tree> existing() throws RuntimeFailure {
     List<Tree> found =
         engine
-            .ask(EngineRequest.get("/networks").withFilters(Map.of("label", Labels.filter(node))))
+            .query(EngineRequest.get("/networks").withFilters(Map.of("label", Labels.filter(node))))
             .items();
     Map<String, Tree> existing = new HashMap<>();
-    found.forEach(network -> existing.put(network.at("Labels").at(NETWORK).text(), network));
-    names.learn(existing);
+    found.forEach(network -> existing.put(network.at("Labels").at(NETWORK_LABEL).text(), network));
+    names.update(existing);
     return existing;
   }
 
-  private static boolean isPartOf(Overlay overlay, Tree network) {
-    return overlay.id().toString().equals(network.at("Labels").at(NETWORK).text());
+  private static boolean belongsTo(Overlay overlay, Tree network) {
+    return overlay.id().toString().equals(network.at("Labels").at(NETWORK_LABEL).text());
   }
 
   /**
-   * What this node still has of a former network may have the same name, number or addresses as a
-   * new one, and the engine takes only one such. It goes with its last container.
+   * Returns an error message if the desired network conflicts with a deleted cluster network that
+   * still exists in the engine. The engine does not allow two networks to share a name, VNI or
+   * subnet. The old network is removed once it has no containers.
    */
-  private Optional<String> obstacle(Overlay wanted, Collection<Tree> existing) {
+  private Optional<String> conflict(Overlay desired, Collection<Tree> existing) {
     return existing.stream()
-        .filter(network -> known.values().stream().noneMatch(one -> isPartOf(one, network)))
-        .filter(network -> isInTheWay(network, wanted))
+        .filter(network ->
+            known.values().stream().noneMatch(candidate -> belongsTo(candidate, network)))
+        .filter(network -> conflictsWith(network, desired))
         .map(network ->
-            "a container of this node is still on the former network "
+            "a container on this node is still attached to the conflicting old network "
                 + network.at("Name").text()
-                + ", which is in its way; remove the container (see docker network inspect "
+                + "; remove the container (see docker network inspect "
                 + network.at("Name").text()
                 + ")")
         .findFirst();
   }
 
-  private static boolean isInTheWay(Tree former, Overlay wanted) {
-    return NetworkNames.isInTheWay(former, wanted)
-        || OverlayBridge.name(wanted).equals(former.at("Options").at(BRIDGE).text())
-        || former.at("IPAM").at("Config").items().stream()
-            .flatMap(config -> Cidr.read(config.at("Subnet").text()).stream())
-            .anyMatch(wanted.subnets().getFirst().range()::overlaps);
+  private static boolean conflictsWith(Tree existing, Overlay desired) {
+    return NetworkNames.conflictsWith(existing, desired)
+        || OverlayBridge.name(desired).equals(existing.at("Options").at(BRIDGE_NAME_OPTION).text())
+        || existing.at("IPAM").at("Config").items().stream()
+            .flatMap(config -> Cidr.tryParse(config.at("Subnet").text()).stream())
+            .anyMatch(desired.subnets().getFirst().range()::overlaps);
   }
 
-  private static boolean isAsWanted(Overlay overlay, Tree network) {
-    return isPartOf(overlay, network)
+  private static boolean isUpToDate(Overlay overlay, Tree network) {
+    return belongsTo(overlay, network)
         && network.at("IPAM").at("Config").items().stream()
-            .anyMatch(config -> range(overlay).equals(config.at("IPRange").text()));
+            .anyMatch(config -> allocationRange(overlay).equals(config.at("IPRange").text()));
   }
 
   /**
-   * Where the engine may choose addresses. The rest is the managers' to give: where plain
-   * containers have no place, the engine's only choice is taken, so that it refuses them.
+   * Returns the range from which the engine may allocate addresses. The managers allocate all other
+   * addresses. If the network has no range for standalone containers, this returns only the gateway
+   * address, which is already in use, so that the engine rejects such containers.
    */
-  private static String range(Overlay overlay) {
-    @Nullable Cidr plain = overlay.plain();
-    return plain == null
+  private static String allocationRange(Overlay overlay) {
+    @Nullable Cidr standalone = overlay.standaloneBlock();
+    return standalone == null
         ? overlay.subnets().getFirst().gateway() + "/" + Integer.SIZE
-        : plain.toString();
+        : standalone.toString();
   }
 
   private void ensure(Overlay overlay, @Nullable Tree existing) throws RuntimeFailure {
-    if (existing != null && isPartOf(overlay, existing)) {
+    if (existing != null && belongsTo(overlay, existing)) {
       return;
     }
     if (overlay.subnets().size() != 1) {
-      throw refused(
+      throw creationFailure(
           overlay,
-          "it has " + overlay.subnets().size() + " subnets, and the engine's bridges have one each",
-          "make it anew with one subnet");
+          "it has " + overlay.subnets().size() + " subnets, but a bridge network supports only one",
+          "recreate it with a single subnet");
     }
-    Optional<String> problem = HostSubnets.now().problem(overlay.subnets().getFirst().range());
+    Optional<String> problem =
+        HostSubnets.current().findOverlap(overlay.subnets().getFirst().range());
     if (problem.isPresent()) {
-      throw refused(overlay, problem.get(), "make it anew with another subnet");
+      throw creationFailure(overlay, problem.get(), "recreate it with a different subnet");
     }
     try {
-      make(overlay);
-    } catch (RuntimeFailure.Refused e) {
-      // The engine's ids say nothing to a user, and differ with each attempt.
-      String why = ENGINE_ID.matcher(e.text()).replaceAll("");
-      throw refused(overlay, why, wayOut(overlay, why));
+      create(overlay);
+    } catch (RuntimeFailure.Rejected e) {
+      // Strip engine IDs from the message, because they mean nothing to the user and change with
+      // every attempt.
+      String reason = ENGINE_ID.matcher(e.message()).replaceAll("");
+      throw creationFailure(overlay, reason, suggestedFix(overlay, reason));
     }
   }
 
-  private void make(Overlay overlay) throws RuntimeFailure {
+  private void create(Overlay overlay) throws RuntimeFailure {
     String name = NetworkNames.choose(engine, overlay);
     engine.run(EngineRequest.post("/networks/create").withBody(request(name, overlay)));
-    names.made(overlay, name);
+    names.register(overlay, name);
   }
 
-  private static RuntimeFailure.Refused refused(Overlay overlay, String why, String wayOut) {
-    return new RuntimeFailure.Refused(
-        "network " + overlay.name() + " cannot be made on this node: " + why + "; " + wayOut);
+  private static RuntimeFailure.Rejected creationFailure(
+      Overlay overlay, String reason, String suggestedFix) {
+    return new RuntimeFailure.Rejected(
+        "cannot create network "
+            + overlay.name()
+            + " on this node: "
+            + reason
+            + "; "
+            + suggestedFix);
   }
 
   private Mapping request(String name, Overlay overlay) {
     var subnet = overlay.subnets().getFirst();
     Mapping addresses =
-        new RecordBuilder()
+        new JsonObjectBuilder()
             .put("Subnet", Tree.of(subnet.range().toString()))
-            .put("IPRange", Tree.of(range(overlay)))
+            .put("IPRange", Tree.of(allocationRange(overlay)))
             .put("Gateway", Tree.of(subnet.gateway().toString()))
             .build();
     var options =
         Map.of(
-            BRIDGE,
+            BRIDGE_NAME_OPTION,
             OverlayBridge.name(overlay),
             OverlayOptions.MTU,
             String.valueOf(mtu.applyAsInt(overlay)));
-    var labels = Map.of(Labels.NODE, node.toString(), NETWORK, overlay.id().toString());
-    return new RecordBuilder()
+    var labels = Map.of(Labels.NODE, node.toString(), NETWORK_LABEL, overlay.id().toString());
+    return new JsonObjectBuilder()
         .put("Name", Tree.of(name))
         .put("CheckDuplicate", Tree.of(true))
         .put("Driver", Tree.of("bridge"))
         .put("Internal", Tree.of(overlay.internal()))
         .put("IPAM.Config", Tree.of(List.of(addresses)))
-        .put("Options", Tree.ofPairs(options))
-        .put("Labels", Tree.ofPairs(labels))
+        .put("Options", Tree.ofStringMap(options))
+        .put("Labels", Tree.ofStringMap(labels))
         .build();
   }
 
-  private static String wayOut(Overlay overlay, String refusal) {
-    if (refusal.contains("overlap")) {
-      return "remove the engine's network that has addresses of "
+  private static String suggestedFix(Overlay overlay, String error) {
+    if (error.contains("overlap")) {
+      return "remove the engine network that overlaps with "
           + overlay.subnets().getFirst().range()
-          + " (see docker network ls), or make "
+          + " (see docker network ls), or recreate "
           + overlay.name()
-          + " anew with another subnet";
+          + " with a different subnet";
     }
-    return "if the engine has another network with this name or with the bridge "
+    return "if another engine network uses this name or the bridge "
         + OverlayBridge.name(overlay)
-        + ", remove that one (see docker network ls)";
+        + ", remove it (see docker network ls)";
   }
 
-  /** Whether it has gone; one that is in use is looked at again the next time. */
+  /**
+   * Removes a network and returns whether the removal succeeded. If the network is still in use,
+   * the next reconciliation tries again.
+   */
   private boolean removeUnused(Tree network) throws RuntimeFailure {
     try {
-      // Somebody else may have removed it.
+      // Another client may already have removed the network.
       engine.run(EngineRequest.delete("/networks/" + network.at("Id").text()), HTTP_NOT_FOUND);
       return true;
-    } catch (RuntimeFailure.Refused e) {
-      LOG.debug("network {} stays for now: {}", network.at("Name").text(), e.text());
+    } catch (RuntimeFailure.Rejected e) {
+      LOG.debug("cannot remove network {} yet: {}", network.at("Name").text(), e.message());
       return false;
     }
   }
 
   @Override
   public void close() {
-    plain.close();
+    standalone.close();
   }
 }

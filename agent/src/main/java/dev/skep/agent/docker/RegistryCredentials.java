@@ -2,10 +2,10 @@ package dev.skep.agent.docker;
 
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
+import dev.skep.api.tree.JsonObjectBuilder;
 import dev.skep.api.tree.JsonReader;
 import dev.skep.api.tree.JsonWriter;
 import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.RecordBuilder;
 import dev.skep.api.tree.Tree;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.RegistryName;
@@ -14,9 +14,12 @@ import java.util.Base64;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Logins as the engine's API has them in a header: JSON in base64 for URLs. */
+/**
+ * Encodes registry credentials for the Engine API's {@code X-Registry-Auth} header, as
+ * base64url-encoded JSON.
+ */
 final class RegistryCredentials {
-  /** How engines and the docker CLI call Docker Hub in a login. */
+  /** The server address that the engine and the Docker CLI use for Docker Hub credentials. */
   private static final String DOCKER_HUB = "https://index.docker.io/v1/";
 
   private static final List<String> FIELDS =
@@ -25,72 +28,80 @@ final class RegistryCredentials {
   private RegistryCredentials() {}
 
   /**
-   * A client's header as the login for an image. Engines send none to another registry than the one
-   * that it names, and clients need not name any.
+   * Converts a client-supplied header into credentials for an image. The server address is always
+   * set, because clients may omit it and the engine sends credentials only to a matching registry.
    *
-   * @throws RuntimeFailure.Refused if it is none; the message does not repeat it
+   * @throws RuntimeFailure.Rejected if the header is invalid; the message does not include its
+   *     content
    */
-  static String given(Bytes header, ImageName image) throws RuntimeFailure.Refused {
+  static String fromClientHeader(Bytes header, ImageName image) throws RuntimeFailure.Rejected {
     try {
       String json =
           new String(Base64.getUrlDecoder().decode(header.toArray()), StandardCharsets.UTF_8);
       return header(mapping(JsonReader.read(json)), RegistryName.of(image));
     } catch (IllegalArgumentException e) {
-      // Without the cause, whose message may quote.
-      throw new RuntimeFailure.Refused("the login for its registry cannot be read; give it again");
+      // Omit the cause, because its message may quote the credentials.
+      throw new RuntimeFailure.Rejected("invalid registry credentials; provide them again");
     }
   }
 
   /**
-   * The login for an image in the docker CLI's {@code config.json}; empty if it has none.
+   * Returns the credentials for an image from the Docker CLI's {@code config.json}, or an empty
+   * string if there are none.
    *
-   * @throws IllegalArgumentException if the login is broken; the message may quote it
+   * @throws IllegalArgumentException if the entry is malformed; the message may quote it
    */
-  static String kept(Tree config, ImageName image) {
+  static String fromDockerConfig(Tree config, ImageName image) {
     RegistryName registry = RegistryName.of(image);
-    Tree logins = config.at("auths");
-    // The keys are as users wrote them; the one that the CLI itself would write comes first.
-    return Stream.concat(Stream.of(address(registry)), logins.fields().keySet().stream())
+    Tree auths = config.at("auths");
+    // Registry keys are stored as the user typed them, so prefer the canonical key that the CLI
+    // would write.
+    return Stream.concat(Stream.of(serverAddress(registry)), auths.fields().keySet().stream())
         .filter(server -> RegistryName.of(server).equals(registry))
-        .map(logins::at)
+        .map(auths::at)
         .filter(Tree::isPresent)
         .findFirst()
-        .map(login -> header(unpacked(mapping(login)), registry))
+        .map(credentials -> header(splitAuthField(mapping(credentials)), registry))
         .orElse("");
   }
 
-  /** The file has the name and the password in one field, which engines do not read. */
-  private static Mapping unpacked(Mapping login) {
-    if (login.text("auth").isEmpty()) {
-      return login;
+  /**
+   * Splits the file's {@code auth} field into a username and password, because the engine does not
+   * read that field.
+   */
+  private static Mapping splitAuthField(Mapping credentials) {
+    if (credentials.text("auth").isEmpty()) {
+      return credentials;
     }
-    String[] both =
-        new String(Base64.getDecoder().decode(login.text("auth")), StandardCharsets.UTF_8)
+    String[] parts =
+        new String(Base64.getDecoder().decode(credentials.text("auth")), StandardCharsets.UTF_8)
             .split(":", 2);
-    if (both.length < 2) {
-      throw new IllegalArgumentException("auth has no password");
+    if (parts.length < 2) {
+      throw new IllegalArgumentException("the auth field has no password");
     }
-    return login
+    return credentials
         .without("auth")
-        .with("username", Tree.of(both[0]))
-        .with("password", Tree.of(both[1]));
+        .with("username", Tree.of(parts[0]))
+        .with("password", Tree.of(parts[1]));
   }
 
-  private static Mapping mapping(Tree login) {
-    if (login instanceof Mapping fields) {
+  private static Mapping mapping(Tree credentials) {
+    if (credentials instanceof Mapping fields) {
       return fields;
     }
-    throw new IllegalArgumentException("the login is " + login.kindName());
+    throw new IllegalArgumentException(
+        "expected the credentials to be an object, but found " + credentials.kindName());
   }
 
-  private static String header(Mapping login, RegistryName registry) {
-    RecordBuilder sent = new RecordBuilder();
-    FIELDS.forEach(field -> sent.say(field, Tree.of(login.text(field))));
-    String json = JsonWriter.compact(sent.put("serveraddress", Tree.of(address(registry))).build());
+  private static String header(Mapping credentials, RegistryName registry) {
+    JsonObjectBuilder builder = new JsonObjectBuilder();
+    FIELDS.forEach(field -> builder.putIfNotEmpty(field, Tree.of(credentials.text(field))));
+    String json =
+        JsonWriter.compact(builder.put("serveraddress", Tree.of(serverAddress(registry))).build());
     return Base64.getUrlEncoder().encodeToString(json.getBytes(StandardCharsets.UTF_8));
   }
 
-  private static String address(RegistryName registry) {
+  private static String serverAddress(RegistryName registry) {
     return registry.equals(RegistryName.DOCKER_HUB) ? DOCKER_HUB : registry.host();
   }
 }

@@ -1,11 +1,16 @@
 /**
- * Tasks as containers of a Docker Engine. Requests and answers are trees of JSON; only {@code
- * DockerEngine} sends them, by the transport of docker-java.
+ * Runs tasks as Docker Engine containers. Requests and responses are JSON trees, and only {@code
+ * DockerEngine} sends them, using the docker-java transport.
  *
- * <p>What always holds: only containers that carry this node's label and swarm's task labels are
- * touched. What a task asks for either reaches the engine or ends the task as refused, in words
- * that name it. Contents of secrets and configs are files on a tmpfs, mounted read-only, and are
- * removed when the task ends.
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>Only containers that have this node's label and Swarm's task labels are modified.
+ *   <li>Every setting in a task spec is either passed to the engine or causes the task to be
+ *       rejected with a message that names the setting.
+ *   <li>Secrets and configs are files on a tmpfs. They are mounted read-only and removed when the
+ *       task terminates.
+ * </ul>
  */
 @NullMarked
 package dev.skep.agent.docker;

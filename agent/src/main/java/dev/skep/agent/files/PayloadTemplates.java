@@ -12,39 +12,43 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Secrets and configs that are templates, filled in for one task. Besides the placeholders that a
- * task's environment may have there are swarm's three functions: {@code env "NAME"} is a variable
- * of the task, {@code secret "FILE"} and {@code config "FILE"} are the contents of its other files,
- * by the names that these have in the container. Such contents are taken as they are, so that
- * templates cannot go round in circles.
+ * Expands templated secrets and configs for one task.
+ *
+ * <p>In addition to the placeholders that are allowed in a task's environment, templates support
+ * three Swarm functions. {@code env "NAME"} returns one of the task's environment variables. {@code
+ * secret "FILE"} and {@code config "FILE"} return the content of another secret or config of the
+ * task, identified by its target name in the container. Included content is not expanded, so
+ * templates cannot be circular.
  */
 final class PayloadTemplates {
   private final ContainerSpec container;
-  private final Placeholders placeholders;
+  private final PlaceholderExpander placeholders;
   private final Map<String, Bytes> contents;
 
   /**
-   * The templates of a task.
+   * Creates an expander for a task.
    *
-   * @param contents of its secrets and configs, by digest
+   * @param contents the task's secret and config data, keyed by digest
    */
   PayloadTemplates(AssignedTask task, Node.Description host, Map<String, Bytes> contents)
-      throws RuntimeFailure.Refused {
-    this.placeholders = new Placeholders(task, host);
-    this.container = placeholders.fill(task.spec().container());
+      throws RuntimeFailure.Rejected {
+    this.placeholders = new PlaceholderExpander(task, host);
+    this.container = placeholders.expand(task.spec().container());
     this.contents = contents;
   }
 
-  /** The content of a file, filled in if it is a template. */
-  Bytes fill(FileReference file, String what, Bytes content) throws RuntimeFailure.Refused {
+  /** Returns the content of a file, expanded if the file is a template. */
+  Bytes expand(FileReference file, String description, Bytes content)
+      throws RuntimeFailure.Rejected {
     if (!file.isTemplate()) {
       return content;
     }
     String text = new String(content.toArray(), StandardCharsets.UTF_8);
-    return Bytes.utf8(placeholders.fillPayload(text, what, this::call));
+    return Bytes.utf8(placeholders.expandPayload(text, description, this::call));
   }
 
-  private Optional<String> call(String function, String argument) throws Placeholders.NoSuchFile {
+  private Optional<String> call(String function, String argument)
+      throws PlaceholderExpander.UnknownTargetException {
     return switch (function) {
       case "env" -> Optional.of(variable(argument));
       case "secret" -> Optional.of(file("secret", container.secrets(), argument));
@@ -53,7 +57,10 @@ final class PayloadTemplates {
     };
   }
 
-  /** Empty when the task does not set it, as in swarm. */
+  /**
+   * Returns the value of an environment variable or, as in Swarm, an empty string if the task does
+   * not set it.
+   */
   private String variable(String name) {
     return container.env().stream()
         .filter(variable -> variable.startsWith(name + "="))
@@ -63,13 +70,13 @@ final class PayloadTemplates {
   }
 
   private String file(String kind, List<FileReference> files, String target)
-      throws Placeholders.NoSuchFile {
+      throws PlaceholderExpander.UnknownTargetException {
     for (FileReference file : files) {
       Bytes content = contents.get(file.digest());
       if (file.target().equals(target) && content != null) {
         return new String(content.toArray(), StandardCharsets.UTF_8);
       }
     }
-    throw new Placeholders.NoSuchFile(kind);
+    throw new PlaceholderExpander.UnknownTargetException(kind);
   }
 }

@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Secrets and configs as files on a tmpfs of the host, one directory for each task. Only the owner
- * of the agent may enter the directories; a container sees a file because it is mounted.
+ * Stores secrets and configs as files on a host tmpfs, with one directory per task. Only the
+ * agent's user can access the directories. Containers see the files through bind mounts.
  */
 public final class TaskFiles {
   private static final Path SECRETS = Path.of("/run/secrets");
@@ -30,21 +30,21 @@ public final class TaskFiles {
   private final Path root;
 
   /**
-   * A file for a container.
+   * A file to mount into a container.
    *
-   * @param source where it is on the host
-   * @param target where the container shall see it
+   * @param source the path on the host
+   * @param target the path in the container
    */
   public record TaskFile(Path source, String target) {}
 
-  /** Files under a directory, which is made when it is needed. */
+  /** Creates a store under the given directory, which is created on first use. */
   public TaskFiles(Path root) {
     this.root = root;
   }
 
-  /** Writes the files of a task, in place of what was there; templates are filled in. */
+  /** Writes a task's files, replacing any existing ones and expanding templates. */
   public List<TaskFile> write(AssignedTask task, Node.Description host, Map<String, Bytes> contents)
-      throws RuntimeFailure.Refused {
+      throws RuntimeFailure.Rejected {
     ContainerSpec container = task.spec().container();
     if (container.secrets().isEmpty() && container.configs().isEmpty()) {
       return List.of();
@@ -54,7 +54,7 @@ public final class TaskFiles {
       prepareRoot();
       Path directory = directory(task.id());
       remove(task.id());
-      makePrivate(directory);
+      createPrivateDirectory(directory);
       List<TaskFile> files = new ArrayList<>();
       for (FileReference secret : container.secrets()) {
         files.add(write(directory, files.size(), "secret", SECRETS, secret, contents, templates));
@@ -64,11 +64,11 @@ public final class TaskFiles {
       }
       return files;
     } catch (IOException e) {
-      throw new RuntimeFailure.Refused("secrets and configs cannot be written: " + words(e), e);
+      throw new RuntimeFailure.Rejected("cannot write secrets and configs: " + messageOf(e), e);
     }
   }
 
-  /** Removes the files of a task, if there are any. */
+  /** Removes a task's files, if it has any. */
   public void remove(Id task) throws IOException {
     Path directory = directory(task);
     if (!Files.exists(directory)) {
@@ -81,7 +81,7 @@ public final class TaskFiles {
     }
   }
 
-  /** The tasks that have files here. */
+  /** Returns the IDs of the tasks that have files. */
   public List<Id> tasks() throws IOException {
     if (!Files.exists(root)) {
       return List.of();
@@ -95,17 +95,20 @@ public final class TaskFiles {
     }
   }
 
-  /** One at a time: a second mount would hide the files of the task that came first. */
+  /**
+   * Creates the root directory and ensures that it is on a tmpfs. This method is synchronized
+   * because mounting a second tmpfs would hide the files already written to the first.
+   */
   private synchronized void prepareRoot() throws IOException {
     if (!Files.exists(root)) {
       Files.createDirectories(root.toAbsolutePath().getParent());
-      makePrivate(root);
+      createPrivateDirectory(root);
     }
     Tmpfs.ensure(root);
     Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwx------"));
   }
 
-  private static void makePrivate(Path directory) throws IOException {
+  private static void createPrivateDirectory(Path directory) throws IOException {
     Files.createDirectory(
         directory,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
@@ -117,46 +120,48 @@ public final class TaskFiles {
 
   private static TaskFile write(
       Path directory,
-      int number,
+      int index,
       String kind,
       Path base,
       FileReference file,
       Map<String, Bytes> contents,
       PayloadTemplates templates)
-      throws IOException, RuntimeFailure.Refused {
-    String what = kind + " " + file.name();
+      throws IOException, RuntimeFailure.Rejected {
+    String description = kind + " " + file.name();
     Bytes content = contents.get(file.digest());
     if (content == null) {
-      throw new RuntimeFailure.Refused(what + ": its content is not here");
+      throw new RuntimeFailure.Rejected(
+          description + ": the data has not been received from the managers");
     }
-    Bytes filled = templates.fill(file, what, content);
-    Path path = directory.resolve(String.valueOf(number));
+    Bytes expanded = templates.expand(file, description, content);
+    Path path = directory.resolve(String.valueOf(index));
     Files.createFile(
         path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-    Files.write(path, filled.toArray(), StandardOpenOption.WRITE);
+    Files.write(path, expanded.toArray(), StandardOpenOption.WRITE);
     try {
-      Files.setAttribute(path, "unix:uid", number(what + ": uid", file.uid()));
-      Files.setAttribute(path, "unix:gid", number(what + ": gid", file.gid()));
+      Files.setAttribute(path, "unix:uid", number(description + ": uid", file.uid()));
+      Files.setAttribute(path, "unix:gid", number(description + ": gid", file.gid()));
       Files.setAttribute(path, "unix:mode", file.mode() & PERMISSION_BITS);
     } catch (IOException e) {
-      throw new RuntimeFailure.Refused(
-          what + ": owner and mode cannot be set; skepd has to run as root: " + words(e), e);
+      throw new RuntimeFailure.Rejected(
+          description + ": cannot set the owner and mode; skepd must run as root: " + messageOf(e),
+          e);
     }
     return new TaskFile(path, base.resolve(file.target()).normalize().toString());
   }
 
-  private static int number(String what, String text) throws RuntimeFailure.Refused {
+  private static int number(String description, String text) throws RuntimeFailure.Rejected {
     if (text.isEmpty()) {
       return 0;
     }
     try {
       return Integer.parseUnsignedInt(text);
     } catch (NumberFormatException e) {
-      throw new RuntimeFailure.Refused(what + " has to be a number, not \"" + text + "\"", e);
+      throw new RuntimeFailure.Rejected(description + " must be a number, not \"" + text + "\"", e);
     }
   }
 
-  private static String words(IOException e) {
+  private static String messageOf(IOException e) {
     return e.getMessage() == null ? e.toString() : e.getMessage();
   }
 }

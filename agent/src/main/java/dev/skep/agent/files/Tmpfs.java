@@ -7,9 +7,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 
-/** A file system in memory, so that what is written there never reaches a disk. */
+/**
+ * Ensures that a directory is on an in-memory file system, so that its files are never written to
+ * disk.
+ */
 final class Tmpfs {
-  // From mount(2).
+  // Mount flags from mount(2).
   private static final long MS_NOSUID = 2;
   private static final long MS_NODEV = 4;
   private static final long MS_NOEXEC = 8;
@@ -19,9 +22,9 @@ final class Tmpfs {
   private Tmpfs() {}
 
   /**
-   * Makes sure that a directory lies in memory: it may already, otherwise a tmpfs is mounted on it.
+   * Mounts a tmpfs on the directory unless it is already on an in-memory file system.
    *
-   * @throws IOException if that is not possible; the message says what to do
+   * @throws IOException if the mount fails; the message suggests a fix
    */
   static void ensure(Path directory) throws IOException {
     if (IN_MEMORY.contains(Files.getFileStore(directory).type())) {
@@ -33,9 +36,9 @@ final class Tmpfs {
     } catch (KernelException e) {
       throw new IOException(
           directory
-              + " is not in memory and a tmpfs cannot be mounted there (errno "
+              + " is not on a tmpfs, and mounting one failed (errno "
               + e.number()
-              + "): run skepd as root, or give it a runtime directory on a tmpfs",
+              + "): run skepd as root, or use a runtime directory on a tmpfs",
           e);
     }
   }

@@ -1,8 +1,8 @@
 /**
- * What a task finds in its container because the cluster put it there: the files of its secrets and
- * configs, and the values for the placeholders in its spec and in templated files.
+ * Supplies secret and config files to a task's container, and expands template placeholders in the
+ * task spec and in templated files.
  *
- * <p>What always holds: contents of secrets are written to memory only, never to a disk.
+ * <p>Invariant: secret data is written only to memory, never to disk.
  */
 @NullMarked
 package dev.skep.agent.files;

@@ -1,8 +1,8 @@
 /**
- * Which images go when a disk is nearly full.
+ * Selects the images to remove when the disk is nearly full.
  *
- * <p>What always holds: only images that skep fetched go, and only while no container has them, no
- * service of the cluster needs them and nobody has given them another name.
+ * <p>Invariant: an image is removed only if skep pulled it, no container uses it, no service needs
+ * it and no user has given it another tag.
  */
 @NullMarked
 package dev.skep.agent.images;

@@ -1,6 +1,6 @@
 package dev.skep.agent.runtime;
 
-import dev.skep.agent.task.Observed;
+import dev.skep.agent.task.ObservedContainer;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
@@ -10,117 +10,128 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Runs containers for one node. Safe for any thread; calls may block. */
+/** Runs containers for one node. Implementations are thread-safe, and calls may block. */
 public interface ContainerRuntime extends AutoCloseable {
-  /** What its host and the engine have. */
+  /** Returns a description of the host and the engine. */
   Node.Description describe() throws RuntimeFailure;
 
-  /** What can be told without the engine. */
+  /** Returns the parts of the node description that are available without the engine. */
   Node.Description describeHost();
 
-  /** Addresses of the nodes of another cluster that the engine is in, as far as it tells. */
-  List<String> neighbours() throws RuntimeFailure;
+  /**
+   * Returns the known node addresses of any other cluster that the engine belongs to, such as a
+   * Docker Swarm cluster.
+   */
+  List<String> foreignClusterAddresses() throws RuntimeFailure;
 
   /**
-   * Changes when everything that ran has died with its host; the same across restarts of the agent
-   * and of the engine.
+   * Returns an identifier that changes when the host reboots and all containers are lost. It is
+   * stable across restarts of the agent and the engine.
    */
   String epoch();
 
-  /** All containers of this node, of known tasks or not. */
-  List<Sighting> list() throws RuntimeFailure;
+  /** Lists all of this node's containers, including those of unknown tasks. */
+  List<ContainerSummary> list() throws RuntimeFailure;
 
-  /** What there is of a task now. */
-  Observed observe(Handle handle) throws RuntimeFailure;
+  /** Returns the current state of a task's container. */
+  ObservedContainer observe(ContainerHandle handle) throws RuntimeFailure;
 
   /**
-   * Makes those of the cluster's networks that are missing here. Those that it made earlier and
-   * that are not listed any more go as soon as no container is on them.
+   * Creates the given cluster networks if they are missing. Previously created networks that are no
+   * longer listed are removed once no container is attached to them.
    */
-  Provided provide(List<Overlay> networks) throws RuntimeFailure;
+  NetworkResult ensureNetworks(List<Overlay> networks) throws RuntimeFailure;
 
   /**
-   * What came of making networks.
+   * The result of creating networks.
    *
-   * @param there those that are there; why another one is refused is told by {@link #create} of a
-   *     task that needs it
-   * @param delayed by id why networks can only be made later, which is to be tried again soon
+   * @param available the networks that exist. If a network was rejected, {@link #create} reports
+   *     the reason for each task that needs it.
+   * @param delayed the reason, keyed by network ID, for each network that cannot be created yet and
+   *     should be retried soon
    */
-  record Provided(List<Overlay> there, Map<Id, String> delayed) {
-    /** All that was asked for. */
-    public static Provided all(List<Overlay> networks) {
-      return new Provided(networks, Map.of());
+  record NetworkResult(List<Overlay> available, Map<Id, String> delayed) {
+    /** Returns a result in which all requested networks exist. */
+    public static NetworkResult all(List<Overlay> networks) {
+      return new NetworkResult(networks, Map.of());
     }
   }
 
-  /** Whether {@link #create} would find the image here. */
+  /** Returns whether the task's image is present, so that {@link #create} can use it. */
   boolean hasImage(AssignedTask task) throws RuntimeFailure;
 
   /**
-   * Gets the image. May take minutes; an interrupt of the calling thread ends it.
+   * Pulls the task's image. This can take minutes; interrupting the calling thread cancels the
+   * pull.
    *
-   * @param login as engines take it in the header {@code X-Registry-Auth}; without one the host's
-   *     own counts, if it has any
-   * @throws RuntimeFailure.Refused if the image cannot be had; {@code create} tells the same
+   * @param credentials the registry credentials, encoded as an {@code X-Registry-Auth} header
+   *     value; if empty, the host's credentials are used if it has any
+   * @throws RuntimeFailure.Rejected if the image cannot be pulled, in which case {@code create}
+   *     also fails
    */
-  void fetchImage(AssignedTask task, Optional<Bytes> login)
+  void pullImage(AssignedTask task, Optional<Bytes> credentials)
       throws RuntimeFailure, InterruptedException;
 
   /**
-   * The images that its engine has; empty where containers are made of none. Their disk is the one
-   * that was found by {@link #describe}, if that was called before.
+   * Returns the engine's image store, or empty if this runtime does not use images. The store
+   * reuses the image directory from the most recent {@link #describe} call, if any.
    */
-  Optional<ImageShelf> images();
+  Optional<ImageStore> images();
 
   /**
-   * Makes the container and its files; the container is not started. The cluster's networks that it
-   * needs were given to {@link #provide} before.
+   * Creates the container and its files without starting it. The task's cluster networks must
+   * already have been passed to {@link #ensureNetworks}.
    *
-   * @param payloads contents of the secrets and configs that the task refers to, by digest
-   * @return what there is of the task now
-   * @throws RuntimeFailure.Refused if something the task asks for cannot be honoured; the message
-   *     names it. Nothing that was asked for is left out silently.
+   * @param payloads the data of the secrets and configs that the task references, keyed by digest
+   * @return the resulting state of the container
+   * @throws RuntimeFailure.Rejected if a setting in the task spec cannot be applied. The message
+   *     names the setting, and no setting is ever silently ignored.
    */
-  Observed create(AssignedTask task, Map<String, Bytes> payloads) throws RuntimeFailure;
+  ObservedContainer create(AssignedTask task, Map<String, Bytes> payloads) throws RuntimeFailure;
 
   /** Starts the container. */
-  void start(Handle handle) throws RuntimeFailure;
+  void start(ContainerHandle handle) throws RuntimeFailure;
 
-  /** Sends the container its stop signal, if it runs. */
-  void signal(Handle handle) throws RuntimeFailure;
+  /** Sends the stop signal to the container if it is running. */
+  void signal(ContainerHandle handle) throws RuntimeFailure;
 
-  /** Ends the container at once, if it runs. */
-  void kill(Handle handle) throws RuntimeFailure;
+  /** Kills the container immediately if it is running. */
+  void kill(ContainerHandle handle) throws RuntimeFailure;
 
-  /** Removes the container, if there is one, with its anonymous volumes. */
-  void remove(Handle handle) throws RuntimeFailure;
+  /** Removes the container, if it exists, along with its anonymous volumes. */
+  void remove(ContainerHandle handle) throws RuntimeFailure;
 
-  /** Removes the files of the task's secrets and configs, if there are any. */
-  void release(Handle handle) throws RuntimeFailure;
+  /** Removes the task's secret and config files, if there are any. */
+  void removeFiles(ContainerHandle handle) throws RuntimeFailure;
 
   /**
-   * Tells of changes from now on, on any thread, until the result is closed. Notices are hints: one
-   * may come twice, late, or without a change.
+   * Subscribes to container events until the returned watch is closed. Events may be delivered on
+   * any thread. They are only hints and may be duplicated, late or spurious.
    */
   Watch watch(Watcher watcher);
 
-  /** Frees what the runtime holds in this process; containers go on. */
+  /** Releases the runtime's resources in this process. Containers keep running. */
   @Override
   void close();
 
-  /** Receives notices; must return quickly. */
+  /** Receives container events. Implementations must return quickly. */
   interface Watcher {
-    /** Something happened to a task's container. */
-    void changed(Id task);
+    /** Called when a task's container may have changed. */
+    void onChanged(Id task);
 
-    /** A task's container was started, by whomever. */
-    void started(Id task);
+    /**
+     * Called when a task's container has been started, whether by the agent or by another client.
+     */
+    void onStarted(Id task);
 
-    /** Notices may have been lost, for example while the engine was away: look at everything. */
-    void lookAgain();
+    /**
+     * Called when events may have been lost, for example during an engine outage. The receiver
+     * should inspect all containers again.
+     */
+    void onEventsLost();
   }
 
-  /** A subscription that can be ended. */
+  /** An event subscription, which is canceled by closing it. */
   interface Watch extends AutoCloseable {
     @Override
     void close();

@@ -5,51 +5,52 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A control group of a container. It has the container's id in its name: that is so with either
- * version of control groups, with either of the engine's drivers for them, and for groups inside
- * the container.
+ * A cgroup that belongs to a container, identified by the container ID in its path. This works for
+ * cgroup v1 and v2, for both of the engine's cgroup drivers, and for cgroups nested inside the
+ * container.
  *
- * @param controllers of version 1, with commas between them; empty for the one hierarchy of version
- *     2
- * @param path below the hierarchy's root
+ * @param controllers the comma-separated cgroup v1 controllers, or an empty string for the unified
+ *     v2 hierarchy
+ * @param path the path relative to the root of the hierarchy
  */
 public record ControlGroup(String controllers, String path) {
   private static final int FIELDS = 3;
 
   /**
-   * The groups of a process that are a container's own, whatever groups it has made inside.
+   * Parses the cgroup membership of a process and returns the container's top-level cgroups,
+   * ignoring any nested cgroups.
    *
-   * @param container id in full
-   * @param lines of {@code /proc/PID/cgroup}, see cgroups(7)
+   * @param container the full container ID
+   * @param lines the lines of {@code /proc/PID/cgroup}; see cgroups(7)
    */
   public static List<ControlGroup> of(String container, List<String> lines) {
     return lines.stream()
         .map(line -> line.split(":", FIELDS))
         .filter(fields -> fields.length == FIELDS && fields[2].contains(container))
-        .map(fields -> new ControlGroup(fields[1], upTo(container, fields[2])))
+        .map(fields -> new ControlGroup(fields[1], truncateAfter(container, fields[2])))
         .toList();
   }
 
-  private static String upTo(String container, String path) {
+  private static String truncateAfter(String container, String path) {
     int end = path.indexOf('/', path.indexOf(container));
     return end < 0 ? path : path.substring(0, end);
   }
 
-  /** Whether it is one of version 2, where a group has all controllers. */
+  /** Returns whether this cgroup is in the unified (v2) hierarchy, which covers all controllers. */
   public boolean isUnified() {
     return controllers.isEmpty();
   }
 
-  /** Whether it is one of version 1 that has a controller. */
-  public boolean has(String controller) {
+  /** Returns whether this is a cgroup v1 group with the given controller. */
+  public boolean hasController(String controller) {
     return Arrays.asList(controllers.split(",")).contains(controller);
   }
 
   /**
-   * Where the kernel shows it.
+   * Returns the group's directory in the cgroup file system.
    *
-   * @param root of all control groups
-   * @param controller of version 1; empty for a group of version 2
+   * @param root the mount point of the cgroup file system
+   * @param controller the cgroup v1 controller, or an empty string for a v2 group
    */
   public Path directory(Path root, String controller) {
     return root.resolve(controller).resolve("." + path);

@@ -1,6 +1,6 @@
 package dev.skep.agent.runtime;
 
-/** Why a runtime did not do what it was asked. The message is written for the user. */
+/** Thrown when a container runtime operation fails. The message is intended for the user. */
 public abstract sealed class RuntimeFailure extends Exception {
   private RuntimeFailure(String message, Throwable cause) {
     super(message, cause);
@@ -11,61 +11,63 @@ public abstract sealed class RuntimeFailure extends Exception {
   }
 
   /**
-   * The message, which is always there.
+   * Returns the error message, which is never null.
    *
-   * @return what is wrong, where, and what to do about it
+   * @return a description of the problem, where it occurred and how to fix it
    */
-  public String text() {
+  public String message() {
     return String.valueOf(getMessage());
   }
 
-  /** The runtime cannot be reached or does not answer; the same call may work later. */
+  /**
+   * Thrown when the runtime is unreachable or does not respond. The same call may succeed later.
+   */
   public static final class Unavailable extends RuntimeFailure {
     /**
-     * A runtime that does not answer.
+     * Creates an exception for a runtime that does not respond.
      *
-     * @param message where it was looked for, and what to do
+     * @param message the address that was tried and a suggested fix
      */
     public Unavailable(String message, Throwable cause) {
       super(message, cause);
     }
 
-    /** A runtime that is known to be away. */
+    /** Creates an exception for a runtime that is known to be unavailable. */
     public Unavailable(String message) {
       super(message);
     }
   }
 
-  /** The runtime cannot or will not do it; asking again does not help. */
-  public static final class Refused extends RuntimeFailure {
+  /** Thrown when the runtime rejects an operation. Retrying the same call will not help. */
+  public static final class Rejected extends RuntimeFailure {
     private final boolean misconfigured;
 
-    /** What cannot be done, naming it. */
-    public Refused(String message) {
+    /** Creates an exception whose message names the rejected operation or setting. */
+    public Rejected(String message) {
       super(message);
       misconfigured = false;
     }
 
-    /** A refusal with the runtime's own words as its cause. */
-    public Refused(String message, Throwable cause) {
+    /** Creates an exception with the runtime's original error as its cause. */
+    public Rejected(String message, Throwable cause) {
       this(message, cause, false);
     }
 
-    private Refused(String message, Throwable cause, boolean misconfigured) {
+    private Rejected(String message, Throwable cause, boolean misconfigured) {
       super(message, cause);
       this.misconfigured = misconfigured;
     }
 
     /**
-     * A copy that says that the refusal follows from what the task asks for: another task like it
-     * is refused, too.
+     * Returns a copy of this exception marked as a task configuration error, meaning that an
+     * identical task would also be rejected.
      */
-    public Refused forMisconfiguration() {
-      return new Refused(text(), this, true);
+    public Rejected asConfigError() {
+      return new Rejected(message(), this, true);
     }
 
-    /** Whether the refusal follows from what the task asks for. */
-    public boolean isForMisconfiguration() {
+    /** Returns whether the rejection was caused by the task spec. */
+    public boolean isConfigError() {
       return misconfigured;
     }
   }

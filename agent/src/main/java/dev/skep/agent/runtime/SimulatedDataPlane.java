@@ -3,7 +3,7 @@ package dev.skep.agent.runtime;
 import dev.skep.api.Id;
 import dev.skep.api.session.NodeNetworks;
 import dev.skep.net.DataPlane;
-import dev.skep.net.PartlyLevelException;
+import dev.skep.net.PartialSyncException;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
@@ -12,49 +12,59 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes nothing in the kernel and says that it did: for hosts whose containers are simulated, and
- * for clusters without networks.
+ * A data plane that reports success without changing the kernel. It is used for hosts with
+ * simulated containers and for clusters without networking.
  */
 public final class SimulatedDataPlane implements DataPlane {
-  private volatile @Nullable NodeNetworks programmed;
-  private volatile @Nullable NodeNetworks recalled;
+  private volatile @Nullable NodeNetworks applied;
+  private volatile @Nullable NodeNetworks preloaded;
   private volatile String failure = "";
-  private volatile Map<Id, String> refused = Map.of();
+  private volatile Map<Id, String> rejected = Map.of();
 
   @Override
-  public CompletionStage<Drift> reconcile(NodeNetworks wanted) {
+  public CompletionStage<Drift> reconcile(NodeNetworks desired) {
     if (!failure.isEmpty()) {
       return CompletableFuture.failedFuture(new IllegalStateException(failure));
     }
-    programmed = wanted;
-    if (!refused.isEmpty()) {
+    applied = desired;
+    if (!rejected.isEmpty()) {
       return CompletableFuture.failedFuture(
-          new PartlyLevelException(refused.values().iterator().next(), refused, new IOException()));
+          new PartialSyncException(
+              rejected.values().iterator().next(), rejected, new IOException()));
     }
     return CompletableFuture.completedFuture(new Drift(0, 0, 0));
   }
 
   @Override
-  public void recall(NodeNetworks told) {
-    recalled = told;
+  public void restore(NodeNetworks cached) {
+    preloaded = cached;
   }
 
-  /** What names would stand for before anything was asked for; empty if nothing was recalled. */
-  public Optional<NodeNetworks> recalled() {
-    return Optional.ofNullable(recalled);
+  /**
+   * Returns the cached networks that were loaded to serve DNS before the first reconciliation, or
+   * empty if none were loaded.
+   */
+  public Optional<NodeNetworks> preloaded() {
+    return Optional.ofNullable(preloaded);
   }
 
-  /** What the kernel would have; empty before anything was asked for. */
-  public Optional<NodeNetworks> programmed() {
-    return Optional.ofNullable(programmed);
+  /**
+   * Returns the networks that a real data plane would have applied, or empty before the first
+   * reconciliation.
+   */
+  public Optional<NodeNetworks> applied() {
+    return Optional.ofNullable(applied);
   }
 
-  /** From now on these networks cannot be made, for these reasons. */
-  public void refuse(Map<Id, String> networks) {
-    refused = networks;
+  /** Causes subsequent reconciliations to reject the given networks with the given reasons. */
+  public void reject(Map<Id, String> networks) {
+    rejected = networks;
   }
 
-  /** From now on everything fails for this reason; an empty one ends that. */
+  /**
+   * Makes every reconciliation fail with the given reason. An empty string restores normal
+   * behavior.
+   */
   public void fail(String reason) {
     failure = reason;
   }

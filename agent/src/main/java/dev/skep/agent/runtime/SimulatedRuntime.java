@@ -1,12 +1,12 @@
 package dev.skep.agent.runtime;
 
-import dev.skep.agent.task.Observed;
-import dev.skep.agent.task.Observed.Absent;
-import dev.skep.agent.task.Observed.Created;
-import dev.skep.agent.task.Observed.Ended;
-import dev.skep.agent.task.Observed.Health;
-import dev.skep.agent.task.Observed.Present;
-import dev.skep.agent.task.Observed.Running;
+import dev.skep.agent.task.ObservedContainer;
+import dev.skep.agent.task.ObservedContainer.Absent;
+import dev.skep.agent.task.ObservedContainer.Created;
+import dev.skep.agent.task.ObservedContainer.Exited;
+import dev.skep.agent.task.ObservedContainer.Health;
+import dev.skep.agent.task.ObservedContainer.Present;
+import dev.skep.agent.task.ObservedContainer.Running;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
@@ -24,75 +24,78 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * A runtime without containers, for development and for clusters of thousands of nodes on one
- * machine. Everything succeeds at once unless the {@link Behaviour} of a task says otherwise; a
- * container runs until it is stopped, or until the methods that play fate end it.
+ * A runtime that simulates containers, for development and for running clusters of thousands of
+ * nodes on one machine. Every operation succeeds immediately unless the task's {@link Behavior}
+ * specifies otherwise. A container runs until it is stopped or a fault injection method terminates
+ * it.
  *
- * <p>Containers live as long as this object, also when the agent above it is replaced.
+ * <p>Containers live as long as this object, even if the agent that uses it is replaced.
  */
 public final class SimulatedRuntime implements ContainerRuntime {
-  /** The first port that a published port 0 becomes. */
+  /** The lowest host port assigned when the published port is 0. */
   private static final int FIRST_EPHEMERAL_PORT = 32_768;
 
   private static final int SIGTERM_EXIT = 128 + 15;
   private static final int SIGKILL_EXIT = 128 + 9;
 
   private final Node.Description description;
-  private final Function<AssignedTask, Behaviour> behaviours;
+  private final Function<AssignedTask, Behavior> behaviors;
   private final String epoch = UUID.randomUUID().toString();
   private final Map<Id, Container> containers = new ConcurrentHashMap<>();
   private volatile Map<Id, String> delayed = Map.of();
   private final List<Watcher> watchers = new CopyOnWriteArrayList<>();
-  private volatile boolean away;
-  private volatile boolean silent;
+  private volatile boolean unavailable;
+  private volatile boolean droppingEvents;
 
   /**
-   * How the container of a task behaves.
+   * The simulated behavior of a task's container.
    *
-   * @param refusal why it cannot be made; empty when it can
-   * @param startError why it cannot be started; empty when it can
-   * @param healthCheck whether it has a health check, which then waits for {@link #health}
-   * @param ignoresStopSignal whether only a kill ends it
-   * @param endlessPull whether its image never arrives
+   * @param createError the error returned on creation, or an empty string for success
+   * @param startError the error returned on start, or an empty string for success
+   * @param healthCheck whether the container has a health check, whose result is set with {@link
+   *     #health}
+   * @param ignoresStopSignal whether the container keeps running until it is killed
+   * @param endlessPull whether the image pull never completes
    */
-  public record Behaviour(
-      String refusal,
+  public record Behavior(
+      String createError,
       String startError,
       boolean healthCheck,
       boolean ignoresStopSignal,
       boolean endlessPull) {
-    /** Does what is asked. */
-    public static final Behaviour OBEDIENT = new Behaviour("", "", false, false, false);
+    /** The default behavior, in which every operation succeeds. */
+    public static final Behavior DEFAULT = new Behavior("", "", false, false, false);
   }
 
-  private record Container(Handle handle, AssignedTask task, Behaviour behaviour, Present state) {
-    Container(AssignedTask task, Behaviour behaviour, Present state) {
-      this(Handle.of(task), task, behaviour, state);
+  private record Container(
+      ContainerHandle handle, AssignedTask task, Behavior behavior, Present state) {
+    Container(AssignedTask task, Behavior behavior, Present state) {
+      this(ContainerHandle.of(task), task, behavior, state);
     }
 
-    Container in(Present changed) {
-      return new Container(handle, task, behaviour, changed);
+    Container withState(Present newState) {
+      return new Container(handle, task, behavior, newState);
     }
   }
 
-  /** A host whose containers all behave. */
+  /** Creates a host on which all containers have the default behavior. */
   public SimulatedRuntime(Node.Description description) {
-    this(description, task -> Behaviour.OBEDIENT);
+    this(description, task -> Behavior.DEFAULT);
   }
 
   /**
-   * A host.
+   * Creates a simulated host.
    *
-   * @param description what the node tells about itself; its runtime should read {@code simulated}
-   * @param behaviours how each task's container behaves
+   * @param description the node description, whose runtime should be {@code simulated}
+   * @param behaviors returns the behavior of each task's container
    */
   public SimulatedRuntime(
-      Node.Description description, Function<AssignedTask, Behaviour> behaviours) {
+      Node.Description description, Function<AssignedTask, Behavior> behaviors) {
     this.description = description;
-    this.behaviours = behaviours;
+    this.behaviors = behaviors;
   }
 
-  /** A description of a simulated host. */
+  /** Returns a node description for a simulated host. */
   public static Node.Description host(
       String hostname, long nanoCpus, long memoryBytes, String skepVersion) {
     return new Node.Description(
@@ -111,70 +114,76 @@ public final class SimulatedRuntime implements ContainerRuntime {
         List.of());
   }
 
-  /** The container of a task ends by itself. */
+  /** Simulates a task's container exiting on its own. */
   public void exit(Id task, int exitCode) {
-    alter(task, container -> container.in(ended(container, exitCode)));
+    update(task, container -> container.withState(exited(container, exitCode)));
   }
 
-  /** The health check of a running container comes to a verdict. */
-  public void health(Id task, Health verdict) {
-    alter(
+  /** Sets the health check result of a running container. */
+  public void health(Id task, Health result) {
+    update(
         task,
         container ->
             container.state() instanceof Running running
-                ? container.in(
-                    new Running(running.container(), running.pid(), verdict, running.ports()))
+                ? container.withState(
+                    new Running(running.container(), running.pid(), result, running.ports()))
                 : container);
   }
 
-  /** Somebody removes the container of a task behind the agent's back. */
-  public void vanish(Id task) {
+  /** Simulates another client removing a task's container. */
+  public void removeExternally(Id task) {
     containers.remove(task);
-    watchers.forEach(watcher -> watcher.changed(task));
+    watchers.forEach(watcher -> watcher.onChanged(task));
   }
 
-  /** The engine goes away or comes back; containers live on meanwhile. */
-  public void outage(boolean begins) {
-    away = begins;
-    if (!begins) {
-      watchers.forEach(Watcher::lookAgain);
+  /** Starts or ends a simulated engine outage. Containers keep running during the outage. */
+  public void setOutage(boolean enabled) {
+    unavailable = enabled;
+    if (!enabled) {
+      watchers.forEach(Watcher::onEventsLost);
     }
   }
 
-  /** Watchers are told nothing, until the silence ends and they are asked to look again. */
-  public void silence(boolean begins) {
-    silent = begins;
-    if (!begins) {
-      watchers.forEach(Watcher::lookAgain);
+  /**
+   * Starts or stops dropping events. When delivery resumes, watchers are notified that events were
+   * lost.
+   */
+  public void setDropEvents(boolean enabled) {
+    droppingEvents = enabled;
+    if (!enabled) {
+      watchers.forEach(Watcher::onEventsLost);
     }
   }
 
-  /** Somebody starts a running container again: it is another process then. */
+  /** Simulates another client restarting a running container, which gives it a new process ID. */
   public void restart(Id task) {
-    alter(
+    update(
         task,
         container ->
             container.state() instanceof Running running
-                ? container.in(
+                ? container.withState(
                     new Running(
                         running.container(), running.pid() + 1, running.health(), running.ports()))
                 : container);
   }
 
-  /** A container without a task, as an earlier member of the cluster leaves one. */
-  public void plant(AssignedTask task) {
+  /**
+   * Adds a running container without an assignment, such as one left over from an earlier cluster
+   * membership.
+   */
+  public void addOrphan(AssignedTask task) {
     containers.put(
-        task.id(), new Container(task, behaviours.apply(task), running(task, Health.NONE)));
+        task.id(), new Container(task, behaviors.apply(task), running(task, Health.NONE)));
   }
 
   @Override
   public Node.Description describe() throws RuntimeFailure {
-    reach();
+    checkAvailable();
     return description;
   }
 
   @Override
-  public List<String> neighbours() {
+  public List<String> foreignClusterAddresses() {
     return List.of();
   }
 
@@ -183,111 +192,115 @@ public final class SimulatedRuntime implements ContainerRuntime {
     return description;
   }
 
-  /** Simulated containers die with this object. */
+  /**
+   * Returns an epoch that is unique to this object, because simulated containers do not outlive it.
+   */
   @Override
   public String epoch() {
     return epoch;
   }
 
   @Override
-  public List<Sighting> list() throws RuntimeFailure {
-    reach();
+  public List<ContainerSummary> list() throws RuntimeFailure {
+    checkAvailable();
     return containers.values().stream()
-        .map(container -> new Sighting(container.handle(), phase(container.state())))
+        .map(container -> new ContainerSummary(container.handle(), phase(container.state())))
         .toList();
   }
 
   @Override
-  public Observed observe(Handle handle) throws RuntimeFailure {
-    reach();
+  public ObservedContainer observe(ContainerHandle handle) throws RuntimeFailure {
+    checkAvailable();
     Container container = containers.get(handle.task());
     return container == null ? new Absent() : container.state();
   }
 
   @Override
-  public Provided provide(List<Overlay> networks) throws RuntimeFailure {
-    reach();
-    return new Provided(
+  public NetworkResult ensureNetworks(List<Overlay> networks) throws RuntimeFailure {
+    checkAvailable();
+    return new NetworkResult(
         networks.stream().filter(network -> !delayed.containsKey(network.id())).toList(), delayed);
   }
 
-  /** Makes these networks impossible for now, for the reasons given. */
-  public void delay(Map<Id, String> networks) {
+  /** Simulates a temporary failure to create the given networks, with the given reasons. */
+  public void delayNetworks(Map<Id, String> networks) {
     delayed = Map.copyOf(networks);
   }
 
   @Override
   public boolean hasImage(AssignedTask task) throws RuntimeFailure {
-    reach();
-    return !behaviours.apply(task).endlessPull();
+    checkAvailable();
+    return !behaviors.apply(task).endlessPull();
   }
 
   @Override
-  public void fetchImage(AssignedTask task, Optional<Bytes> login)
+  public void pullImage(AssignedTask task, Optional<Bytes> credentials)
       throws RuntimeFailure, InterruptedException {
-    reach();
+    checkAvailable();
     new CountDownLatch(1).await();
   }
 
   @Override
-  public Optional<ImageShelf> images() {
+  public Optional<ImageStore> images() {
     return Optional.empty();
   }
 
   @Override
-  public Observed create(AssignedTask task, Map<String, Bytes> payloads) throws RuntimeFailure {
-    reach();
-    Behaviour behaviour = behaviours.apply(task);
-    if (!behaviour.refusal().isEmpty()) {
-      throw new RuntimeFailure.Refused(behaviour.refusal());
+  public ObservedContainer create(AssignedTask task, Map<String, Bytes> payloads)
+      throws RuntimeFailure {
+    checkAvailable();
+    Behavior behavior = behaviors.apply(task);
+    if (!behavior.createError().isEmpty()) {
+      throw new RuntimeFailure.Rejected(behavior.createError());
     }
-    if (behaviour.endlessPull()) {
-      throw new RuntimeFailure.Refused("No such image: " + task.spec().container().image());
+    if (behavior.endlessPull()) {
+      throw new RuntimeFailure.Rejected("No such image: " + task.spec().container().image());
     }
-    Container made = new Container(task, behaviour, new Created(containerId(task), ""));
-    return containers.computeIfAbsent(task.id(), ignored -> made).state();
+    Container created = new Container(task, behavior, new Created(containerId(task), ""));
+    return containers.computeIfAbsent(task.id(), ignored -> created).state();
   }
 
   @Override
-  public void start(Handle handle) throws RuntimeFailure {
-    reach();
+  public void start(ContainerHandle handle) throws RuntimeFailure {
+    checkAvailable();
     Container container = containers.get(handle.task());
     if (container == null || !(container.state() instanceof Created)) {
       return;
     }
-    if (!container.behaviour().startError().isEmpty()) {
-      throw new RuntimeFailure.Refused(container.behaviour().startError());
+    if (!container.behavior().startError().isEmpty()) {
+      throw new RuntimeFailure.Rejected(container.behavior().startError());
     }
-    Health health = container.behaviour().healthCheck() ? Health.STARTING : Health.NONE;
-    containers.computeIfPresent(handle.task(), (id, made) -> made.in(running(made.task(), health)));
-    watchers.forEach(watcher -> watcher.started(handle.task()));
+    Health health = container.behavior().healthCheck() ? Health.STARTING : Health.NONE;
+    containers.computeIfPresent(
+        handle.task(), (id, created) -> created.withState(running(created.task(), health)));
+    watchers.forEach(watcher -> watcher.onStarted(handle.task()));
   }
 
   @Override
-  public void signal(Handle handle) throws RuntimeFailure {
-    reach();
-    alter(
+  public void signal(ContainerHandle handle) throws RuntimeFailure {
+    checkAvailable();
+    update(
         handle.task(),
         container ->
-            container.behaviour().ignoresStopSignal()
+            container.behavior().ignoresStopSignal()
                 ? container
-                : container.in(ended(container, SIGTERM_EXIT)));
+                : container.withState(exited(container, SIGTERM_EXIT)));
   }
 
   @Override
-  public void kill(Handle handle) throws RuntimeFailure {
-    reach();
-    alter(handle.task(), container -> container.in(ended(container, SIGKILL_EXIT)));
+  public void kill(ContainerHandle handle) throws RuntimeFailure {
+    checkAvailable();
+    update(handle.task(), container -> container.withState(exited(container, SIGKILL_EXIT)));
   }
 
   @Override
-  public void remove(Handle handle) throws RuntimeFailure {
-    reach();
+  public void remove(ContainerHandle handle) throws RuntimeFailure {
+    checkAvailable();
     containers.remove(handle.task());
   }
 
   @Override
-  public void release(Handle handle) {
+  public void removeFiles(ContainerHandle handle) {
     // A simulated container has no files.
   }
 
@@ -302,17 +315,19 @@ public final class SimulatedRuntime implements ContainerRuntime {
     watchers.clear();
   }
 
-  private void reach() throws RuntimeFailure {
-    if (away) {
+  private void checkAvailable() throws RuntimeFailure {
+    if (unavailable) {
       throw new RuntimeFailure.Unavailable(
-          "engine unavailable at simulated://" + description.hostname() + ": end the outage");
+          "engine unavailable at simulated://"
+              + description.hostname()
+              + ": end the simulated outage");
     }
   }
 
-  private void alter(Id task, UnaryOperator<Container> change) {
+  private void update(Id task, UnaryOperator<Container> change) {
     if (containers.computeIfPresent(task, (id, container) -> change.apply(container)) != null
-        && !silent) {
-      watchers.forEach(watcher -> watcher.changed(task));
+        && !droppingEvents) {
+      watchers.forEach(watcher -> watcher.onChanged(task));
     }
   }
 
@@ -330,17 +345,17 @@ public final class SimulatedRuntime implements ContainerRuntime {
     return new Running(containerId(task), 1, health, ports);
   }
 
-  private static Present ended(Container container, int exitCode) {
+  private static Present exited(Container container, int exitCode) {
     return container.state() instanceof Running running
-        ? new Ended(running.container(), exitCode, running.health(), "", null)
+        ? new Exited(running.container(), exitCode, running.health(), "", null)
         : container.state();
   }
 
-  private static Sighting.Phase phase(Present state) {
+  private static ContainerSummary.Phase phase(Present state) {
     return switch (state) {
-      case Created ignored -> Sighting.Phase.CREATED;
-      case Running ignored -> Sighting.Phase.RUNNING;
-      case Ended ignored -> Sighting.Phase.ENDED;
+      case Created ignored -> ContainerSummary.Phase.CREATED;
+      case Running ignored -> ContainerSummary.Phase.RUNNING;
+      case Exited ignored -> ContainerSummary.Phase.EXITED;
     };
   }
 

@@ -1,10 +1,16 @@
 /**
- * What the agent asks of whatever runs containers, and a runtime that only pretends to.
+ * The interface between the agent and a container runtime, and a simulated implementation of it.
  *
- * <p>What always holds: every operation can be repeated, and repeating it after a success changes
- * nothing. Operations do not wait for what they set off (stopping is a signal and not a wait): the
- * caller observes. A runtime touches only containers that it made for its own node. Its failures
- * are the sealed {@link dev.skep.agent.runtime.RuntimeFailure}.
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>Every operation is idempotent.
+ *   <li>Operations do not wait for their effects. For example, stopping only sends a signal, and
+ *       the caller observes the result.
+ *   <li>A runtime modifies only the containers that it created for its own node.
+ *   <li>Errors are reported as subclasses of the sealed {@link
+ *       dev.skep.agent.runtime.RuntimeFailure}.
+ * </ul>
  */
 @NullMarked
 package dev.skep.agent.runtime;

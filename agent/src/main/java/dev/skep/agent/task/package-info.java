@@ -1,11 +1,11 @@
 /**
- * What a task needs next: a pure function from what is wanted, what was reported and what the
- * runtime has to one action and one status.
+ * The task state machine: a pure function from a task's desired state, last reported status and
+ * observed container to the next action.
  *
- * <p>What always holds: nothing here knows a thread, a clock or an engine. {@link
- * dev.skep.agent.task.TaskRules} is total: every situation has a step, and carrying steps out again
- * and again ends in {@link dev.skep.agent.task.Action.Rest}. States, their order and their words
- * are swarm's (docs/swarm-semantics.md#tasks).
+ * <p>This package does not use threads, clocks or the engine. {@link
+ * dev.skep.agent.task.TaskStateMachine} is total: it returns an action for every input, and
+ * repeatedly executing its actions ends in {@link dev.skep.agent.task.TaskAction.Idle}. Task
+ * states, their order and their messages match Swarm's (docs/internals/swarm-semantics.md#tasks).
  */
 @NullMarked
 package dev.skep.agent.task;

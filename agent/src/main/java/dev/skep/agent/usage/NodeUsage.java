@@ -5,23 +5,23 @@ import java.time.Instant;
 import java.util.Map;
 
 /**
- * What a node and its running tasks used, as measured last.
+ * The most recently measured resource usage of a node and its running tasks.
  *
- * @param at when that was, by the clock of the node
- * @param cpu of the whole host, in cores; 0 if it was counted once only
- * @param host what was counted for it
- * @param tasks by id
+ * @param at the time of the measurement on the node's clock
+ * @param cpu the CPU usage of the whole host in cores, or 0 for the first measurement
+ * @param host the host's counters
+ * @param tasks the usage of each task, keyed by task ID
  */
-public record NodeUsage(Instant at, double cpu, HostCount host, Map<Id, TaskUsage> tasks) {
+public record NodeUsage(Instant at, double cpu, HostCounters host, Map<Id, TaskUsage> tasks) {
   public NodeUsage {
     tasks = Map.copyOf(tasks);
   }
 
   /**
-   * What a task used.
+   * The resource usage of one task.
    *
-   * @param sample its newest
-   * @param count what was counted since its container began
+   * @param sample the latest sample
+   * @param counters the cumulative counters since the task's container started
    */
-  public record TaskUsage(UsageSample sample, ContainerCount count) {}
+  public record TaskUsage(UsageSample sample, ContainerCounters counters) {}
 }

@@ -13,61 +13,72 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Measures what a node and its tasks use, and remembers the last hour. Safe for any thread. */
+/**
+ * Measures the resource usage of a node and its tasks, and keeps the last hour of samples. This
+ * class is thread-safe.
+ */
 public final class UsageMeter {
-  /** How often tasks are measured. */
-  public static final Duration EVERY = Duration.ofSeconds(10);
+  /** Interval between measurements. */
+  public static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(10);
 
-  /** How long samples are kept; those of a task take some 20 kB then. */
-  static final Duration KEPT = Duration.ofHours(1);
+  /** How long samples are kept. A full history takes about 20 kB per task. */
+  static final Duration RETENTION = Duration.ofHours(1);
 
-  /** Over a shorter time rates say little; over a longer one they are no news. */
-  private static final Duration TOO_SOON = EVERY.dividedBy(2);
+  /** Minimum interval between measurements, because rates over shorter intervals are noisy. */
+  private static final Duration MIN_INTERVAL = SAMPLE_INTERVAL.dividedBy(2);
 
-  private static final Duration TOO_OLD = EVERY.plus(TOO_SOON);
+  /** Age after which a measurement is considered stale. */
+  private static final Duration MAX_AGE = SAMPLE_INTERVAL.plus(MIN_INTERVAL);
 
-  private final UsageSource counters;
+  private final UsageSource source;
   private final Supplier<Map<Id, Task.Status>> tasks;
   private final InstantSource clock;
-  private final Map<Id, TaskHistory> histories = new HashMap<>();
-  private @Nullable NodeUsage newest;
+  private final Map<Id, TaskUsageHistory> histories = new HashMap<>();
+  private @Nullable NodeUsage latest;
 
   /**
-   * One that has measured nothing yet.
+   * Creates a meter with no samples.
    *
-   * @param tasks those of this node, as they are now
+   * @param tasks supplies the current statuses of this node's tasks
    */
-  public UsageMeter(
-      UsageSource counters, Supplier<Map<Id, Task.Status>> tasks, InstantSource clock) {
-    this.counters = counters;
+  public UsageMeter(UsageSource source, Supplier<Map<Id, Task.Status>> tasks, InstantSource clock) {
+    this.source = source;
     this.tasks = tasks;
     this.clock = clock;
   }
 
-  /** Measures; to be called after every {@link #EVERY}. Reads files. */
+  /**
+   * Takes a measurement. Call this once per {@link #SAMPLE_INTERVAL}. It performs blocking file
+   * reads.
+   */
   public synchronized void tick() {
-    measure(running(), TOO_SOON);
+    measure(running(), MIN_INTERVAL);
   }
 
   /**
-   * What the kernel has counted by this moment, for those who make rates of it themselves; they are
-   * wrong if it is older than they think. Reads files.
+   * Reads the current counters, bypassing the cached measurement, for callers that compute their
+   * own rates. This method performs blocking file reads.
    */
-  public NodeCount count() {
-    return new NodeCount(counters.host(), count(running()));
+  public NodeCounters count() {
+    return new NodeCounters(source.host(), count(running()));
   }
 
-  /** What was used last; measured now if that is long ago, or tasks have begun since. */
-  public synchronized NodeUsage newest() {
+  /**
+   * Returns the latest measurement. Takes a new one first if it is stale or new tasks have started.
+   */
+  public synchronized NodeUsage latest() {
     Map<Id, ContainerStatus> running = running();
-    @Nullable NodeUsage last = newest;
+    @Nullable NodeUsage last = latest;
     boolean complete = last != null && last.tasks().keySet().containsAll(running.keySet());
-    return measure(running, complete ? TOO_OLD : TOO_SOON);
+    return measure(running, complete ? MAX_AGE : MIN_INTERVAL);
   }
 
-  /** What a task used in the last hour, the oldest sample first; none if it is not known here. */
-  public synchronized List<UsageSample> of(Id task) {
-    @Nullable TaskHistory history = histories.get(task);
+  /**
+   * Returns a task's samples from the last hour, oldest first, or an empty list if the task is
+   * unknown on this node.
+   */
+  public synchronized List<UsageSample> samplesOf(Id task) {
+    @Nullable TaskUsageHistory history = histories.get(task);
     return history == null ? List.of() : history.samples();
   }
 
@@ -77,53 +88,59 @@ public final class UsageMeter {
         .get()
         .forEach((task, status) -> {
           @Nullable ContainerStatus container = status.container();
-          if (container != null && container.pid() > 0 && !status.state().terminal()) {
+          if (container != null && container.pid() > 0 && !status.state().isTerminal()) {
             running.put(task, container);
           }
         });
     return running;
   }
 
-  private NodeUsage measure(Map<Id, ContainerStatus> running, Duration unlessWithin) {
+  private NodeUsage measure(Map<Id, ContainerStatus> running, Duration maxAge) {
     Instant now = clock.instant();
-    @Nullable NodeUsage last = newest;
-    if (last != null && Duration.between(last.at(), now).abs().compareTo(unlessWithin) < 0) {
+    @Nullable NodeUsage last = latest;
+    if (last != null && Duration.between(last.at(), now).abs().compareTo(maxAge) < 0) {
       return last;
     }
     Map<Id, TaskUsage> used = new HashMap<>();
-    Map<Id, ContainerCount> counts = count(running);
+    Map<Id, ContainerCounters> counts = count(running);
     running.forEach((task, container) -> {
-      @Nullable ContainerCount count = counts.get(task);
+      @Nullable ContainerCounters count = counts.get(task);
       if (count != null) {
-        TaskHistory history = histories.computeIfAbsent(task, _ -> begin(container, count, now));
+        TaskUsageHistory history =
+            histories.computeIfAbsent(task, _ -> newHistory(container, count, now));
         used.put(task, new TaskUsage(history.add(count, now), count));
       }
     });
-    histories.values().removeIf(history -> history.forget(now.minus(KEPT)));
+    histories.values().removeIf(history -> history.evictBefore(now.minus(RETENTION)));
     NodeUsage measured = host(last, now, used);
-    newest = measured;
+    latest = measured;
     return measured;
   }
 
-  private Map<Id, ContainerCount> count(Map<Id, ContainerStatus> running) {
-    Map<Id, ContainerCount> counts = new HashMap<>();
+  private Map<Id, ContainerCounters> count(Map<Id, ContainerStatus> running) {
+    Map<Id, ContainerCounters> counts = new HashMap<>();
     running.forEach((task, container) ->
-        counters
+        source
             .container(container.id().toString(), container.pid())
             .ifPresent(count -> counts.put(task, count)));
     return counts;
   }
 
-  /** A container that is older than this process has used most of its count long ago. */
-  private TaskHistory begin(ContainerStatus container, ContainerCount count, Instant now) {
-    Instant began = counters.start(container.pid()).orElse(now);
-    return Duration.between(began, now).compareTo(TOO_OLD) > 0
-        ? new TaskHistory(count, now)
-        : new TaskHistory(ContainerCount.NONE, began);
+  /**
+   * Creates the resource usage history of a task. If the container started well before measurement
+   * began, its current counters become the baseline, so that earlier consumption does not inflate
+   * the first rate.
+   */
+  private TaskUsageHistory newHistory(
+      ContainerStatus container, ContainerCounters count, Instant now) {
+    Instant startedAt = source.startTime(container.pid()).orElse(now);
+    return Duration.between(startedAt, now).compareTo(MAX_AGE) > 0
+        ? new TaskUsageHistory(count, now)
+        : new TaskUsageHistory(ContainerCounters.ZERO, startedAt);
   }
 
   private NodeUsage host(@Nullable NodeUsage last, Instant now, Map<Id, TaskUsage> used) {
-    HostCount host = counters.host();
+    HostCounters host = source.host();
     double cpu =
         last == null
             ? 0

@@ -4,21 +4,21 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * What a task used in the seconds before a moment.
+ * A task's resource usage over one measurement interval.
  *
- * @param at the end of that time, by the clock of the node
- * @param cpu in cores: 0.5 is half of one
- * @param memoryBytes at that moment
- * @param receivedPerSecond in bytes
- * @param sentPerSecond in bytes
+ * @param at the end of the interval on the node's clock
+ * @param cpu the CPU usage in cores, so 0.5 is half a core
+ * @param memoryBytes the memory in use at the end of the interval
+ * @param receivedPerSecond the network receive rate in bytes per second
+ * @param sentPerSecond the network send rate in bytes per second
  */
 public record UsageSample(
     Instant at, double cpu, long memoryBytes, long receivedPerSecond, long sentPerSecond) {
-  private static final double SECOND = Duration.ofSeconds(1).toNanos();
+  private static final double NANOS_PER_SECOND = Duration.ofSeconds(1).toNanos();
 
-  /** What was used between two countings. */
+  /** Computes a resource usage sample from two consecutive counter readings. */
   static UsageSample between(
-      ContainerCount before, ContainerCount after, Duration elapsed, Instant at) {
+      ContainerCounters before, ContainerCounters after, Duration elapsed, Instant at) {
     return new UsageSample(
         at,
         rate(after.cpuNanos() - before.cpuNanos(), elapsed),
@@ -28,10 +28,13 @@ public record UsageSample(
   }
 
   private static long perSecond(long bytes, Duration elapsed) {
-    return Math.round(rate(bytes, elapsed) * SECOND);
+    return Math.round(rate(bytes, elapsed) * NANOS_PER_SECOND);
   }
 
-  /** By the nanosecond; nothing where a clock was set back, or a counter began anew. */
+  /**
+   * Returns the rate of change per nanosecond, or 0 if the clock was set back or the counter was
+   * reset.
+   */
   static double rate(long amount, Duration elapsed) {
     return elapsed.isPositive() && amount > 0 ? amount / (double) elapsed.toNanos() : 0;
   }

@@ -3,20 +3,20 @@ package dev.skep.agent.usage;
 import java.time.Instant;
 import java.util.Optional;
 
-/** What the kernel counts. */
+/** A source of kernel resource usage counters. */
 public interface UsageSource {
-  /** For the whole host. */
-  HostCount host();
+  /** Returns the counters of the whole host. */
+  HostCounters host();
 
   /**
-   * For a container.
+   * Returns the counters of a container.
    *
-   * @param container the engine's id in full
-   * @param process its first one, as the host numbers it
-   * @return empty if it does not run any more
+   * @param container the full container ID
+   * @param pid the host PID of the container's init process
+   * @return the counters, or empty if the container is no longer running
    */
-  Optional<ContainerCount> container(String container, int process);
+  Optional<ContainerCounters> container(String container, int pid);
 
-  /** When a process began; empty if it has ended. */
-  Optional<Instant> start(int process);
+  /** Returns the start time of a process, or empty if it has exited. */
+  Optional<Instant> startTime(int pid);
 }

@@ -1,10 +1,15 @@
 /**
- * What the tasks of a node use: processors, memory and network, measured every ten seconds and kept
- * for an hour.
+ * Measures the CPU, memory and network usage of a node's tasks every ten seconds and keeps the
+ * samples for one hour.
  *
- * <p>What always holds: numbers come from the kernel, never from the engine, so that a hundred
- * tasks cost milliseconds; they stay in the memory of their node; what was used before it was first
- * counted is in no rate.
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>Counters are read from the kernel, never from the engine, so measuring a hundred tasks
+ *       takes only milliseconds.
+ *   <li>Samples are kept only in the node's memory.
+ *   <li>Rates do not include resources consumed before measurement began.
+ * </ul>
  */
 @NullMarked
 package dev.skep.agent.usage;

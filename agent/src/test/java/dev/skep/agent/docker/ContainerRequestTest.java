@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 class ContainerRequestTest {
-  private record Refusal(AssignedTask task, String error) {
+  private record RejectionCase(AssignedTask task, String error) {
     @Override
     public String toString() {
       return error;
@@ -39,27 +39,29 @@ class ContainerRequestTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource
-  void what_cannot_be_honoured_is_refused_by_name(Refusal example) {
+  void rejectsUnsupportedSettingWithSpecificError(RejectionCase example) {
     assertThatThrownBy(() -> request(example.task()))
-        .isInstanceOf(RuntimeFailure.Refused.class)
+        .isInstanceOf(RuntimeFailure.Rejected.class)
         .hasMessage(example.error());
   }
 
-  static Stream<Refusal> what_cannot_be_honoured_is_refused_by_name() {
+  static Stream<RejectionCase> rejectsUnsupportedSettingWithSpecificError() {
     return Stream.of(
         network(
-            "network back: this node attaches tasks only to bridge, host and none",
+            "network back: this node can only attach tasks to the bridge, host and none networks",
             List.of(),
             "back"),
         network(
-            "networks bridge, host: only one of the engine's own networks can be used at a time",
+            "networks bridge, host: only one predefined engine network can be used at a time",
             List.of(),
             "bridge",
             "host"),
         network(
-            "port 80 cannot be published: the network is none", List.of(hostPort(8080)), "none"),
+            "cannot publish port 80: the task uses the 'none' network",
+            List.of(hostPort(8080)),
+            "none"),
         network(
-            "port 80 cannot be published as 8080 on the network host; publish it as 80",
+            "cannot publish port 80 as 8080 on the host network; publish it as 80",
             List.of(hostPort(8080)),
             "host"),
         mount(
@@ -75,29 +77,30 @@ class ContainerRequestTest {
             "invalid tmpfs source, source must be empty",
             Mount.of(Mount.Type.TMPFS, "x", "/a", false)),
         mount(
-            "mount /a: named pipes exist only on Windows",
+            "mount /a: named pipes are only supported on Windows",
             Mount.of(Mount.Type.NPIPE, "x", "/a", false)),
         mount(
-            "mount /a: this agent has no cluster volumes",
+            "mount /a: cluster volumes are not supported",
             Mount.of(Mount.Type.CLUSTER, "x", "/a", false)),
-        mount("mount /a: propagation \"odd\" is unknown", propagated(Mount.Type.BIND, "/x", "odd")),
         mount(
-            "mount /a: only bind mounts have a propagation",
+            "mount /a: unknown propagation mode \"odd\"", propagated(Mount.Type.BIND, "/x", "odd")),
+        mount(
+            "mount /a: propagation is only supported for bind mounts",
             propagated(Mount.Type.VOLUME, "x", "shared")),
-        refused(
+        rejected(
             "duplicate mount point: /a",
             container ->
                 container.mounts(
                     List.of(
                         Mount.of(Mount.Type.VOLUME, "x", "/a", false),
                         Mount.of(Mount.Type.VOLUME, "y", "/a", false)))),
-        refused(
-            "capability CAP_FLY is unknown",
+        rejected(
+            "unknown capability CAP_FLY",
             container -> container.capabilitiesAdd(List.of("CAP_FLY"))),
-        refused(
-            "extra host \"10.0.0.1\": an address and a name are needed",
+        rejected(
+            "invalid extra host \"10.0.0.1\": expected an address and a hostname",
             container -> container.extraHosts(List.of("10.0.0.1"))),
-        new Refusal(
+        new RejectionCase(
             Tasks.task(
                 1,
                 container -> container,
@@ -105,11 +108,11 @@ class ContainerRequestTest {
                 List.of(),
                 new TaskSpec.Resources(
                     new TaskSpec.Amount(0, 0, 0, Map.of("gpu", 1L)), TaskSpec.Amount.zero())),
-            "resources gpu: only cpus, memory and pids can be limited"));
+            "cannot limit resources gpu: only cpus, memory and pids support limits"));
   }
 
   @Test
-  void without_networks_a_task_is_on_the_bridge_and_its_ports_are_bound() throws Exception {
+  void taskWithoutNetworksUsesBridgeAndBindsPorts() throws Exception {
     AssignedTask task =
         Tasks.task(
             1,
@@ -118,14 +121,14 @@ class ContainerRequestTest {
             List.of(hostPort(8080), hostPort(0)),
             TaskSpec.Resources.none());
 
-    Attachment attachment = Attachment.of(task);
+    HostNetworkConfig networkConfig = HostNetworkConfig.of(task);
 
-    assertThat(attachment.mode()).isEqualTo("bridge");
-    assertThat(attachment.portBindings().at("80/tcp").items()).hasSize(2);
+    assertThat(networkConfig.mode()).isEqualTo("bridge");
+    assertThat(networkConfig.portBindings().at("80/tcp").items()).hasSize(2);
   }
 
   @Test
-  void a_log_driver_may_be_a_plugin() throws Exception {
+  void acceptsPluginAsLogDriver() throws Exception {
     AssignedTask task =
         Tasks.task(
             1, container -> container.log(new ContainerSpec.LogDriver("acme/pigeon:2", Map.of())));
@@ -135,7 +138,7 @@ class ContainerRequestTest {
   }
 
   @Test
-  void every_field_is_spelt_as_the_engine_reads_it() throws Exception {
+  void serializesAllFieldsInEngineApiFormat() throws Exception {
     String written = JsonWriter.compact(FullContainer.request().body(2));
 
     assertThat(JsonReader.read(written))
@@ -144,7 +147,7 @@ class ContainerRequestTest {
   }
 
   @Test
-  void on_the_hosts_network_a_port_is_open_as_it_is() throws Exception {
+  void hostNetworkNeedsNoPortBindings() throws Exception {
     AssignedTask task =
         Tasks.task(
             1,
@@ -153,7 +156,7 @@ class ContainerRequestTest {
             List.of(hostPort(80)),
             TaskSpec.Resources.none());
 
-    assertThat(Attachment.of(task).ports()).isEmpty();
+    assertThat(HostNetworkConfig.of(task).ports()).isEmpty();
   }
 
   @ParameterizedTest
@@ -165,23 +168,24 @@ class ContainerRequestTest {
     "busybox@sha256:ab, busybox@sha256:ab",
     "busybox:1@sha256:ab, busybox:1@sha256:ab",
   })
-  void an_image_without_a_tag_gets_the_one_that_engines_assume(String name, String complete) {
-    assertThat(ImageName.of(name).complete()).isEqualTo(complete);
+  void untaggedImageDefaultsToLatest(String name, String complete) {
+    assertThat(ImageName.of(name).withDefaultTag()).isEqualTo(complete);
   }
 
-  private static Refusal network(String error, List<PublishedPort> ports, String... names) {
+  private static RejectionCase network(String error, List<PublishedPort> ports, String... names) {
     List<NetworkAttachment> networks =
         Stream.of(names).map(name -> new NetworkAttachment(name, List.of())).toList();
-    return new Refusal(
+    return new RejectionCase(
         Tasks.task(1, container -> container, networks, ports, TaskSpec.Resources.none()), error);
   }
 
-  private static Refusal mount(String error, Mount mount) {
-    return refused(error, container -> container.mounts(List.of(mount)));
+  private static RejectionCase mount(String error, Mount mount) {
+    return rejected(error, container -> container.mounts(List.of(mount)));
   }
 
-  private static Refusal refused(String error, UnaryOperator<ContainerSpecBuilder> container) {
-    return new Refusal(Tasks.task(1, container), error);
+  private static RejectionCase rejected(
+      String error, UnaryOperator<ContainerSpecBuilder> container) {
+    return new RejectionCase(Tasks.task(1, container), error);
   }
 
   private static Mount propagated(Mount.Type type, String source, String propagation) {
@@ -192,7 +196,7 @@ class ContainerRequestTest {
     return new PublishedPort(Protocol.TCP, 80, published, PublishMode.HOST);
   }
 
-  private static ContainerRequest request(AssignedTask task) throws RuntimeFailure.Refused {
+  private static ContainerRequest request(AssignedTask task) throws RuntimeFailure.Rejected {
     return new ContainerRequest(
         task, Tasks.NODE, SimulatedRuntime.host("host1", 1, 1, "test"), List.of());
   }

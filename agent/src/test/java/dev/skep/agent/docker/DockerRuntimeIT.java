@@ -1,8 +1,8 @@
 package dev.skep.agent.docker;
 
-import static dev.skep.agent.Tasks.all;
-import static dev.skep.agent.Tasks.also;
 import static dev.skep.agent.Tasks.file;
+import static dev.skep.agent.Tasks.fullAssignment;
+import static dev.skep.agent.Tasks.incrementalAssignment;
 import static dev.skep.agent.Tasks.payload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -15,7 +15,7 @@ import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ContainerSpecBuilder;
 import dev.skep.api.model.EngineOptions;
-import dev.skep.api.model.EngineOptions.Pull;
+import dev.skep.api.model.EngineOptions.PullPolicy;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
@@ -47,17 +47,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.testcontainers.containers.GenericContainer;
 
-/** One real engine; each test leaves it without containers. */
+/** Tests the Docker runtime against one real engine. Each test must leave no containers behind. */
 class DockerRuntimeIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir static Path directory;
   private static EngineUnderTest engine;
-  private EngineUnderTest.Running node;
+  private EngineUnderTest.RunningAgent node;
 
   @BeforeAll
   static void startEngine() throws IOException {
-    assumeTrue(Prerequisites.isRoot(), "a Docker Engine of its own needs root on Linux");
+    assumeTrue(Prerequisites.isRoot(), "starting a dedicated Docker Engine requires root on Linux");
     engine = new EngineUnderTest();
   }
 
@@ -74,16 +74,16 @@ class DockerRuntimeIT {
   }
 
   @AfterEach
-  void leave_nothing_behind() {
-    node.agent.assign(all());
-    await().atMost(PATIENCE).until(node.agent::idle);
+  void cleanUpAndVerifyNoLeftovers() {
+    node.agent.assign(fullAssignment());
+    await().atMost(TIMEOUT).until(node.agent::isIdle);
     node.close();
     assertThat(engine.containers()).isEmpty();
     assertThat(engine.taskFiles()).isEmptyDirectory();
   }
 
   @Test
-  void the_host_describes_itself() {
+  void describesHost() {
     Node.Description description = node.agent.describe();
 
     assertThat(description.hostname()).isEqualTo("node-1");
@@ -97,11 +97,11 @@ class DockerRuntimeIT {
   }
 
   @Test
-  void an_image_is_pulled_and_the_container_runs_under_swarms_name_and_labels() {
+  void pullsImageAndRunsContainerWithSwarmNameAndLabels() {
     AssignedTask task = task(1, "skep/pause:1", container -> container.labels(Map.of("a", "b")));
     engine.host.docker("rmi", "-f", engine.image("skep/pause:1"));
 
-    node.agent.assign(all(task));
+    node.agent.assign(fullAssignment(task));
     awaitState(task, "running");
 
     assertThat(engine.containers()).containsExactly(task.name());
@@ -121,54 +121,56 @@ class DockerRuntimeIT {
   }
 
   @Test
-  void an_image_is_pulled_by_its_digest() {
-    String pinned = engine.bed.images().pinned(Images.STANDARD.get(1));
+  void pullsImageByDigest() {
+    String pinned = engine.testBed.images().pinned(Images.STANDARD.get(1));
     AssignedTask task = Tasks.task(1, container -> container.image(pinned));
 
-    node.agent.assign(all(task));
+    node.agent.assign(fullAssignment(task));
     awaitState(task, "running");
 
     assertThat(engine.inspect(task, "{{.Config.Image}}")).isEqualTo(pinned);
   }
 
   @Test
-  void a_task_waits_ready_until_it_may_run() {
+  void taskStaysReadyUntilDesiredStateIsRunning() {
     AssignedTask task = pause(1);
 
-    node.agent.assign(all(task.withDesired(TaskState.READY)));
+    node.agent.assign(fullAssignment(task.withDesired(TaskState.READY)));
     awaitState(task, "ready");
     assertThat(engine.inspect(task, "{{.State.Status}}")).isEqualTo("created");
 
-    node.agent.assign(also(2, task));
+    node.agent.assign(incrementalAssignment(2, task));
     awaitState(task, "running");
   }
 
   @Test
-  void an_exit_is_reported_in_swarms_words() {
+  void reportsContainerExitUsingSwarmMessages() {
     AssignedTask fails = task(1, "skep/fail:1", container -> container);
     AssignedTask completes = task(2, "skep/job:1", container -> container);
-    AssignedTask greedy =
+    AssignedTask outOfMemory =
         shell(
             3, "exec dd if=/dev/zero of=/dev/null bs=64M", container -> container, memory(8 << 20));
 
-    node.agent.assign(all(fails, completes, greedy));
+    node.agent.assign(fullAssignment(fails, completes, outOfMemory));
 
     awaitState(fails, "failed: task: non-zero exit (3)");
     awaitState(completes, "complete");
-    // Whether the engine knows in time that it was the memory differs with its version.
+    // Whether the engine detects the OOM kill in time depends on its version.
     await()
-        .atMost(PATIENCE)
-        .untilAsserted(
-            () -> assertThat(node.state(greedy)).startsWith("failed: task: non-zero exit (137)"));
+        .atMost(TIMEOUT)
+        .untilAsserted(() ->
+            assertThat(node.state(outOfMemory)).startsWith("failed: task: non-zero exit (137)"));
     assertThat(node.status(fails).container())
         .satisfies(container -> assertThat(container.exitCode()).isEqualTo(3))
-        .satisfies(container -> assertThat(container.ranFor()).isBetween(Duration.ZERO, PATIENCE));
+        .satisfies(
+            container -> assertThat(container.runDuration()).isBetween(Duration.ZERO, TIMEOUT));
   }
 
   @Test
-  void what_the_engine_refuses_ends_the_task_in_swarms_words() {
-    AssignedTask nowhere = Tasks.task(1, container -> container.image("127.0.0.1:1/nosuchimage:1"));
-    AssignedTask nothing =
+  void engineRejectionTerminatesTaskWithSwarmMessage() {
+    AssignedTask missingImage =
+        Tasks.task(1, container -> container.image("127.0.0.1:1/nosuchimage:1"));
+    AssignedTask missingCommand =
         task(2, "skep/pause:1", container -> container.command(List.of("/no/such/program")));
     AssignedTask relative =
         task(
@@ -184,62 +186,63 @@ class DockerRuntimeIT {
             List.of(),
             TaskSpec.Resources.none());
 
-    node.agent.assign(all(nowhere, nothing, relative, overlay));
+    node.agent.assign(fullAssignment(missingImage, missingCommand, relative, overlay));
 
-    awaitState(nowhere, "rejected: No such image: 127.0.0.1:1/nosuchimage:1");
-    assertThat(node.status(nowhere).message())
-        .startsWith("pulling 127.0.0.1:1/nosuchimage:1 failed: ")
+    awaitState(missingImage, "rejected: No such image: 127.0.0.1:1/nosuchimage:1");
+    assertThat(node.status(missingImage).message())
+        .startsWith("failed to pull 127.0.0.1:1/nosuchimage:1: ")
         .contains("connection refused");
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .untilAsserted(() ->
-            assertThat(node.state(nothing))
+            assertThat(node.state(missingCommand))
                 .startsWith("failed: starting container failed: ")
                 .contains("/no/such/program"));
     awaitState(relative, "rejected: invalid bind mount source, must be an absolute path: rel");
     assertThat(node.status(relative).misconfigured()).isTrue();
-    assertThat(node.status(nothing).misconfigured()).isTrue();
-    assertThat(node.status(nowhere).misconfigured()).isFalse();
+    assertThat(node.status(missingCommand).misconfigured()).isTrue();
+    assertThat(node.status(missingImage).misconfigured()).isFalse();
     awaitState(
         overlay,
-        "rejected: network backend: this node attaches tasks only to bridge, host and none");
+        "rejected: network backend: this node can only attach tasks to the bridge, host and none"
+            + " networks");
   }
 
   @Test
-  void a_task_stops_with_its_own_signal_and_its_container_stays_until_it_is_unlisted() {
+  void stopsTaskWithConfiguredSignalAndKeepsContainerUntilUnassigned() {
     AssignedTask task =
         shell(
             1,
             "trap 'exit 7' USR1; trap '' TERM; touch /traps-set; while :; do sleep 0.05; done",
             container -> container.stopSignal("SIGUSR1"),
             TaskSpec.Resources.none());
-    node.agent.assign(all(task));
+    node.agent.assign(fullAssignment(task));
     awaitState(task, "running");
 
-    // A first process without a handler ignores signals.
-    await().atMost(PATIENCE).until(() -> engine.exec(task, "ls", "/").contains("traps-set"));
+    // PID 1 ignores signals until it has installed a handler.
+    await().atMost(TIMEOUT).until(() -> engine.exec(task, "ls", "/").contains("traps-set"));
 
-    node.agent.assign(also(2, task.withDesired(TaskState.SHUTDOWN)));
+    node.agent.assign(incrementalAssignment(2, task.withDesired(TaskState.SHUTDOWN)));
     awaitState(task, "shutdown");
     assertThat(engine.inspect(task, "{{.State.Status}} {{.State.ExitCode}}")).isEqualTo("exited 7");
 
     node.agent.assign(new Assignments(3, false, List.of(), List.of(task.id()), List.of()));
-    await().atMost(PATIENCE).until(() -> !engine.exists(task.name()));
+    await().atMost(TIMEOUT).until(() -> !engine.exists(task.name()));
   }
 
   @Test
-  void a_task_that_ignores_its_signal_ends_when_its_grace_period_does() {
+  void killsTaskThatIgnoresStopSignalAfterGracePeriod() {
     AssignedTask task =
         shell(
             1,
             "trap '' TERM; while :; do sleep 0.05; done",
             container -> container.stopGracePeriod(Duration.ofMillis(1500)),
             TaskSpec.Resources.none());
-    node.agent.assign(all(task));
+    node.agent.assign(fullAssignment(task));
     awaitState(task, "running");
 
     Instant begin = Instant.now();
-    node.agent.assign(also(2, task.withDesired(TaskState.SHUTDOWN)));
+    node.agent.assign(incrementalAssignment(2, task.withDesired(TaskState.SHUTDOWN)));
     awaitState(task, "shutdown");
 
     assertThat(Duration.between(begin, Instant.now()))
@@ -248,8 +251,7 @@ class DockerRuntimeIT {
   }
 
   @Test
-  void secrets_and_configs_are_files_with_owner_and_mode_that_go_with_the_task()
-      throws IOException {
+  void mountsSecretsAndConfigsWithPermissionsUntilShutdown() throws IOException {
     AssignedTask task =
         task(
             1,
@@ -264,7 +266,7 @@ class DockerRuntimeIT {
                     .configs(List.of(file("conf", "/etc/app.conf", "0", "0", 0444))));
 
     node.agent.assign(
-        all(
+        fullAssignment(
             List.of(payload("db", "s3cret"), payload("tls", "key\n"), payload("conf", "a = 1\n")),
             task));
     awaitState(task, "running");
@@ -285,13 +287,13 @@ class DockerRuntimeIT {
     assertThat(Files.getPosixFilePermissions(files)).hasSize(3);
     assertThat(files).isNotEmptyDirectory();
 
-    node.agent.assign(also(2, task.withDesired(TaskState.SHUTDOWN)));
+    node.agent.assign(incrementalAssignment(2, task.withDesired(TaskState.SHUTDOWN)));
     awaitState(task, "shutdown");
-    await().atMost(PATIENCE).untilAsserted(() -> assertThat(files).isEmptyDirectory());
+    await().atMost(TIMEOUT).untilAsserted(() -> assertThat(files).isEmptyDirectory());
   }
 
   @Test
-  void placeholders_are_filled_in_on_the_node() {
+  void expandsPlaceholdersOnNode() {
     AssignedTask task =
         task(
             1,
@@ -301,7 +303,7 @@ class DockerRuntimeIT {
                     .hostname("{{.Service.Name}}-{{.Task.Slot}}")
                     .env(List.of("WHERE={{.Node.Hostname}}", "TIER={{.Service.Labels.tier}}")));
 
-    node.agent.assign(all(task));
+    node.agent.assign(fullAssignment(task));
     awaitState(task, "running");
 
     assertThat(engine.exec(task, "sh", "-c", "echo $(hostname) $WHERE $TIER"))
@@ -309,7 +311,7 @@ class DockerRuntimeIT {
   }
 
   @Test
-  void what_is_asked_of_the_engine_itself_reaches_the_container() {
+  void appliesEngineOptionsToContainer() {
     AssignedTask task =
         task(
             1,
@@ -322,7 +324,7 @@ class DockerRuntimeIT {
                         new ContainerSpec.Dns(
                             List.of("192.0.2.1"), List.of(), List.of("ndots:3"))));
 
-    node.agent.assign(all(task));
+    node.agent.assign(fullAssignment(task));
     awaitState(task, "running");
 
     assertThat(
@@ -342,14 +344,17 @@ class DockerRuntimeIT {
         .isEqualTo("there");
   }
 
-  /** Not every machine that runs tests may start such a container, but each can make one. */
+  /**
+   * Creates the container without starting it, because some test machines cannot run privileged
+   * containers.
+   */
   @Test
-  void a_container_is_made_privileged_if_it_shall_be() {
+  void createsPrivilegedContainerWhenRequested() {
     AssignedTask task =
         task(1, "skep/pause:1", container -> container.engine(options(true)))
             .withDesired(TaskState.READY);
 
-    node.agent.assign(all(task));
+    node.agent.assign(fullAssignment(task));
     awaitState(task, "ready");
 
     assertThat(engine.inspect(task, "{{.HostConfig.Privileged}}")).isEqualTo("true");
@@ -369,24 +374,24 @@ class DockerRuntimeIT {
         32 << 20,
         "",
         "example.test",
-        Pull.ALWAYS);
+        PullPolicy.ALWAYS);
   }
 
   @Test
-  void an_image_that_must_not_be_pulled_is_not() {
+  void doesNotPullImageWhenPullPolicyIsNever() {
     AssignedTask task =
         task(
             1,
             "skep/pause:1",
-            container -> container.image("127.0.0.1:1/absent:1").engine(pull(Pull.NEVER)));
+            container -> container.image("127.0.0.1:1/absent:1").engine(pull(PullPolicy.NEVER)));
 
-    node.agent.assign(all(task));
+    node.agent.assign(fullAssignment(task));
 
     awaitState(task, "rejected: No such image: 127.0.0.1:1/absent:1");
-    assertThat(node.status(task).message()).doesNotContain("pulling");
+    assertThat(node.status(task).message()).doesNotContain("failed to pull");
   }
 
-  private static EngineOptions pull(Pull pull) {
+  private static EngineOptions pull(PullPolicy pull) {
     EngineOptions none = EngineOptions.none();
     return new EngineOptions(
         false,
@@ -405,7 +410,7 @@ class DockerRuntimeIT {
   }
 
   @Test
-  void mounts_reach_the_container_with_their_options() throws IOException {
+  void appliesMountsWithTheirOptions() throws IOException {
     Path data = Files.createDirectory(directory.resolve("data"));
     Files.writeString(data.resolve("file"), "bound");
     List<Mount> mounts =
@@ -425,7 +430,7 @@ class DockerRuntimeIT {
                 .withTmpfsOptions(List.of("exec", "uid=7")));
     AssignedTask task = task(1, "skep/pause:1", container -> container.mounts(mounts));
 
-    node.agent.assign(all(task));
+    node.agent.assign(fullAssignment(task));
     awaitState(task, "running");
 
     assertThat(engine.exec(task, "cat", "/data/file")).isEqualTo("bound");
@@ -453,46 +458,46 @@ class DockerRuntimeIT {
                         Mount.of(Mount.Type.VOLUME, "vol-1", "/vol", false)
                             .withVolumeOptions(
                                 Map.of("type", "tmpfs", "device", "tmpfs", "o", "size=2m")))));
-    node.agent.assign(all(task, larger));
+    node.agent.assign(fullAssignment(task, larger));
     awaitState(
         larger,
-        "rejected: volume vol-1 exists on node-1 with other options: remove it or give it another"
-            + " name (different: o)");
+        "rejected: volume vol-1 already exists on node-1 with different options: remove it or use a"
+            + " different name (mismatched: o)");
     assertThat(node.status(larger).misconfigured()).isTrue();
-    node.agent.assign(all());
-    await().atMost(PATIENCE).until(node.agent::idle);
+    node.agent.assign(fullAssignment());
+    await().atMost(TIMEOUT).until(node.agent::isIdle);
     engine.host.docker("volume", "rm", "vol-1").orThrow();
   }
 
   @Test
-  void a_part_of_a_volume_is_mounted_or_the_engine_is_too_old_for_it() {
+  void mountsVolumeSubpathUnlessEngineIsTooOld() {
     Mount whole = Mount.of(Mount.Type.VOLUME, "parts", "/all", false);
     AssignedTask fills = task(1, "skep/pause:1", container -> container.mounts(List.of(whole)));
-    node.agent.assign(all(fills));
+    node.agent.assign(fullAssignment(fills));
     awaitState(fills, "running");
     engine.exec(fills, "sh", "-c", "mkdir /all/a && echo part > /all/a/file");
     Mount part = whole.withTarget("/part").withSubpath("a");
     AssignedTask reads = task(2, "skep/pause:1", container -> container.mounts(List.of(part)));
 
-    node.agent.assign(all(fills, reads));
+    node.agent.assign(fullAssignment(fills, reads));
 
     String version = node.agent.describe().engineVersion();
     if (Integer.parseInt(version.substring(0, version.indexOf('.'))) < 26) {
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .untilAsserted(
               () -> assertThat(node.state(reads)).contains("would mount the whole volume"));
     } else {
       awaitState(reads, "running");
       assertThat(engine.exec(reads, "cat", "/part/file")).isEqualTo("part");
     }
-    node.agent.assign(all());
-    await().atMost(PATIENCE).until(node.agent::idle);
+    node.agent.assign(fullAssignment());
+    await().atMost(TIMEOUT).until(node.agent::isIdle);
     engine.host.docker("volume", "rm", "parts").orThrow();
   }
 
   @Test
-  void limits_and_settings_reach_the_container() {
+  void appliesLimitsAndSettingsToContainer() {
     TaskSpec.Resources resources =
         new TaskSpec.Resources(
             new TaskSpec.Amount(500_000_000L, 64 << 20, 50, Map.of()),
@@ -522,7 +527,7 @@ class DockerRuntimeIT {
             List.of(),
             resources);
 
-    node.agent.assign(all(task));
+    node.agent.assign(fullAssignment(task));
     awaitState(task, "running");
 
     assertThat(
@@ -545,7 +550,7 @@ class DockerRuntimeIT {
   }
 
   @Test
-  void host_ports_lead_to_the_task_also_when_the_engine_chooses_them() throws IOException {
+  void taskIsReachableOnFixedAndDynamicHostPorts() throws IOException {
     AssignedTask task =
         Tasks.task(
             1,
@@ -556,19 +561,19 @@ class DockerRuntimeIT {
                 new PublishedPort(Protocol.TCP, 80, 0, PublishMode.HOST)),
             TaskSpec.Resources.none());
 
-    node.agent.assign(all(task));
+    node.agent.assign(fullAssignment(task));
     awaitState(task, "running");
 
     List<HostPort> ports = node.status(task).ports();
     assertThat(ports).hasSize(2).extracting(HostPort::target).containsOnly(80);
     assertThat(ports).extracting(HostPort::published).contains(8080);
     for (HostPort port : ports) {
-      await().atMost(PATIENCE).until(() -> answer(port.published()).contains("web:1"));
+      await().atMost(TIMEOUT).until(() -> httpGet(port.published()).contains("web:1"));
     }
   }
 
   @Test
-  void a_task_runs_once_it_is_healthy_and_fails_when_it_is_not() {
+  void taskStateFollowsHealthCheckResult() {
     HealthCheck check =
         new HealthCheck(
             List.of("CMD-SHELL", "test -e /tmp/well"),
@@ -584,9 +589,9 @@ class DockerRuntimeIT {
             container -> container.healthCheck(check),
             TaskSpec.Resources.none());
 
-    node.agent.assign(all(task));
+    node.agent.assign(fullAssignment(task));
     awaitState(task, "starting");
-    await().atMost(PATIENCE).until(() -> engine.inspect(task, "{{.State.Running}}").equals("true"));
+    await().atMost(TIMEOUT).until(() -> engine.inspect(task, "{{.State.Running}}").equals("true"));
     assertThat(node.state(task)).isEqualTo("starting");
     engine.exec(task, "touch", "/tmp/well");
     awaitState(task, "running");
@@ -596,10 +601,10 @@ class DockerRuntimeIT {
   }
 
   @Test
-  void a_new_agent_adopts_running_containers_and_leaves_them_alone() throws IOException {
+  void restartedAgentAdoptsRunningContainersWithoutRestartingThem() throws IOException {
     AssignedTask runs = pause(1);
     AssignedTask ends = pause(2);
-    node.agent.assign(all(runs, ends));
+    node.agent.assign(fullAssignment(runs, ends));
     awaitState(runs, "running");
     awaitState(ends, "running");
     String before = engine.inspect(runs, "{{.Id}} {{.State.StartedAt}} {{.State.Pid}}");
@@ -607,7 +612,7 @@ class DockerRuntimeIT {
     node.close();
     engine.host.docker("kill", "--signal", "KILL", ends.name()).orThrow();
     node = engine.start();
-    node.agent.assign(all(runs, ends));
+    node.agent.assign(fullAssignment(runs, ends));
 
     awaitState(runs, "running");
     awaitState(ends, "failed: task: non-zero exit (137)");
@@ -616,26 +621,26 @@ class DockerRuntimeIT {
   }
 
   @Test
-  void own_containers_of_unknown_tasks_go_and_all_others_stay() throws IOException {
+  void removesOrphanedTaskContainersAndKeepsOtherContainers() throws IOException {
     AssignedTask stale = pause(1);
-    AssignedTask wanted = pause(2);
-    node.agent.assign(all(stale));
+    AssignedTask desired = pause(2);
+    node.agent.assign(fullAssignment(stale));
     awaitState(stale, "running");
     node.close();
-    // An image made from a task's container has its labels.
+    // An image committed from a task's container inherits the container's labels.
     engine.host.docker("commit", stale.name(), "derived").orThrow();
     engine.host.docker("run", "-d", "--name", "derived", "derived").orThrow();
     try (GenericContainer<?> foreign = new GenericContainer<>(engine.image("skep/pause:1"))) {
       foreign.withImagePullPolicy(image -> false).start();
 
       node = engine.start();
-      node.agent.assign(all(wanted));
-      awaitState(wanted, "running");
-      await().atMost(PATIENCE).until(() -> node.agent.idle() || !engine.exists(stale.name()));
+      node.agent.assign(fullAssignment(desired));
+      awaitState(desired, "running");
+      await().atMost(TIMEOUT).until(() -> node.agent.isIdle() || !engine.exists(stale.name()));
 
       assertThat(engine.containers())
           .containsExactlyInAnyOrder(
-              wanted.name(), "derived", foreign.getContainerName().substring(1));
+              desired.name(), "derived", foreign.getContainerName().substring(1));
       assertThat(foreign.isRunning()).isTrue();
     }
     engine.host.docker("rm", "-f", "derived").orThrow();
@@ -643,13 +648,13 @@ class DockerRuntimeIT {
   }
 
   @Test
-  void after_a_reboot_tasks_run_again_although_no_manager_answers() throws IOException {
-    AssignmentCache cache = AssignmentCache.in(directory.resolve("assignments"));
+  void restartsTasksAfterRebootWithoutManagers() throws IOException {
+    AssignmentCache cache = AssignmentCache.inFile(directory.resolve("assignments"));
     AssignedTask runs = pause(1);
     AssignedTask ended = task(2, "skep/job:1", container -> container);
     node.close();
     node = engine.start(cache);
-    node.agent.assign(all(runs, ended));
+    node.agent.assign(fullAssignment(runs, ended));
     awaitState(runs, "running");
     awaitState(ended, "complete");
     String before = engine.inspect(runs, "{{.Id}}");
@@ -660,7 +665,7 @@ class DockerRuntimeIT {
     node = engine.start(cache);
 
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() -> engine.container(runs.name()).filter(id -> !id.equals(before)).isPresent());
     awaitState(runs, "running");
     assertThat(engine.inspect(runs, "{{.State.Running}}")).isEqualTo("true");
@@ -668,10 +673,10 @@ class DockerRuntimeIT {
   }
 
   @Test
-  void a_container_removed_or_killed_by_somebody_is_noticed() {
+  void detectsExternallyRemovedOrKilledContainer() {
     AssignedTask removed = pause(1);
     AssignedTask killed = pause(2);
-    node.agent.assign(all(removed, killed));
+    node.agent.assign(fullAssignment(removed, killed));
     awaitState(removed, "running");
     awaitState(killed, "running");
 
@@ -679,22 +684,22 @@ class DockerRuntimeIT {
     awaitState(killed, "failed: task: non-zero exit (137)");
     engine.host.docker("rm", "-f", removed.name()).orThrow();
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .untilAsserted(() -> assertThat(node.state(removed)).startsWith("failed: task: "));
   }
 
   @Test
-  void an_engine_that_is_away_is_named_and_when_it_is_back_all_goes_on() {
+  void reportsEngineOutageAndResumesAfterRecovery() {
     AssignedTask before = pause(1);
-    AssignedTask meanwhile = pause(2);
-    node.agent.assign(all(before));
+    AssignedTask duringOutage = pause(2);
+    node.agent.assign(fullAssignment(before));
     awaitState(before, "running");
     String container = engine.inspect(before, "{{.Id}} {{.State.StartedAt}}");
 
     engine.host.killEngine();
-    node.agent.assign(also(2, meanwhile));
+    node.agent.assign(incrementalAssignment(2, duringOutage));
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() ->
             node.agent
                 .problem()
@@ -707,8 +712,8 @@ class DockerRuntimeIT {
     assertThat(node.agent.describe().nanoCpus()).isPositive();
 
     engine.host.restartEngine();
-    awaitState(meanwhile, "running");
-    await().atMost(PATIENCE).until(() -> node.agent.problem().isEmpty());
+    awaitState(duringOutage, "running");
+    await().atMost(TIMEOUT).until(() -> node.agent.problem().isEmpty());
     assertThat(node.state(before)).isEqualTo("running");
     assertThat(engine.inspect(before, "{{.Id}} {{.State.StartedAt}}")).isEqualTo(container);
     engine.host.docker("kill", before.name()).orThrow();
@@ -716,8 +721,7 @@ class DockerRuntimeIT {
   }
 
   @Test
-  void a_task_takes_one_call_beside_those_that_make_and_start_it_and_one_for_each_volume()
-      throws IOException {
+  void startsTaskWithThreeEngineCallsPlusOnePerVolume() throws IOException {
     AssignedTask first = pause(1);
     AssignedTask plain = pause(2);
     Mount volume =
@@ -726,25 +730,25 @@ class DockerRuntimeIT {
     AssignedTask withVolume =
         task(3, "skep/pause:1", container -> container.mounts(List.of(volume)));
     node.close();
-    try (CountedCalls calls = engine.countCalls()) {
+    try (RecordingEngineProxy calls = engine.startRecordingProxy()) {
       node = engine.start(calls);
-      node.agent.assign(all(first));
+      node.agent.assign(fullAssignment(first));
       awaitState(first, "running");
-      calls.take();
+      calls.drainCalls();
 
-      node.agent.assign(also(2, plain));
+      node.agent.assign(incrementalAssignment(2, plain));
       awaitState(plain, "running");
-      assertThat(calls.take())
+      assertThat(calls.drainCalls())
           .containsExactly(
               "POST /containers/create?name=" + plain.name(),
               "POST /containers/" + plain.name() + "/start",
               "GET /containers/" + plain.name() + "/json");
 
-      node.agent.assign(also(3, withVolume));
+      node.agent.assign(incrementalAssignment(3, withVolume));
       awaitState(withVolume, "running");
-      assertThat(calls.take()).hasSize(4).contains("GET /volumes/counted");
-      node.agent.assign(all());
-      await().atMost(PATIENCE).until(node.agent::idle);
+      assertThat(calls.drainCalls()).hasSize(4).contains("GET /volumes/counted");
+      node.agent.assign(fullAssignment());
+      await().atMost(TIMEOUT).until(node.agent::isIdle);
       node.close();
     }
     engine.host.docker("volume", "rm", "counted").orThrow();
@@ -785,12 +789,12 @@ class DockerRuntimeIT {
 
   private void awaitState(AssignedTask task, String expected) {
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
         .untilAsserted(() -> assertThat(node.state(task)).isEqualTo(expected));
   }
 
-  private static String answer(int port) {
+  private static String httpGet(int port) {
     try (InputStream body =
         URI.create("http://" + engine.host.address() + ":" + port).toURL().openStream()) {
       return new String(body.readAllBytes(), StandardCharsets.UTF_8);

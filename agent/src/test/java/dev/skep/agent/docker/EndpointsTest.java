@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class EndpointsTest {
-  private static Endpoints on(String names) {
+  private static Endpoints endpointsFor(String names) {
     Overlay[] overlays =
         Stream.of(names.split(" ")).map(EndpointsTest::network).toArray(Overlay[]::new);
     return Endpoints.of(onNetwork(Tasks.task(1), overlays), List.of(overlays), Overlay::name);
@@ -30,7 +30,7 @@ class EndpointsTest {
     };
   }
 
-  @ParameterizedTest(name = "on {0} it leaves by {1} and asks {2} for names")
+  @ParameterizedTest(name = "networks {0}: default route via {1}, DNS server {2}")
   @CsvSource({
     "front,              front,   10.77.1.1",
     "back front ingress, front,   10.77.2.1",
@@ -39,8 +39,8 @@ class EndpointsTest {
     "back ingress,       ingress, 10.77.2.1",
     "back,               '',      10.77.2.1"
   })
-  void a_container_has_one_way_out(String networks, String wayOut, String nameserver) {
-    Endpoints endpoints = on(networks);
+  void containerHasSingleDefaultGateway(String networks, String gatewayNetwork, String nameserver) {
+    Endpoints endpoints = endpointsFor(networks);
 
     String first =
         endpoints.config(endpoints.all().size()).fields().entrySet().stream()
@@ -48,13 +48,13 @@ class EndpointsTest {
             .map(Map.Entry::getKey)
             .findFirst()
             .orElse("");
-    assertThat(first).isEqualTo(wayOut);
+    assertThat(first).isEqualTo(gatewayNetwork);
     assertThat(endpoints.nameserver()).contains(Ipv4.parse(nameserver));
   }
 
   @Test
-  void its_hardware_address_follows_from_its_address() {
-    Tree endpoint = on("front").config(1).at("front");
+  void derivesMacAddressFromIpAddress() {
+    Tree endpoint = endpointsFor("front").config(1).at("front");
 
     assertThat(endpoint.at("IPAMConfig").at("IPv4Address").text()).isEqualTo("10.77.1.101");
     assertThat(endpoint.at("MacAddress").text()).isEqualTo("02:42:0a:4d:01:65");

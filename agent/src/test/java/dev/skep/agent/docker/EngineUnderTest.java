@@ -2,10 +2,10 @@ package dev.skep.agent.docker;
 
 import dev.skep.agent.Agent;
 import dev.skep.agent.AssignmentCache;
-import dev.skep.agent.Outbox;
+import dev.skep.agent.StatusOutbox;
 import dev.skep.agent.Tasks;
 import dev.skep.agent.Timers;
-import dev.skep.agent.guard.Leases;
+import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.SimulatedDataPlane;
 import dev.skep.api.model.Task;
 import dev.skep.api.session.AssignedTask;
@@ -27,77 +27,86 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.stream.Stream;
 
-/** A host with a real engine, and agents on it. */
+/** A test bed host with a real Docker Engine, on which tests start agents. */
 final class EngineUnderTest implements AutoCloseable {
-  final TestBed bed;
+  final TestBed testBed;
   final Host host;
 
-  /** The host's /dev/shm is this machine's, so both see what is in memory there. */
-  private final Path memory;
+  /**
+   * A directory under /dev/shm, which is shared between the test bed host and the local machine.
+   */
+  private final Path sharedMemoryDirectory;
 
   private final ScheduledExecutorService scheduler = Executors.newScheduledThreadPool(1);
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
 
-  /** The one that the build tells Testcontainers of. */
+  /** Starts the engine that the Maven build configures for Testcontainers. */
   EngineUnderTest() throws IOException {
-    this("bed", Engines.chosenOr(Engines.INSTALLED));
+    this("bed", Engines.configuredOr(Engines.INSTALLED));
   }
 
-  /** One whose files are in a directory of their own, so that it can run beside others. */
+  /**
+   * Starts an engine with its files in a separate directory, so that it can run alongside other
+   * engines.
+   */
   EngineUnderTest(String directory, Engines kind) throws IOException {
-    bed =
+    testBed =
         TestBed.builder(Path.of("target", directory).toAbsolutePath())
             .hosts(1)
             .engines(kind)
             .registry(true)
             .start();
-    host = bed.host(1);
-    memory = Files.createTempDirectory(Path.of("/dev/shm"), "skep-agent-it");
+    host = testBed.host(1);
+    sharedMemoryDirectory = Files.createTempDirectory(Path.of("/dev/shm"), "skep-agent-it");
   }
 
-  /** A host of the bed numbers its processes itself. */
-  private Path processes() {
+  /** Returns the /proc directory of the test bed host, which has its own PID namespace. */
+  private Path procDirectory() {
     long engine = host.process("dockerd").orElseThrow().pid();
     return Path.of("/proc", Long.toString(engine), "root", "proc");
   }
 
-  /** An agent with its runtime, as a start of skepd makes them. */
-  final class Running implements AutoCloseable {
+  /** An agent and its runtime, wired together in the same way as in skepd. */
+  final class RunningAgent implements AutoCloseable {
     final DockerRuntime runtime;
     final Agent agent;
 
-    Running(AssignmentCache cache, Path socket, Duration lookEvery) throws IOException {
-      Path directory = Files.createDirectories(host.run().resolve("skep"));
+    RunningAgent(AssignmentCache cache, Path socket, Duration resyncInterval) throws IOException {
+      Path directory = Files.createDirectories(host.runDirectory().resolve("skep"));
       if (!Files.exists(directory.resolve("task-files"))) {
-        Files.createSymbolicLink(directory.resolve("task-files"), memory);
+        Files.createSymbolicLink(directory.resolve("task-files"), sharedMemoryDirectory);
       }
       runtime =
           new DockerRuntime(
               new DockerRuntime.Settings(
-                  Tasks.NODE, "unix://" + socket, directory, "test", processes()));
+                  Tasks.NODE, "unix://" + socket, directory, "test", procDirectory()));
       agent =
           new Agent(
-              new Agent.Settings(lookEvery, Duration.ofMillis(200), 8, 3, 0),
+              new Agent.Settings(resyncInterval, Duration.ofMillis(200), 8, 3, 0),
               runtime,
               cache,
-              new Outbox(() -> {}),
-              new Agent.Machinery(
-                  InstantSource.system(), Timers.on(scheduler, InstantSource.system()), executor),
-              Leases.unguarded(System::currentTimeMillis),
+              new StatusOutbox(() -> {}),
+              new Agent.ExecutionContext(
+                  InstantSource.system(),
+                  Timers.backedBy(scheduler, InstantSource.system()),
+                  executor),
+              LeaseManager.withoutWatchdog(System::currentTimeMillis),
               new SimulatedDataPlane());
       agent.start();
     }
 
-    /** The status of a task, as {@code state: error}; empty when there is none. */
+    /**
+     * Returns the task's status as {@code state: error}, or an empty string if it has no status.
+     */
     String state(AssignedTask task) {
       Task.Status status = agent.statuses().get(task.id());
       if (status == null) {
         return "";
       }
-      return status.state().word() + (status.error().isEmpty() ? "" : ": " + status.error());
+      return status.state().wireName() + (status.error().isEmpty() ? "" : ": " + status.error());
     }
 
-    /** The status of a task that has one. */
+    /** Returns the task's status, which must exist. */
     Task.Status status(AssignedTask task) {
       return Objects.requireNonNull(agent.statuses().get(task.id()), task.name());
     }
@@ -109,39 +118,43 @@ final class EngineUnderTest implements AutoCloseable {
     }
   }
 
-  Running start() throws IOException {
+  RunningAgent start() throws IOException {
     return start(AssignmentCache.none());
   }
 
-  Running start(AssignmentCache cache) throws IOException {
-    return new Running(cache, host.dockerSocket(), Duration.ofSeconds(15));
+  RunningAgent start(AssignmentCache cache) throws IOException {
+    return new RunningAgent(cache, host.dockerSocket(), Duration.ofSeconds(15));
   }
 
-  /** Notes the calls that pass on their way to the engine. */
-  CountedCalls countCalls() throws IOException {
-    return new CountedCalls(host.dockerSocket(), host.run().resolve("counted.sock"));
+  /** Starts a proxy that records calls to the engine. */
+  RecordingEngineProxy startRecordingProxy() throws IOException {
+    return new RecordingEngineProxy(
+        host.dockerSocket(), host.runDirectory().resolve("counted.sock"));
   }
 
-  /** An agent whose calls are noted, and that makes none without a reason. */
-  Running start(CountedCalls calls) throws IOException {
-    return new Running(AssignmentCache.none(), calls.socket(), Duration.ofDays(1));
+  /**
+   * Starts an agent that connects through the proxy. Periodic resyncs are effectively disabled, so
+   * they add no calls.
+   */
+  RunningAgent start(RecordingEngineProxy calls) throws IOException {
+    return new RunningAgent(AssignmentCache.none(), calls.socket(), Duration.ofDays(1));
   }
 
-  /** Where the files of secrets and configs are. */
+  /** Returns the directory that holds secret and config files. */
   Path taskFiles() {
-    return memory;
+    return sharedMemoryDirectory;
   }
 
   String image(String name) {
-    return bed.images().reference(name);
+    return testBed.images().reference(name);
   }
 
-  /** What {@code docker inspect} shows of a task's container. */
+  /** Returns the output of {@code docker inspect} for the task's container. */
   String inspect(AssignedTask task, String format) {
     return host.docker("inspect", "-f", format, task.name()).orThrow().text();
   }
 
-  /** The output of a command in a task's container. */
+  /** Runs a command in the task's container and returns its output. */
   String exec(AssignedTask task, String... command) {
     return host.docker(
             Stream.concat(Stream.of("exec", task.name()), Stream.of(command))
@@ -155,7 +168,8 @@ final class EngineUnderTest implements AutoCloseable {
   }
 
   /**
-   * The id behind a container's name, asked once: what is there now may be gone at the next look.
+   * Returns the ID of the named container, if it exists. Uses a single call, because the container
+   * could be removed between two calls.
    */
   Optional<String> container(String name) {
     ExecResult result = host.docker("inspect", "-f", "{{.Id}}", name);
@@ -170,8 +184,8 @@ final class EngineUnderTest implements AutoCloseable {
   public void close() throws IOException {
     executor.close();
     scheduler.shutdownNow();
-    bed.close();
-    try (Stream<Path> tree = Files.walk(memory)) {
+    testBed.close();
+    try (Stream<Path> tree = Files.walk(sharedMemoryDirectory)) {
       for (Path path : tree.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(path);
       }

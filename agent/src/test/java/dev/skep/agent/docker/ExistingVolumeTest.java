@@ -24,59 +24,65 @@ class ExistingVolumeTest {
   }
 
   @Test
-  void a_volume_with_other_options_is_refused_with_the_way_out() {
+  void rejectsVolumeWithDifferentOptionsAndSuggestsFix() {
     Map<String, String> moved = Map.of("type", "nfs", "device", ":/data", "o", "addr=10.0.0.2,rw");
 
-    assertThat(existing("local", NFS).problem(mount(STACK, "", moved), "node-2"))
+    assertThat(existing("local", NFS).findMismatch(mount(STACK, "", moved), "node-2"))
         .hasValue(
-            "volume v exists on node-2 with other options: remove it or give it another name"
-                + " (different: o)");
+            "volume v already exists on node-2 with different options: remove it or use a different"
+                + " name (mismatched: o)");
   }
 
   @Test
-  void options_that_came_or_went_differ_too() {
-    assertThat(existing("local", NFS).problem(mount(STACK, "", Map.of()), "n").orElseThrow())
-        .endsWith("(different: device, o, type)");
-    assertThat(existing("local", Map.of()).problem(mount(STACK, "", NFS), "n").orElseThrow())
-        .endsWith("(different: device, o, type)");
-    assertThat(existing("local", Map.of()).problem(mount(STACK, "x", Map.of()), "n").orElseThrow())
-        .endsWith("(different: driver)");
+  void reportsMismatchForAddedOrRemovedOptions() {
+    assertThat(existing("local", NFS).findMismatch(mount(STACK, "", Map.of()), "n").orElseThrow())
+        .endsWith("(mismatched: device, o, type)");
+    assertThat(existing("local", Map.of()).findMismatch(mount(STACK, "", NFS), "n").orElseThrow())
+        .endsWith("(mismatched: device, o, type)");
+    assertThat(
+            existing("local", Map.of())
+                .findMismatch(mount(STACK, "x", Map.of()), "n")
+                .orElseThrow())
+        .endsWith("(mismatched: driver)");
   }
 
   @Test
-  void a_password_in_an_option_is_not_repeated() {
+  void mismatchMessageDoesNotLeakPassword() {
     Map<String, String> before = Map.of("type", "cifs", "device", "//h/s", "o", "password=old");
     Map<String, String> after = Map.of("type", "cifs", "device", "//h/s", "o", "password=new");
 
-    assertThat(existing("local", before).problem(mount(STACK, "", after), "n").orElseThrow())
+    assertThat(existing("local", before).findMismatch(mount(STACK, "", after), "n").orElseThrow())
         .doesNotContain("old", "new");
   }
 
   @Test
-  void what_says_the_same_in_other_words_is_no_difference() {
+  void acceptsEquivalentOptions() {
     Map<String, String> reordered =
         Map.of("type", "nfs", "device", ":/data", "o", "rw,addr=10.0.0.1", "size", "");
 
-    assertThat(existing("local", NFS).problem(mount(STACK, "local", reordered), "n")).isEmpty();
-    assertThat(existing("local", Map.of()).problem(mount(STACK, "local", Map.of()), "n")).isEmpty();
-    assertThat(existing("x/y:latest", Map.of()).problem(mount(STACK, "x/y", Map.of()), "n"))
+    assertThat(existing("local", NFS).findMismatch(mount(STACK, "local", reordered), "n"))
+        .isEmpty();
+    assertThat(existing("local", Map.of()).findMismatch(mount(STACK, "local", Map.of()), "n"))
+        .isEmpty();
+    assertThat(existing("x/y:latest", Map.of()).findMismatch(mount(STACK, "x/y", Map.of()), "n"))
         .isEmpty();
   }
 
   @Test
-  void options_of_a_plugins_volume_that_another_node_made_are_not_known() {
+  void ignoresUnknownOptionsOfPluginVolumeCreatedOnAnotherNode() {
     assertThat(
-            existing("x/y", Map.of()).problem(mount(STACK, "x/y", Map.of("size", "1")), "node-2"))
+            existing("x/y", Map.of())
+                .findMismatch(mount(STACK, "x/y", Map.of("size", "1")), "node-2"))
         .isEmpty();
   }
 
   @Test
-  void who_says_nothing_of_a_volume_takes_what_there_is() {
-    assertThat(ExistingVolume.isDescribed(mount(Map.of(), "", Map.of()))).isFalse();
-    assertThat(ExistingVolume.isDescribed(Mount.of(Mount.Type.VOLUME, "", "/v", false))).isFalse();
-    assertThat(ExistingVolume.isDescribed(Mount.of(Mount.Type.BIND, "/v", "/v", false))).isFalse();
-    assertThat(ExistingVolume.isDescribed(mount(STACK, "", Map.of()))).isTrue();
-    assertThat(ExistingVolume.isDescribed(mount(Map.of(), "", NFS))).isTrue();
-    assertThat(ExistingVolume.isDescribed(mount(Map.of(), "local", Map.of()))).isTrue();
+  void volumeIsDeclaredOnlyIfItHasLabelsDriverOrOptions() {
+    assertThat(ExistingVolume.isDeclared(mount(Map.of(), "", Map.of()))).isFalse();
+    assertThat(ExistingVolume.isDeclared(Mount.of(Mount.Type.VOLUME, "", "/v", false))).isFalse();
+    assertThat(ExistingVolume.isDeclared(Mount.of(Mount.Type.BIND, "/v", "/v", false))).isFalse();
+    assertThat(ExistingVolume.isDeclared(mount(STACK, "", Map.of()))).isTrue();
+    assertThat(ExistingVolume.isDeclared(mount(Map.of(), "", NFS))).isTrue();
+    assertThat(ExistingVolume.isDeclared(mount(Map.of(), "local", Map.of()))).isTrue();
   }
 }

@@ -17,15 +17,17 @@ import java.util.Scanner;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 
-/** Answers on a Unix socket what it is told to, one request a connection. */
+/**
+ * A fake Docker Engine that serves stubbed responses on a Unix socket, one request per connection.
+ */
 final class FakeEngine implements AutoCloseable {
-  /** An answer after which nothing more is said and the connection stays open. */
-  static final String SILENCE = "";
+  /** A stub response that sends no data and leaves the connection open. */
+  static final String NO_RESPONSE = "";
 
   private final Path socket;
   private final ServerSocketChannel server;
-  private final Map<String, String> answers = new ConcurrentHashMap<>();
-  private final Semaphore hungUp = new Semaphore(0);
+  private final Map<String, String> responses = new ConcurrentHashMap<>();
+  private final Semaphore disconnects = new Semaphore(0);
 
   FakeEngine(Path socket) throws IOException {
     this.socket = socket;
@@ -39,26 +41,27 @@ final class FakeEngine implements AutoCloseable {
   }
 
   /**
-   * What a request gets whose path contains a word, or that has a header of that name; others get
-   * 200. Of several words the longest counts.
+   * Stubs the response for matching requests. A request matches if the key appears in its request
+   * line or is the name of one of its headers. If several keys match, the longest one wins.
+   * Unmatched requests get status 200.
    */
-  FakeEngine answer(String word, int status, String body) {
-    answers.put(
-        word,
+  FakeEngine stub(String key, int status, String body) {
+    responses.put(
+        key,
         "HTTP/1.1 %d X\r\nContent-Type: application/json\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
             .formatted(status, body.length(), body));
     return this;
   }
 
-  /** Exactly this, and then silence on the open connection. */
-  FakeEngine raw(String word, String text) {
-    answers.put(word, text);
+  /** Stubs a raw response, which is sent verbatim. The connection then stays open. */
+  FakeEngine stubRaw(String key, String text) {
+    responses.put(key, text);
     return this;
   }
 
-  /** Waits until the client has closed one more of the connections that stayed open. */
-  void awaitHangUp() throws InterruptedException {
-    hungUp.acquire();
+  /** Waits until the client closes one of the connections that were left open. */
+  void awaitDisconnect() throws InterruptedException {
+    disconnects.acquire();
   }
 
   private void accept() {
@@ -81,8 +84,8 @@ final class FakeEngine implements AutoCloseable {
       for (String line = lines.nextLine(); !line.isEmpty(); line = lines.nextLine()) {
         headers.add(line);
       }
-      String answer =
-          answers.entrySet().stream()
+      String response =
+          responses.entrySet().stream()
               .filter(entry ->
                   request.contains(entry.getKey())
                       || headers.stream().anyMatch(line -> line.startsWith(entry.getKey())))
@@ -90,14 +93,14 @@ final class FakeEngine implements AutoCloseable {
               .map(Map.Entry::getValue)
               .findFirst()
               .orElse("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nOK");
-      connection.write(ByteBuffer.wrap(answer.getBytes(StandardCharsets.UTF_8)));
-      if (!answer.contains("Connection: close")) {
+      connection.write(ByteBuffer.wrap(response.getBytes(StandardCharsets.UTF_8)));
+      if (!response.contains("Connection: close")) {
         lines.forEachRemaining(_ -> {});
-        hungUp.release();
+        disconnects.release();
       }
       connection.close();
     } catch (IOException | RuntimeException e) {
-      // The client went away.
+      // The client disconnected.
     }
   }
 

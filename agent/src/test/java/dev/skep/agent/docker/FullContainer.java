@@ -19,11 +19,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** A container that has every field set. */
+/** Builds a container request in which every field is set. */
 final class FullContainer {
   private FullContainer() {}
 
-  static ContainerRequest request() throws RuntimeFailure.Refused {
+  static ContainerRequest request() throws RuntimeFailure.Rejected {
     Overlay[] networks = {Tasks.overlay(1, "front.net"), Tasks.overlay(2, "back")};
     List<PublishedPort> ports =
         List.of(
@@ -111,6 +111,6 @@ final class FullContainer {
         18,
         "runc",
         "example.org",
-        EngineOptions.Pull.MISSING);
+        EngineOptions.PullPolicy.MISSING);
   }
 }

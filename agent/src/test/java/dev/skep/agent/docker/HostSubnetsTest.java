@@ -11,16 +11,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 class HostSubnetsTest {
   @ParameterizedTest(name = "{0} with {1} on {2}: {3}")
   @CsvSource({
-    "10.0.1.0/24, 10.0.0.0/16, eth0, refused",
-    "10.0.0.0/16, 10.0.1.0/24, eth0, refused",
-    "10.0.1.0/24, 10.0.2.0/24, eth0, taken",
-    "10.0.1.0/24, 10.0.1.0/24, br-0123, taken",
-    "10.0.1.0/24, 10.0.1.0/24, skep4096, taken"
+    "10.0.1.0/24, 10.0.0.0/16, eth0, rejected",
+    "10.0.0.0/16, 10.0.1.0/24, eth0, rejected",
+    "10.0.1.0/24, 10.0.2.0/24, eth0, accepted",
+    "10.0.1.0/24, 10.0.1.0/24, br-0123, accepted",
+    "10.0.1.0/24, 10.0.1.0/24, skep4096, accepted"
   })
-  void a_network_keeps_off_the_subnets_of_its_host(
-      String wanted, String own, String device, String verdict) {
-    HostSubnets host = new HostSubnets(List.of(new Subnet(device, Cidr.parse(own))));
+  void rejectsSubnetThatOverlapsHostSubnet(
+      String desired, String hostSubnet, String device, String expected) {
+    HostSubnets host = new HostSubnets(List.of(new Subnet(device, Cidr.parse(hostSubnet))));
 
-    assertThat(host.problem(Cidr.parse(wanted)).isPresent()).isEqualTo(verdict.equals("refused"));
+    assertThat(host.findOverlap(Cidr.parse(desired)).isPresent())
+        .isEqualTo(expected.equals("rejected"));
   }
 }

@@ -12,7 +12,7 @@ class InterfaceSysctlsTest {
   }
 
   @Test
-  void each_stands_beside_the_network_of_its_interface_and_all_others_stay() {
+  void movesInterfaceSysctlsToMatchingEndpointAndKeepsOthers() {
     Mapping request =
         json(
             """
@@ -24,8 +24,8 @@ class InterfaceSysctlsTest {
                'back': {'DriverOpts': {'com.docker.network.endpoint.ifname': 'eth1'}}}}}\
             """);
 
-    assertThat(InterfaceSysctls.areIn(request)).isTrue();
-    Mapping moved = InterfaceSysctls.movedToNetworks(request);
+    assertThat(InterfaceSysctls.arePresentIn(request)).isTrue();
+    Mapping moved = InterfaceSysctls.moveToEndpoints(request);
 
     assertThat(moved)
         .isEqualTo(
@@ -43,7 +43,7 @@ class InterfaceSysctlsTest {
   }
 
   @Test
-  void a_container_on_the_engines_bridge_has_one_interface() {
+  void movesEth0SysctlsToDefaultBridgeEndpoint() {
     Mapping request =
         json(
             """
@@ -51,7 +51,7 @@ class InterfaceSysctlsTest {
              'NetworkingConfig': {'EndpointsConfig': {}}}\
             """);
 
-    Mapping moved = InterfaceSysctls.movedToNetworks(request);
+    Mapping moved = InterfaceSysctls.moveToEndpoints(request);
 
     assertThat(moved.at("NetworkingConfig").at("EndpointsConfig").at("bridge").at("DriverOpts"))
         .isEqualTo(
@@ -63,10 +63,10 @@ class InterfaceSysctlsTest {
   }
 
   @Test
-  void other_settings_and_none_are_left_alone() {
-    assertThat(InterfaceSysctls.areIn(json("{'HostConfig': {}}"))).isFalse();
-    assertThat(InterfaceSysctls.areIn(json("{'HostConfig': {'Sysctls': null}}"))).isFalse();
+  void ignoresAbsentAndNonInterfaceSysctls() {
+    assertThat(InterfaceSysctls.arePresentIn(json("{'HostConfig': {}}"))).isFalse();
+    assertThat(InterfaceSysctls.arePresentIn(json("{'HostConfig': {'Sysctls': null}}"))).isFalse();
     String all = "{'HostConfig': {'Sysctls': {'net.ipv4.conf.all.rp_filter': '2'}}}";
-    assertThat(InterfaceSysctls.areIn(json(all))).isFalse();
+    assertThat(InterfaceSysctls.arePresentIn(json(all))).isFalse();
   }
 }

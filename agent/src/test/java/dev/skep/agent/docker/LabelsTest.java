@@ -3,7 +3,7 @@ package dev.skep.agent.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.agent.Tasks;
-import dev.skep.agent.runtime.Handle;
+import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.api.Id;
 import dev.skep.api.session.AssignedTask;
 import java.time.Duration;
@@ -22,25 +22,26 @@ class LabelsTest {
   private static final Map<String, String> LABELS = Labels.of(TASK, Tasks.NODE);
 
   @Test
-  void a_container_tells_its_task_and_its_grace_period() {
-    assertThat(Labels.owner(TASK.name(), LABELS, Tasks.NODE)).contains(Handle.of(TASK));
+  void labelsIdentifyTaskAndGracePeriod() {
+    assertThat(Labels.findOwner(TASK.name(), LABELS, Tasks.NODE))
+        .contains(ContainerHandle.of(TASK));
   }
 
   @Test
-  void the_users_labels_are_kept_and_cannot_replace_others() {
+  void userLabelsAreKeptButCannotOverrideSystemLabels() {
     assertThat(LABELS)
         .containsEntry("mine", "yes")
         .containsEntry("com.docker.swarm.task.id", TASK.id().toString());
   }
 
   @Test
-  void a_container_of_another_node_or_name_or_with_damaged_labels_is_not_ours() {
-    Map<String, String> damaged = new HashMap<>(LABELS);
-    damaged.put("com.docker.swarm.task.id", "x");
+  void findsNoOwnerUnlessNodeNameAndLabelsAllMatch() {
+    Map<String, String> malformed = new HashMap<>(LABELS);
+    malformed.put("com.docker.swarm.task.id", "x");
 
-    assertThat(Labels.owner(TASK.name(), LABELS, new Id(8, 8))).isEmpty();
-    assertThat(Labels.owner("copy", LABELS, Tasks.NODE)).isEmpty();
-    assertThat(Labels.owner(TASK.name(), damaged, Tasks.NODE)).isEmpty();
-    assertThat(Labels.owner(TASK.name(), Map.of(), Tasks.NODE)).isEmpty();
+    assertThat(Labels.findOwner(TASK.name(), LABELS, new Id(8, 8))).isEmpty();
+    assertThat(Labels.findOwner("copy", LABELS, Tasks.NODE)).isEmpty();
+    assertThat(Labels.findOwner(TASK.name(), malformed, Tasks.NODE)).isEmpty();
+    assertThat(Labels.findOwner(TASK.name(), Map.of(), Tasks.NODE)).isEmpty();
   }
 }

@@ -21,38 +21,38 @@ class NetworkNamesTest {
 
   @ParameterizedTest
   @CsvSource({"inactive, public", "active, skep-public", "pending, skep-public"})
-  void anEngineInASwarmLeavesTheNameToTheSwarm(String state, String name)
+  void prefixesNetworkNameWhenEngineIsInSwarm(String state, String name)
       throws IOException, RuntimeFailure {
     try (FakeEngine fake =
             new FakeEngine(files.resolve("engine"))
-                .answer("/info", 200, "{\"Swarm\":{\"LocalNodeState\":\"" + state + "\"}}");
-        DockerEngine engine = new DockerEngine(fake.address(), DockerEngine.Limits.generous())) {
+                .stub("/info", 200, "{\"Swarm\":{\"LocalNodeState\":\"" + state + "\"}}");
+        DockerEngine engine = new DockerEngine(fake.address(), DockerEngine.Timeouts.defaults())) {
       assertThat(NetworkNames.choose(engine, PUBLIC)).isEqualTo(name);
     }
   }
 
   @Test
-  void aWorkerOfASwarmKnowsItsManagers() throws IOException, RuntimeFailure {
+  void readsManagerAddressesFromSwarmWorker() throws IOException, RuntimeFailure {
     String info =
         """
         {"Swarm":{"LocalNodeState":"active","ControlAvailable":false,
                   "RemoteManagers":[{"NodeID":"n1","Addr":"10.0.0.5:2377"}]}}
         """;
-    try (FakeEngine fake = new FakeEngine(files.resolve("engine")).answer("/info", 200, info);
-        DockerEngine engine = new DockerEngine(fake.address(), DockerEngine.Limits.generous())) {
-      assertThat(EngineSwarm.of(engine).addresses(engine)).containsExactly("10.0.0.5");
+    try (FakeEngine fake = new FakeEngine(files.resolve("engine")).stub("/info", 200, info);
+        DockerEngine engine = new DockerEngine(fake.address(), DockerEngine.Timeouts.defaults())) {
+      assertThat(EngineSwarmInfo.of(engine).addresses(engine)).containsExactly("10.0.0.5");
     }
   }
 
   @Test
-  void aNetworkKeepsTheNameThatItWasMadeWith() {
+  void keepsOriginalNameOfExistingNetwork() {
     NetworkNames names = new NetworkNames();
-    assertThat(names.of(PUBLIC)).isEqualTo("public");
-    names.made(PUBLIC, "skep-public");
-    assertThat(names.of(PUBLIC)).isEqualTo("skep-public");
+    assertThat(names.nameOf(PUBLIC)).isEqualTo("public");
+    names.register(PUBLIC, "skep-public");
+    assertThat(names.nameOf(PUBLIC)).isEqualTo("skep-public");
 
-    Tree older = Tree.ofPairs(Map.of("Name", "public"));
-    names.learn(Map.of(PUBLIC.id().toString(), older));
-    assertThat(names.of(PUBLIC)).isEqualTo("public");
+    Tree older = Tree.ofStringMap(Map.of("Name", "public"));
+    names.update(Map.of(PUBLIC.id().toString(), older));
+    assertThat(names.nameOf(PUBLIC)).isEqualTo("public");
   }
 }

@@ -1,7 +1,7 @@
 package dev.skep.agent.docker;
 
-import static dev.skep.agent.Tasks.all;
-import static dev.skep.agent.Tasks.also;
+import static dev.skep.agent.Tasks.fullAssignment;
+import static dev.skep.agent.Tasks.incrementalAssignment;
 import static dev.skep.agent.Tasks.onNetwork;
 import static dev.skep.agent.Tasks.overlay;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -13,7 +13,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Dns;
 import dev.skep.api.session.AssignedTask;
 import dev.skep.api.session.NetworkEdit;
-import dev.skep.api.session.NetworkLine;
+import dev.skep.api.session.NetworkStateLine;
 import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.session.SessionMessage.Networks;
 import dev.skep.testbed.Engines;
@@ -35,13 +35,14 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The cluster's networks on a real engine, first on the installed one, then on the newest: they do
- * much about networks differently. Each test leaves the engine as it was.
+ * Tests cluster networks on a real engine. The tests run on the installed engine and then on the
+ * latest one, because the two handle networks differently. Each test restores the engine's initial
+ * state.
  */
 @ParameterizedClass
 @MethodSource("engines")
 class OverlayNetworksIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final List<String> PREDEFINED = List.of("bridge", "host", "none");
 
   private static final Overlay FRONT = overlay(1, "front");
@@ -51,20 +52,23 @@ class OverlayNetworksIT {
   @SuppressWarnings("NullAway.Init")
   private static EngineUnderTest engine;
 
-  private EngineUnderTest.Running node;
+  private EngineUnderTest.RunningAgent node;
   private long revision;
 
-  /** JUnit hands a parameter to {@link #startEngine} only if the class takes it too. */
+  /**
+   * Declares the engine kind because JUnit passes a parameter to {@link #startEngine} only if the
+   * constructor also accepts it.
+   */
   OverlayNetworksIT(Engines kind) {}
 
   static List<Engines> engines() {
-    Engines chosen = Engines.chosenOr(Engines.MIXED);
+    Engines chosen = Engines.configuredOr(Engines.MIXED);
     return chosen == Engines.MIXED ? List.of(Engines.INSTALLED, Engines.NEWEST) : List.of(chosen);
   }
 
   @BeforeParameterizedClassInvocation
   static void startEngine(Engines kind) throws IOException {
-    assumeTrue(Prerequisites.isRoot(), "a Docker Engine of its own needs root on Linux");
+    assumeTrue(Prerequisites.isRoot(), "starting a dedicated Docker Engine requires root on Linux");
     engine = new EngineUnderTest("bed-networks", kind);
   }
 
@@ -81,19 +85,19 @@ class OverlayNetworksIT {
   }
 
   @AfterEach
-  void leave_nothing_behind() {
-    node.agent.assign(all());
-    await().atMost(PATIENCE).until(node.agent::idle);
-    networks();
+  void cleanUpAndVerifyNoLeftovers() {
+    node.agent.assign(fullAssignment());
+    await().atMost(TIMEOUT).until(node.agent::isIdle);
+    assignNetworks();
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .untilAsserted(
             () -> assertThat(engineNetworks()).containsExactlyInAnyOrderElementsOf(PREDEFINED));
     node.close();
   }
 
-  private void networks(Overlay... overlays) {
-    NetworkEdit all = new NetworkEdit(0, 0, NetworkLine.of(List.of(overlays)));
+  private void assignNetworks(Overlay... overlays) {
+    NetworkEdit all = new NetworkEdit(0, 0, NetworkStateLine.of(List.of(overlays)));
     node.agent.networks(new Networks(1, ++revision, 4789, List.of(all)));
   }
 
@@ -107,36 +111,36 @@ class OverlayNetworksIT {
         .toList();
   }
 
-  private static AssignedTask on(int number, Overlay... networks) {
+  private static AssignedTask taskOn(int number, Overlay... overlays) {
     AssignedTask task =
         Tasks.task(number, container -> container.image(engine.image("skep/pause:1")));
-    return onNetwork(task, networks);
+    return onNetwork(task, overlays);
   }
 
   private void awaitState(AssignedTask task, String expected) {
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
         .untilAsserted(() -> assertThat(node.state(task)).isEqualTo(expected));
   }
 
   @Test
-  void a_task_on_networks_takes_two_calls_beside_those_that_make_and_start_it() throws IOException {
+  void networkedTaskNeedsTwoExtraEngineCalls() throws IOException {
     node.close();
-    try (CountedCalls calls = engine.countCalls()) {
+    try (RecordingEngineProxy calls = engine.startRecordingProxy()) {
       node = engine.start(calls);
-      networks(FRONT, INGRESS);
-      AssignedTask first = on(1, FRONT, INGRESS);
-      node.agent.assign(all(first));
+      assignNetworks(FRONT, INGRESS);
+      AssignedTask first = taskOn(1, FRONT, INGRESS);
+      node.agent.assign(fullAssignment(first));
       awaitState(first, "running");
-      calls.take();
+      calls.drainCalls();
 
-      AssignedTask second = on(2, FRONT, INGRESS);
-      node.agent.assign(also(2, second));
+      AssignedTask second = taskOn(2, FRONT, INGRESS);
+      node.agent.assign(incrementalAssignment(2, second));
       awaitState(second, "running");
 
-      // Older engines connect a container to its second network by a call of its own.
-      List<String> taken = calls.take();
+      // Older engines need a separate call to connect a container to its second network.
+      List<String> taken = calls.drainCalls();
       assertThat(taken).hasSizeBetween(4, 5);
       assertThat(taken).filteredOn(call -> !call.endsWith("/connect")).hasSize(4);
       node.close();
@@ -144,34 +148,33 @@ class OverlayNetworksIT {
     node = engine.start();
   }
 
-  /** Older engines connect a container to its second network by a call of its own. */
+  /** Older engines need a separate call to connect a container to its second network. */
   @Test
-  void a_task_has_all_networks_although_the_agent_ended_before_it_was_on_the_second()
-      throws IOException {
+  void attachesAllNetworksAfterAgentRestartDuringSetup() throws IOException {
     node.close();
-    AssignedTask task = on(1, FRONT, INGRESS);
-    try (CountedCalls calls = engine.countCalls()) {
-      calls.breakOff(Pattern.compile("/connect$"));
+    AssignedTask task = taskOn(1, FRONT, INGRESS);
+    try (RecordingEngineProxy calls = engine.startRecordingProxy()) {
+      calls.dropCalls(Pattern.compile("/connect$"));
       node = engine.start(calls);
-      networks(FRONT, INGRESS);
-      node.agent.assign(all(task));
-      await().atMost(PATIENCE).until(() -> engine.exists(task.name()));
+      assignNetworks(FRONT, INGRESS);
+      node.agent.assign(fullAssignment(task));
+      await().atMost(TIMEOUT).until(() -> engine.exists(task.name()));
       node.close();
     }
 
     node = engine.start();
-    networks(FRONT, INGRESS);
-    node.agent.assign(all(task));
+    assignNetworks(FRONT, INGRESS);
+    node.agent.assign(fullAssignment(task));
     awaitState(task, "running");
 
     assertThat(engine.inspect(task, "{{len .NetworkSettings.Networks}}")).isEqualTo("2");
   }
 
   @Test
-  void a_container_has_its_own_addresses_in_order_and_asks_its_host_for_names() {
-    AssignedTask task = on(1, BACK, FRONT, INGRESS);
-    networks(BACK, FRONT, INGRESS);
-    node.agent.assign(all(task));
+  void containerGetsAssignedAddressesInOrderAndUsesNodeDns() {
+    AssignedTask task = taskOn(1, BACK, FRONT, INGRESS);
+    assignNetworks(BACK, FRONT, INGRESS);
+    node.agent.assign(fullAssignment(task));
     awaitState(task, "running");
 
     List<String> interfaces =
@@ -196,7 +199,10 @@ class OverlayNetworksIT {
     assertThat(engine.exec(task, "ip", "link")).contains("mtu 1400", "mtu 1450");
   }
 
-  /** Older engines choose which interface is on which network. */
+  /**
+   * Returns whether the engine supports choosing the interface name for each network. Older engines
+   * assign the names automatically.
+   */
   private static boolean pinsInterfaces() {
     String api =
         engine.host.docker("version", "--format", "{{.Server.APIVersion}}").orThrow().text();
@@ -204,7 +210,7 @@ class OverlayNetworksIT {
   }
 
   @Test
-  void with_ndots_names_without_a_dot_still_reach_the_host() {
+  void usesNodeDnsDirectlyWhenNdotsIsSet() {
     AssignedTask task =
         onNetwork(
             Tasks.task(
@@ -214,8 +220,8 @@ class OverlayNetworksIT {
                         .image(engine.image("skep/pause:1"))
                         .dns(new Dns(List.of(), List.of("example.org"), List.of("ndots:2")))),
             FRONT);
-    networks(FRONT);
-    node.agent.assign(all(task));
+    assignNetworks(FRONT);
+    node.agent.assign(fullAssignment(task));
     awaitState(task, "running");
 
     assertThat(engine.exec(task, "cat", "/etc/resolv.conf"))
@@ -223,11 +229,11 @@ class OverlayNetworksIT {
   }
 
   @Test
-  void a_kernel_setting_of_one_interface_is_honoured() {
-    AssignedTask onBoth = onNetwork(logsMartians(1, "eth1"), FRONT, BACK);
-    AssignedTask onBridge = logsMartians(2, "eth0");
-    networks(FRONT, BACK);
-    node.agent.assign(all(onBoth, onBridge));
+  void appliesPerInterfaceSysctl() {
+    AssignedTask onBoth = onNetwork(taskWithLogMartians(1, "eth1"), FRONT, BACK);
+    AssignedTask onBridge = taskWithLogMartians(2, "eth0");
+    assignNetworks(FRONT, BACK);
+    node.agent.assign(fullAssignment(onBoth, onBridge));
     awaitState(onBoth, "running");
     awaitState(onBridge, "running");
 
@@ -237,7 +243,7 @@ class OverlayNetworksIT {
     assertThat(engine.exec(onBridge, "cat", setting.formatted("eth0"))).isEqualTo("1");
   }
 
-  private static AssignedTask logsMartians(int number, String device) {
+  private static AssignedTask taskWithLogMartians(int number, String device) {
     return Tasks.task(
         number,
         container ->
@@ -247,19 +253,19 @@ class OverlayNetworksIT {
   }
 
   @Test
-  void the_engine_gives_no_address_away() {
-    networks(FRONT);
-    await().atMost(PATIENCE).until(() -> engineNetworks().contains("front"));
+  void engineCannotAllocateAddressOnNonAttachableNetwork() {
+    assignNetworks(FRONT);
+    await().atMost(TIMEOUT).until(() -> engineNetworks().contains("front"));
 
-    ExecResult plain =
+    ExecResult result =
         engine.host.docker(
             "run", "--rm", "--network", "front", engine.image("skep/pause:1"), "true");
 
-    assertThat(plain.succeeded()).isFalse();
-    assertThat(plain.stderr()).contains("no available IPv4 addresses");
+    assertThat(result.succeeded()).isFalse();
+    assertThat(result.stderr()).contains("no available IPv4 addresses");
   }
 
-  private static String plain(String name, Overlay network) {
+  private static String runStandalone(String name, Overlay network) {
     engine.host.docker("run", "-d", "--name", name, "--network", network.name(), image()).orThrow();
     return name;
   }
@@ -272,28 +278,28 @@ class OverlayNetworksIT {
     return engine.host.docker("exec", container, "ip", "addr").orThrow().text();
   }
 
-  private static void awaitInterface(String container, String address, String hardware) {
+  private static void awaitInterface(String container, String address, String macAddress) {
     await()
-        .atMost(PATIENCE)
-        .untilAsserted(
-            () -> assertThat(interfaces(container)).contains("inet " + address + "/24", hardware));
+        .atMost(TIMEOUT)
+        .untilAsserted(() ->
+            assertThat(interfaces(container)).contains("inet " + address + "/24", macAddress));
   }
 
   @Test
-  void plain_containers_get_the_nodes_own_addresses_and_the_hardware_addresses_of_these() {
+  void standaloneContainersGetAddressesFromNodeBlockWithDerivedMacs() {
     Overlay front = Tasks.attachable(FRONT, "10.77.1.240/29");
     Overlay back = Tasks.attachable(BACK, "10.77.2.232/29");
-    AssignedTask task = on(1, front);
-    networks(front, back);
-    node.agent.assign(all(task));
+    AssignedTask task = taskOn(1, front);
+    assignNetworks(front, back);
+    node.agent.assign(fullAssignment(task));
     awaitState(task, "running");
     try {
-      String one = plain("one", front);
+      String one = runStandalone("one", front);
       engine.host.docker("network", "connect", "back", one).orThrow();
       awaitInterface(one, "10.77.2.232", "02:42:0a:4d:02:e8");
       awaitInterface(one, "10.77.1.240", "02:42:0a:4d:01:f0");
       for (int i = 1; i < 8; i++) {
-        plain("more" + i, front);
+        runStandalone("more" + i, front);
       }
       awaitInterface("more7", "10.77.1.247", "02:42:0a:4d:01:f7");
       assertThat(engine.exec(task, "ping", "-c", "1", "-w", "20", "10.77.1.247"))
@@ -313,53 +319,55 @@ class OverlayNetworksIT {
   }
 
   @Test
-  void a_network_that_is_opened_later_is_made_anew_when_nobody_is_on_it() {
-    AssignedTask task = on(1, FRONT);
-    networks(FRONT);
-    node.agent.assign(all(task));
+  void recreatesNetworkAsAttachableOnceItIsUnused() {
+    AssignedTask task = taskOn(1, FRONT);
+    assignNetworks(FRONT);
+    node.agent.assign(fullAssignment(task));
     awaitState(task, "running");
-    Overlay open = Tasks.attachable(FRONT, "10.77.1.240/29");
-    networks(open);
-    await().atMost(PATIENCE).until(() -> node.agent.networkRevision() == revision);
-    assertThat(range()).isEqualTo("10.77.1.1/32");
+    Overlay attachable = Tasks.attachable(FRONT, "10.77.1.240/29");
+    assignNetworks(attachable);
+    await().atMost(TIMEOUT).until(() -> node.agent.networkRevision() == revision);
+    assertThat(ipRange()).isEqualTo("10.77.1.1/32");
 
-    node.agent.assign(all());
-    await().atMost(PATIENCE).until(node.agent::idle);
-    networks(open);
-    await().atMost(PATIENCE).untilAsserted(() -> assertThat(range()).isEqualTo("10.77.1.240/29"));
+    node.agent.assign(fullAssignment());
+    await().atMost(TIMEOUT).until(node.agent::isIdle);
+    assignNetworks(attachable);
+    await().atMost(TIMEOUT).untilAsserted(() -> assertThat(ipRange()).isEqualTo("10.77.1.240/29"));
   }
 
   @Test
-  void a_network_waits_for_the_last_container_of_a_former_one_that_had_its_addresses() {
-    networks(Tasks.attachable(FRONT, "10.77.1.240/29"));
-    await().atMost(PATIENCE).until(() -> engineNetworks().contains("front"));
-    plain("left", FRONT);
+  void delaysNewNetworkWhileOverlappingNetworkIsInUse() {
+    assignNetworks(Tasks.attachable(FRONT, "10.77.1.240/29"));
+    await().atMost(TIMEOUT).until(() -> engineNetworks().contains("front"));
+    runStandalone("left", FRONT);
     Overlay next =
         new Overlay(
             new Id(3, 9),
             "next",
             5_000,
             FRONT.subnets(),
-            FRONT.balancer(),
+            FRONT.loadBalancer(),
             false,
             null,
             0,
             List.of(),
             List.of());
-    AssignedTask waits = on(1, next);
-    AssignedTask runs = on(2, BACK);
-    networks(next, BACK);
-    node.agent.assign(all(waits, runs));
-    awaitState(runs, "running");
-    assertThat(node.status(waits).message())
-        .startsWith("waiting for network next: a container of this node is still on the former");
+    AssignedTask waiting = taskOn(1, next);
+    AssignedTask running = taskOn(2, BACK);
+    assignNetworks(next, BACK);
+    node.agent.assign(fullAssignment(waiting, running));
+    awaitState(running, "running");
+    assertThat(node.status(waiting).message())
+        .startsWith(
+            "waiting for network next: a container on this node is still attached to the"
+                + " conflicting old");
 
     engine.host.docker("rm", "-f", "left").orThrow();
-    awaitState(waits, "running");
+    awaitState(waiting, "running");
     assertThat(engineNetworks()).doesNotContain("front");
   }
 
-  private static String range() {
+  private static String ipRange() {
     return engine
         .host
         .docker("network", "inspect", "-f", "{{(index .IPAM.Config 0).IPRange}}", "front")
@@ -367,43 +375,43 @@ class OverlayNetworksIT {
   }
 
   @Test
-  void a_network_stays_as_long_as_a_container_is_on_it() {
-    AssignedTask task = on(1, FRONT);
-    networks(FRONT);
-    node.agent.assign(all(task));
+  void keepsNetworkWhileContainerIsAttached() {
+    AssignedTask task = taskOn(1, FRONT);
+    assignNetworks(FRONT);
+    node.agent.assign(fullAssignment(task));
     awaitState(task, "running");
 
-    networks();
-    await().atMost(PATIENCE).until(() -> node.agent.networkRevision() == revision);
+    assignNetworks();
+    await().atMost(TIMEOUT).until(() -> node.agent.networkRevision() == revision);
 
     assertThat(engineNetworks()).contains("front");
     assertThat(node.state(task)).isEqualTo("running");
   }
 
   @Test
-  void what_the_engine_refuses_ends_the_task_with_the_way_out() {
+  void rejectsTaskAndSuggestsFixWhenEngineRejectsNetwork() {
     engine.host.docker("network", "create", "--subnet", "10.77.1.0/25", "other").orThrow();
     engine.host.docker("network", "create", "back").orThrow();
     try {
-      AssignedTask overlaps = on(1, FRONT);
-      AssignedTask taken = on(2, BACK);
-      AssignedTask fine = on(3, INGRESS);
-      networks(FRONT, BACK, INGRESS);
-      node.agent.assign(all(overlaps, taken, fine));
+      AssignedTask overlaps = taskOn(1, FRONT);
+      AssignedTask taken = taskOn(2, BACK);
+      AssignedTask unaffected = taskOn(3, INGRESS);
+      assignNetworks(FRONT, BACK, INGRESS);
+      node.agent.assign(fullAssignment(overlaps, taken, unaffected));
 
-      awaitState(fine, "running");
+      awaitState(unaffected, "running");
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .untilAsserted(() -> {
             assertThat(node.state(overlaps))
-                .startsWith("rejected: network front cannot be made on this node: ")
-                .contains("remove the engine's network that has addresses of 10.77.1.0/24");
+                .startsWith("rejected: cannot create network front on this node: ")
+                .contains("remove the engine network that overlaps with 10.77.1.0/24");
             assertThat(node.state(taken))
-                .startsWith("rejected: network back cannot be made on this node: ")
+                .startsWith("rejected: cannot create network back on this node: ")
                 .contains("already exists")
                 .contains("see docker network ls");
           });
-      assertThat(engine.containers()).containsExactly(fine.name());
+      assertThat(engine.containers()).containsExactly(unaffected.name());
     } finally {
       engine.host.docker("network", "rm", "other", "back").orThrow();
     }

@@ -28,18 +28,20 @@ class RegistryCredentialsTest {
     "app:1, https://index.docker.io/v1/",
     "docker.io/team/app, https://index.docker.io/v1/"
   })
-  void aLoginNamesTheRegistryOfItsImage(String image, String address) throws RuntimeFailure {
+  void credentialsIncludeRegistryAddressOfImage(String image, String address)
+      throws RuntimeFailure {
     byte[] json = "{\"username\":\"ann\",\"password\":\"p\"}".getBytes(StandardCharsets.UTF_8);
     Bytes header = Bytes.utf8(Base64.getUrlEncoder().encodeToString(json));
-    assertThat(fields(RegistryCredentials.given(header, ImageName.of(image))))
+    assertThat(fields(RegistryCredentials.fromClientHeader(header, ImageName.of(image))))
         .isEqualTo(Map.of("username", "ann", "password", "p", "serveraddress", address));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"hunter2!", "aHVudGVyMg==", "bnVsbA=="})
-  void aBrokenLoginIsNotRepeated(String header) {
-    assertThatThrownBy(() -> RegistryCredentials.given(Bytes.utf8(header), ImageName.of("app")))
-        .hasMessage("the login for its registry cannot be read; give it again")
+  void errorDoesNotLeakMalformedCredentials(String header) {
+    assertThatThrownBy(
+            () -> RegistryCredentials.fromClientHeader(Bytes.utf8(header), ImageName.of("app")))
+        .hasMessage("invalid registry credentials; provide them again")
         .hasNoCause();
   }
 
@@ -51,20 +53,21 @@ class RegistryCredentialsTest {
     "index.docker.io/team/app, https://index.docker.io/v1/",
     "docker.io/team/app, docker.io"
   })
-  void theHostsLoginIsFoundHoweverItsRegistryIsWritten(String image, String server)
+  void findsHostCredentialsForAnyRegistryAddressFormat(String image, String server)
       throws IOException {
-    assertThat(fields(ofHost("{'auths':{'" + server + "':{'auth':'YW5uOnA6cQ=='}}}", image)))
+    assertThat(
+            fields(hostAuthHeader("{'auths':{'" + server + "':{'auth':'YW5uOnA6cQ=='}}}", image)))
         .containsEntry("username", "ann")
         .containsEntry("password", "p:q")
         .doesNotContainKey("auth");
   }
 
   @Test
-  void theTokenUnderTheRegistrysOwnNameComesFirst() throws IOException {
+  void prefersTokenStoredUnderExactRegistryName() throws IOException {
     String config =
         "{'auths':{'http://reg:1':{'auth':'!'},'reg:1':{'auth':'YW5uOg==','identitytoken':'t'}}}";
 
-    assertThat(fields(ofHost(config, "reg:1/app")))
+    assertThat(fields(hostAuthHeader(config, "reg:1/app")))
         .isEqualTo(Map.of("username", "ann", "identitytoken", "t", "serveraddress", "reg:1"));
   }
 
@@ -78,18 +81,18 @@ class RegistryCredentialsTest {
         "{'auths':{'reg:1':{'auth':'YW5u'}}}",
         "{'auths':{'reg:2':{'auth':'YW5uOnA='}}}"
       })
-  void aFileThatIsBrokenOrForOtherRegistriesHasNoLogin(String config) throws IOException {
-    assertThat(ofHost(config, "reg:1/app")).isEmpty();
+  void returnsNoCredentialsForMalformedConfigOrOtherRegistry(String config) throws IOException {
+    assertThat(hostAuthHeader(config, "reg:1/app")).isEmpty();
   }
 
-  private String ofHost(String config, String image) throws IOException {
+  private String hostAuthHeader(String config, String image) throws IOException {
     Path file = Files.writeString(directory.resolve("config.json"), config.replace('\'', '"'));
-    return new HostLogins(file).of(ImageName.of(image));
+    return new HostRegistryCredentials(file).authHeaderFor(ImageName.of(image));
   }
 
   private static Map<String, String> fields(String header) {
     return JsonReader.read(
             new String(Base64.getUrlDecoder().decode(header), StandardCharsets.UTF_8))
-        .pairs();
+        .stringMap();
   }
 }

@@ -1,4 +1,4 @@
-/** Tests of the agent. */
+/** Tests for the agent's Docker runtime. */
 @NullMarked
 package dev.skep.agent.docker;
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Secrets and configs with placeholders. */
+/** Tests template expansion in secrets and configs. */
 class PayloadTemplatesTest {
   private static final Node.Description HOST = SimulatedRuntime.host("host1", 1, 1, "test");
   private static final FileReference CONFIG = file("conf", "/etc/conf", "0", "0", 0444);
@@ -33,15 +33,15 @@ class PayloadTemplatesTest {
                   .secrets(List.of(file("key", "key", "0", "0", 0444)))
                   .configs(List.of(CONFIG, file("other", "/etc/other", "0", "0", 0444))));
 
-  private static String fill(FileReference file, String text) throws RuntimeFailure.Refused {
+  private static String expand(FileReference file, String text) throws RuntimeFailure.Rejected {
     Map<String, Bytes> contents =
         Map.of(
             "digest-conf", Bytes.utf8(text),
             "digest-key", Bytes.utf8("hunter2 {{.Task.Slot}}"),
             "digest-other", Bytes.utf8("x"));
-    Bytes filled =
-        new PayloadTemplates(TASK, HOST, contents).fill(file, "config conf", Bytes.utf8(text));
-    return new String(filled.toArray(), java.nio.charset.StandardCharsets.UTF_8);
+    Bytes expanded =
+        new PayloadTemplates(TASK, HOST, contents).expand(file, "config conf", Bytes.utf8(text));
+    return new String(expanded.toArray(), java.nio.charset.StandardCharsets.UTF_8);
   }
 
   @ParameterizedTest
@@ -55,18 +55,18 @@ class PayloadTemplatesTest {
         "key={{secret \"key\"}} | key=hunter2 {{.Task.Slot}}",
         "other={{config \"/etc/other\"}} | other=x",
       })
-  void placeholders_are_filled_in_as_in_swarm(String template, String expected) throws Exception {
-    assertThat(fill(CONFIG.asTemplate(), template)).isEqualTo(expected);
+  void expandsPlaceholdersLikeSwarm(String template, String expected) throws Exception {
+    assertThat(expand(CONFIG.asTemplate(), template)).isEqualTo(expected);
   }
 
   @Test
-  void values_may_hold_any_character() throws Exception {
-    assertThat(fill(CONFIG.asTemplate(), "{{env \"PRICE\"}}")).isEqualTo("$5");
+  void valuesMayContainSpecialCharacters() throws Exception {
+    assertThat(expand(CONFIG.asTemplate(), "{{env \"PRICE\"}}")).isEqualTo("$5");
   }
 
   @Test
-  void what_is_no_template_stays_as_it_is() throws Exception {
-    assertThat(fill(CONFIG, "{{.Service.Name}} {{if}}")).isEqualTo("{{.Service.Name}} {{if}}");
+  void leavesNonTemplateContentUnchanged() throws Exception {
+    assertThat(expand(CONFIG, "{{.Service.Name}} {{if}}")).isEqualTo("{{.Service.Name}} {{if}}");
   }
 
   @ParameterizedTest
@@ -74,42 +74,45 @@ class PayloadTemplatesTest {
       delimiter = '|',
       quoteCharacter = '$',
       value = {
-        "{{secret \"hunter2\"}} | column 1: the placeholder asks for a secret target not found;",
-        "x{{config \"hunter2\"}} | column 2: the placeholder asks for a config target not found;",
-        "{{if .hunter2}} | column 1: the placeholder is unknown; known are .Node.Hostname,",
-        "{{.Service.Labels.hunter2}} | column 1: the placeholder names a label that the service",
-        "{{.hunter2 | column 1: the placeholder is without \"}}\"",
-        "{{ hunter2\"}} | column 1: the placeholder is without \"}}\"",
-        "{{ hunter2 } }} | column 1: the placeholder is without \"}}\"",
+        "{{secret \"hunter2\"}} | column 1: the placeholder references a secret target not found in"
+            + " the service;",
+        "x{{config \"hunter2\"}} | column 2: the placeholder references a config target not found"
+            + " in the service;",
+        "{{if .hunter2}} | column 1: the placeholder is not supported; supported placeholders are"
+            + " .Node.Hostname,",
+        "{{.Service.Labels.hunter2}} | column 1: the placeholder refers to a label that the"
+            + " service",
+        "{{.hunter2 | column 1: the placeholder has no closing \"}}\"",
+        "{{ hunter2\"}} | column 1: the placeholder has no closing \"}}\"",
+        "{{ hunter2 } }} | column 1: the placeholder has no closing \"}}\"",
       })
-  void a_refusal_says_where_a_placeholder_stands_and_repeats_nothing_of_it(
-      String template, String message) {
-    assertThatThrownBy(() -> fill(CONFIG.asTemplate(), "a: {{.Task.Slot}}\nb: \n" + template))
-        .isInstanceOf(RuntimeFailure.Refused.class)
+  void reportsPlaceholderPositionWithoutLeakingContent(String template, String message) {
+    assertThatThrownBy(() -> expand(CONFIG.asTemplate(), "a: {{.Task.Slot}}\nb: \n" + template))
+        .isInstanceOf(RuntimeFailure.Rejected.class)
         .hasMessageStartingWith("config conf, line 3, " + message)
         .hasMessageNotContaining("hunter2");
   }
 
   @Test
-  void blanks_in_an_open_placeholder_take_no_time() {
-    String open = "{{" + " ".repeat(500_000);
+  void rejectsLongUnclosedPlaceholderQuickly() {
+    String unclosed = "{{" + " ".repeat(500_000);
     assertTimeoutPreemptively(
         Duration.ofSeconds(10),
         () ->
-            assertThatThrownBy(() -> fill(CONFIG.asTemplate(), open))
-                .isInstanceOf(RuntimeFailure.Refused.class));
+            assertThatThrownBy(() -> expand(CONFIG.asTemplate(), unclosed))
+                .isInstanceOf(RuntimeFailure.Rejected.class));
     assertTimeoutPreemptively(
         Duration.ofSeconds(10),
         () ->
-            assertThatThrownBy(() -> fill(CONFIG.asTemplate(), "{{ ".repeat(200_000)))
-                .isInstanceOf(RuntimeFailure.Refused.class));
+            assertThatThrownBy(() -> expand(CONFIG.asTemplate(), "{{ ".repeat(200_000)))
+                .isInstanceOf(RuntimeFailure.Rejected.class));
   }
 
   @Test
-  void a_template_cannot_fill_the_memory() {
+  void limitsSizeOfExpandedTemplate() {
     String large = "x".repeat(100_000) + "{{config \"/etc/conf\"}}".repeat(100);
-    assertThatThrownBy(() -> fill(CONFIG.asTemplate(), large))
-        .isInstanceOf(RuntimeFailure.Refused.class)
-        .hasMessageContaining("is longer than");
+    assertThatThrownBy(() -> expand(CONFIG.asTemplate(), large))
+        .isInstanceOf(RuntimeFailure.Rejected.class)
+        .hasMessageContaining("characters after template expansion");
   }
 }

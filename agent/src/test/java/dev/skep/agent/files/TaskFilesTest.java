@@ -24,16 +24,16 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class TaskFilesTest {
-  private static final Path MEMORY = Path.of("/dev/shm");
+  private static final Path SHARED_MEMORY = Path.of("/dev/shm");
   private static final Node.Description HOST = SimulatedRuntime.host("host1", 1, 1, "test");
 
-  private Path directory = MEMORY;
-  private TaskFiles files = new TaskFiles(MEMORY);
+  private Path directory = SHARED_MEMORY;
+  private TaskFiles files = new TaskFiles(SHARED_MEMORY);
 
   @BeforeEach
   void start() throws IOException {
-    assumeTrue(Files.isWritable(MEMORY), "no /dev/shm here");
-    directory = Files.createTempDirectory(MEMORY, "skep-files");
+    assumeTrue(Files.isWritable(SHARED_MEMORY), "/dev/shm is not writable");
+    directory = Files.createTempDirectory(SHARED_MEMORY, "skep-files");
     files = new TaskFiles(directory.resolve("files"));
   }
 
@@ -47,7 +47,7 @@ class TaskFilesTest {
   }
 
   @Test
-  void targets_are_where_swarm_puts_them() throws Exception {
+  void targetPathsMatchSwarm() throws Exception {
     String uid = String.valueOf(Files.getAttribute(directory, "unix:uid"));
     String gid = String.valueOf(Files.getAttribute(directory, "unix:gid"));
     AssignedTask task =
@@ -79,7 +79,7 @@ class TaskFilesTest {
   }
 
   @Test
-  void templates_are_filled_in_and_all_else_is_written_as_it_is() throws Exception {
+  void expandsTemplatesAndWritesOtherFilesUnchanged() throws Exception {
     String uid = String.valueOf(Files.getAttribute(directory, "unix:uid"));
     String gid = String.valueOf(Files.getAttribute(directory, "unix:gid"));
     AssignedTask task =
@@ -108,29 +108,29 @@ class TaskFilesTest {
   }
 
   @Test
-  void a_task_without_files_leaves_no_trace() throws Exception {
+  void writesNothingForTaskWithoutFiles() throws Exception {
     assertThat(files.write(Tasks.task(1), HOST, Map.of())).isEmpty();
     assertThat(directory).isEmptyDirectory();
   }
 
   @Test
-  void an_owner_that_is_no_number_is_refused_by_name() {
+  void rejectsNonNumericOwner() {
     AssignedTask task =
         Tasks.task(
             1, container -> container.secrets(List.of(file("a", "name", "root", "0", 0440))));
 
     assertThatThrownBy(() -> files.write(task, HOST, Map.of("digest-a", Bytes.utf8("1"))))
-        .isInstanceOf(RuntimeFailure.Refused.class)
-        .hasMessage("secret a: uid has to be a number, not \"root\"");
+        .isInstanceOf(RuntimeFailure.Rejected.class)
+        .hasMessage("secret a: uid must be a number, not \"root\"");
   }
 
   @Test
-  void a_content_that_is_not_here_is_named() {
+  void rejectsFileWhoseDataIsMissing() {
     AssignedTask task =
         Tasks.task(1, container -> container.configs(List.of(file("c", "/c", "0", "0", 0444))));
 
     assertThatThrownBy(() -> files.write(task, HOST, Map.of()))
-        .isInstanceOf(RuntimeFailure.Refused.class)
-        .hasMessage("config c: its content is not here");
+        .isInstanceOf(RuntimeFailure.Rejected.class)
+        .hasMessage("config c: the data has not been received from the managers");
   }
 }

@@ -14,10 +14,11 @@ class TmpfsIT {
   @TempDir Path directory;
 
   @Test
-  void a_directory_on_a_disk_becomes_a_private_one_in_memory() throws Exception {
-    assumeTrue(Prerequisites.isRoot(), "mounting needs root on Linux");
+  void mountsPrivateTmpfsOverDirectoryOnDisk() throws Exception {
+    assumeTrue(Prerequisites.isRoot(), "mounting requires root on Linux");
     assumeTrue(
-        !Files.getFileStore(directory).type().equals("tmpfs"), "temporary files are in memory");
+        !Files.getFileStore(directory).type().equals("tmpfs"),
+        "the temporary directory is already on a tmpfs");
     try {
       Tmpfs.ensure(directory);
       Tmpfs.ensure(directory);
@@ -28,6 +29,8 @@ class TmpfsIT {
     } finally {
       assertThat(new ProcessBuilder("umount", directory.toString()).start().waitFor()).isZero();
     }
-    assertThat(Files.getFileStore(directory).type()).as("mounted once").isNotEqualTo("tmpfs");
+    assertThat(Files.getFileStore(directory).type())
+        .as("the tmpfs was mounted only once")
+        .isNotEqualTo("tmpfs");
   }
 }

@@ -1,4 +1,4 @@
-/** Tests of the agent. */
+/** Tests for {@link dev.skep.agent.task}. */
 @NullMarked
 package dev.skep.agent.task;
 

@@ -1,4 +1,4 @@
-/** Tests of {@link dev.skep.agent.usage}. */
+/** Tests for {@link dev.skep.agent.usage}. */
 @NullMarked
 package dev.skep.agent.usage;
 

@@ -10,28 +10,32 @@ import tools.jackson.databind.DatabindException;
 import tools.jackson.databind.exc.MismatchedInputException;
 import tools.jackson.databind.exc.ValueInstantiationException;
 
-/** JSON of the native API: any record of the model or of the API's own messages. */
+/**
+ * Encodes and decodes JSON for the native API. It supports all model records and all API request
+ * and response types.
+ */
 public final class ApiCodec {
   private ApiCodec() {}
 
-  /** The JSON text of a value. */
+  /** Serializes a value to JSON. */
   public static String encode(Object value) {
     return Mappers.JSON.writeValueAsString(value);
   }
 
   /**
-   * The value as JSON would hold it, in lists, maps, texts, numbers and booleans: for looking at
-   * all components of a record of the model without naming them.
+   * Converts a value to generic lists, maps, strings, numbers, and booleans that mirror its JSON
+   * form. Use this method to traverse all components of a model record without naming each one.
    */
-  public static Object tree(Object value) {
+  public static Object toTree(Object value) {
     return Mappers.JSON.convertValue(value, Object.class);
   }
 
   /**
-   * The value of a JSON text; unknown fields are ignored.
+   * Deserializes a JSON string, ignoring unknown fields.
    *
-   * @throws IllegalArgumentException if the text is no JSON of that type; the message says where
-   *     and repeats nothing of the text, which may hold keys and contents of secrets
+   * @throws IllegalArgumentException if the string is not valid JSON for the given type. The
+   *     message gives the location of the error but does not quote the input, which may contain
+   *     keys or secret data.
    */
   public static <T> T decode(String json, Class<T> type) {
     try {
@@ -40,29 +44,31 @@ public final class ApiCodec {
         return value;
       }
     } catch (JacksonException e) {
-      // Without the cause, whose message quotes.
-      throw new IllegalArgumentException(problem(e));
+      // Omit the cause because its message quotes the input.
+      throw new IllegalArgumentException(describeError(e));
     }
-    throw new IllegalArgumentException("at the start: expected " + expected(type));
+    throw new IllegalArgumentException("at the top level: expected " + describeType(type));
   }
 
-  private static String problem(JacksonException failure) {
-    String path = failure.getPath().stream().map(ApiCodec::step).collect(Collectors.joining());
-    String place = "at " + (path.isEmpty() ? "the start" : path.replaceFirst("^\\.", "")) + ": ";
+  private static String describeError(JacksonException failure) {
+    String path =
+        failure.getPath().stream().map(ApiCodec::pathSegment).collect(Collectors.joining());
+    String location =
+        "at " + (path.isEmpty() ? "the top level" : path.replaceFirst("^\\.", "")) + ": ";
     return switch (failure) {
-      case ValueInstantiationException own
-          when own.getCause() instanceof IllegalArgumentException said ->
-          place + said.getMessage();
+      case ValueInstantiationException instantiation
+          when instantiation.getCause() instanceof IllegalArgumentException cause ->
+          location + cause.getMessage();
       case MismatchedInputException mismatch when mismatch.getTargetType() != null ->
-          place + "expected " + expected(mismatch.getTargetType());
-      case DatabindException _ -> place + "the value does not fit";
+          location + "expected " + describeType(mismatch.getTargetType());
+      case DatabindException _ -> location + "invalid value";
       default ->
-          "at line %d, column %d: no JSON"
+          "at line %d, column %d: invalid JSON"
               .formatted(failure.getLocation().getLineNr(), failure.getLocation().getColumnNr());
     };
   }
 
-  private static String expected(Class<?> type) {
+  private static String describeType(Class<?> type) {
     if (Collection.class.isAssignableFrom(type)) {
       return "a list";
     } else if (Map.class.isAssignableFrom(type) || type.isRecord()) {
@@ -72,12 +78,12 @@ public final class ApiCodec {
     } else if (type.isPrimitive()) {
       return "a number";
     }
-    return type.isEnum() ? "one of " + Arrays.toString(type.getEnumConstants()) : "a text";
+    return type.isEnum() ? "one of " + Arrays.toString(type.getEnumConstants()) : "a string";
   }
 
-  private static String step(JacksonException.Reference step) {
-    return step.getPropertyName() == null
-        ? "[" + step.getIndex() + "]"
-        : "." + step.getPropertyName();
+  private static String pathSegment(JacksonException.Reference pathSegment) {
+    return pathSegment.getPropertyName() == null
+        ? "[" + pathSegment.getIndex() + "]"
+        : "." + pathSegment.getPropertyName();
   }
 }

@@ -24,10 +24,13 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.dataformat.cbor.CBORMapper;
 
-/** The configured mappers; immutable and safe for any thread. */
+/** Shared Jackson mappers. They are immutable and thread-safe. */
 final class Mappers {
-  /** What a record may lack in its written form; it is empty, zero or false then. */
-  private static final List<Class<?>> WITH_AN_EMPTY_VALUE =
+  /**
+   * Component types that may be omitted from a serialized record. An omitted component is read as
+   * empty, zero, or false.
+   */
+  private static final List<Class<?>> OMITTABLE_TYPES =
       List.of(
           boolean.class,
           int.class,
@@ -39,27 +42,28 @@ final class Mappers {
           Set.class,
           byte[].class);
 
-  /** For log and snapshot. */
-  static final ObjectMapper STRICT = sparse(configure(CBORMapper.builder(), true)).build();
+  /** Mapper for Raft log entries and snapshots. It rejects unknown fields. */
+  static final ObjectMapper STRICT = omitEmptyValues(configure(CBORMapper.builder(), true)).build();
 
-  /** For session messages. */
-  static final ObjectMapper TOLERANT = sparse(configure(CBORMapper.builder(), false)).build();
+  /** Mapper for session messages. It ignores unknown fields. */
+  static final ObjectMapper LENIENT =
+      omitEmptyValues(configure(CBORMapper.builder(), false)).build();
 
-  /** For the API. */
+  /** Mapper for the native HTTP API. */
   static final JsonMapper JSON =
       configure(JsonMapper.builder(), false)
-          .addModule(new SimpleModule().addSerializer(Tree.class, new Verbatim()))
+          .addModule(new SimpleModule().addSerializer(Tree.class, new TreeSerializer()))
           .build();
 
-  /** A tree is the JSON that it says. */
-  private static final class Verbatim extends ValueSerializer<Tree> {
+  /** Serializes a {@link Tree} as the JSON value that it represents. */
+  private static final class TreeSerializer extends ValueSerializer<Tree> {
     @Override
     public void serialize(Tree tree, JsonGenerator out, SerializationContext context) {
       out.writeRawValue(JsonWriter.compact(tree));
     }
   }
 
-  private static final class Records extends SimpleModule {
+  private static final class RecordModule extends SimpleModule {
     private static final long serialVersionUID = 1;
 
     @Override
@@ -70,18 +74,22 @@ final class Mappers {
 
   private Mappers() {}
 
-  /** Writes only what is not empty: most components of most resources are. */
-  private static <M extends ObjectMapper, B extends MapperBuilder<M, B>> B sparse(B builder) {
+  /**
+   * Configures the mapper to omit empty values, because most components of most resources are
+   * empty.
+   */
+  private static <M extends ObjectMapper, B extends MapperBuilder<M, B>> B omitEmptyValues(
+      B builder) {
     builder.changeDefaultPropertyInclusion(
         inclusion -> inclusion.withValueInclusion(JsonInclude.Include.NON_EMPTY));
-    // The content of a file may be empty, and is one all the same.
+    // Always write Bytes values, because an empty file is still valid content.
     builder.withConfigOverride(
         Bytes.class,
         override ->
             override.setInclude(
                 JsonInclude.Value.construct(
                     JsonInclude.Include.ALWAYS, JsonInclude.Include.ALWAYS)));
-    for (Class<?> type : WITH_AN_EMPTY_VALUE) {
+    for (Class<?> type : OMITTABLE_TYPES) {
       builder.withConfigOverride(
           type,
           override -> {
@@ -93,19 +101,20 @@ final class Mappers {
             }
           });
     }
-    return builder.addModule(new CompactValues());
+    return builder.addModule(new CompactValueModule());
   }
 
   private static <M extends ObjectMapper, B extends MapperBuilder<M, B>> B configure(
       B builder, boolean strict) {
     return builder
-        .addModule(new Records())
+        .addModule(new RecordModule())
         .configure(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES, strict)
         .configure(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES, strict)
         .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
         .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
         .disable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
-        // Records are their components: derived accessors such as isX() are not part of the format.
+        // Serialize only record components. Derived accessors such as isX() are not part of the
+        // format.
         .changeDefaultVisibility(checker ->
             checker
                 .withVisibility(PropertyAccessor.FIELD, JsonAutoDetect.Visibility.ANY)

@@ -14,8 +14,9 @@ import tools.jackson.databind.deser.bean.PropertyValueBuffer;
 import tools.jackson.databind.introspect.AnnotatedWithParams;
 
 /**
- * Makes records by a method handle that takes all components at once. Jackson adapts its own handle
- * to the number of arguments again at each call, which takes longer than reading them.
+ * Instantiates records through a cached method handle that takes all components as an array. By
+ * default, Jackson adapts its handle to the argument count on every call, which takes longer than
+ * parsing the arguments.
  */
 final class RecordInstantiators extends ValueInstantiators.Base {
   @Override
@@ -27,11 +28,11 @@ final class RecordInstantiators extends ValueInstantiators.Base {
     return description.getBeanClass().isRecord()
             && creator != null
             && creator.getAnnotated() instanceof Constructor<?> constructor
-        ? new Direct(instantiator, all(constructor))
+        ? new MethodHandleInstantiator(instantiator, spreaderHandle(constructor))
         : instantiator;
   }
 
-  private static MethodHandle all(Constructor<?> constructor) {
+  private static MethodHandle spreaderHandle(Constructor<?> constructor) {
     try {
       constructor.setAccessible(true);
       return MethodHandles.lookup()
@@ -40,17 +41,17 @@ final class RecordInstantiators extends ValueInstantiators.Base {
           .asSpreader(Object[].class, constructor.getParameterCount())
           .asType(MethodType.methodType(Object.class, Object[].class));
     } catch (IllegalAccessException e) {
-      throw new IllegalStateException(constructor + " cannot be called", e);
+      throw new IllegalStateException(constructor + " is not accessible", e);
     }
   }
 
-  private static final class Direct extends ValueInstantiator.Delegating {
+  private static final class MethodHandleInstantiator extends ValueInstantiator.Delegating {
     private static final long serialVersionUID = 1;
 
     private final transient MethodHandle constructor;
 
-    Direct(ValueInstantiator jackson, MethodHandle constructor) {
-      super(jackson);
+    MethodHandleInstantiator(ValueInstantiator delegate, MethodHandle constructor) {
+      super(delegate);
       this.constructor = constructor;
     }
 
@@ -64,8 +65,8 @@ final class RecordInstantiators extends ValueInstantiators.Base {
     public Object createFromObjectWith(
         DeserializationContext context,
         SettableBeanProperty[] properties,
-        PropertyValueBuffer read) {
-      return createFromObjectWith(context, read.getParameters(context, properties));
+        PropertyValueBuffer buffer) {
+      return createFromObjectWith(context, buffer.getParameters(context, properties));
     }
 
     @Override

@@ -7,45 +7,57 @@ import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.exc.InvalidTypeIdException;
 
-/** Session messages as CBOR. Unknown fields are ignored; unknown types are told from damage. */
+/**
+ * Encodes and decodes session messages as CBOR. Unknown fields are ignored. An unknown message type
+ * is reported differently from corrupt data.
+ */
 public final class SessionCodec {
-  /** What names a type. Anything else is damage, and must not get into a log. */
-  private static final Pattern TYPE = Pattern.compile("[a-zA-Z-]{1,40}");
+  /**
+   * Pattern for valid message type names. Any other name indicates corrupt data and must not be
+   * logged.
+   */
+  private static final Pattern TYPE_NAME_PATTERN = Pattern.compile("[a-zA-Z-]{1,40}");
 
-  private static final ObjectWriter OUT = Mappers.TOLERANT.writerFor(SessionMessage.class);
-  private static final ObjectReader IN = Mappers.TOLERANT.readerFor(SessionMessage.class);
+  private static final ObjectWriter WRITER = Mappers.LENIENT.writerFor(SessionMessage.class);
+  private static final ObjectReader READER = Mappers.LENIENT.readerFor(SessionMessage.class);
 
   private SessionCodec() {}
 
-  /** The bytes of a message. */
+  /** Encodes a message as CBOR. */
   public static byte[] encode(SessionMessage message) {
-    return OUT.writeValueAsBytes(message);
+    return WRITER.writeValueAsBytes(message);
   }
 
   /**
-   * The message of these bytes.
+   * Decodes a message from CBOR.
    *
-   * @throws UnknownMessageException if they are one of a newer version
-   * @throws IllegalArgumentException if they are none
+   * @throws UnknownMessageException if the message type was added in a newer version
+   * @throws IllegalArgumentException if the bytes are not a valid session message
    */
   public static SessionMessage decode(byte[] bytes) {
     try {
-      return IN.readValue(bytes);
+      return READER.readValue(bytes);
     } catch (InvalidTypeIdException e) {
-      throw isOfMessage(e) ? new UnknownMessageException(e.getTypeId()) : damaged(e);
+      throw isUnknownMessageType(e)
+          ? new UnknownMessageException(e.getTypeId())
+          : invalidMessage(e);
     } catch (JacksonException e) {
-      throw damaged(e);
+      throw invalidMessage(e);
     }
   }
 
-  /** A type within a message is part of its meaning: without it the rest may mean another thing. */
-  private static boolean isOfMessage(InvalidTypeIdException e) {
+  /**
+   * Returns whether the exception was caused by an unknown top-level message type. An unknown
+   * nested type is not tolerated, because the rest of the message could be misinterpreted without
+   * it.
+   */
+  private static boolean isUnknownMessageType(InvalidTypeIdException e) {
     return e.getBaseType().hasRawClass(SessionMessage.class)
         && e.getTypeId() != null
-        && TYPE.matcher(e.getTypeId()).matches();
+        && TYPE_NAME_PATTERN.matcher(e.getTypeId()).matches();
   }
 
-  private static IllegalArgumentException damaged(JacksonException e) {
-    return new IllegalArgumentException("no session message: " + e.getOriginalMessage(), e);
+  private static IllegalArgumentException invalidMessage(JacksonException e) {
+    return new IllegalArgumentException("invalid session message: " + e.getOriginalMessage(), e);
   }
 }

@@ -3,8 +3,8 @@ package dev.skep.api.codec;
 import dev.skep.api.model.Resource;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LogEntry;
-import dev.skep.api.state.Outcome;
 import dev.skep.api.state.Snapshot;
+import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.state.UnknownFeatureException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,128 +26,145 @@ import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.SerializationFeature;
 
 /**
- * Log entries and snapshots as CBOR (RFC 8949) behind one byte that names the format's version.
- * Golden files in the tests hold the format: what has been written stays readable.
+ * Encodes Raft log entries and snapshots as CBOR (RFC 8949), prefixed with a one-byte format
+ * version. Golden-file tests ensure that previously written data remains readable.
  */
 public final class StoreCodec {
-  /** The first byte of everything written here. */
-  static final int FORMAT = 1;
+  /** Format version, written as the first byte of every encoded value. */
+  static final int FORMAT_VERSION = 1;
 
-  private static final ObjectWriter ENTRY_OUT = Mappers.STRICT.writerFor(LogEntry.class);
-  private static final ObjectReader ENTRY_IN = Mappers.STRICT.readerFor(LogEntry.class);
-  private static final ObjectWriter OUTCOME_OUT = Mappers.STRICT.writerFor(Outcome.class);
-  private static final ObjectReader OUTCOME_IN = Mappers.STRICT.readerFor(Outcome.class);
+  private static final ObjectWriter ENTRY_WRITER = Mappers.STRICT.writerFor(LogEntry.class);
+  private static final ObjectReader ENTRY_READER = Mappers.STRICT.readerFor(LogEntry.class);
+  private static final ObjectWriter OUTCOME_WRITER =
+      Mappers.STRICT.writerFor(TransactionOutcome.class);
+  private static final ObjectReader OUTCOME_READER =
+      Mappers.STRICT.readerFor(TransactionOutcome.class);
 
-  /** Jackson would flush after each resource: a call of the kernel for every task. */
-  private static final ObjectWriter RESOURCE_OUT =
+  /**
+   * Writes the resources in a snapshot. Flushing is disabled because Jackson would otherwise issue
+   * one system call per resource.
+   */
+  private static final ObjectWriter RESOURCE_WRITER =
       Mappers.STRICT
           .writerFor(Resource.class)
           .without(SerializationFeature.FLUSH_AFTER_WRITE_VALUE);
 
-  private static final ObjectReader RESOURCE_IN =
+  private static final ObjectReader RESOURCE_READER =
       Mappers.STRICT
           .readerFor(Resource.class)
           .without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
-  private static final ObjectWriter HEAD_OUT = Mappers.STRICT.writerFor(Snapshot.Head.class);
-  private static final ObjectReader HEAD_IN =
+  private static final ObjectWriter HEADER_WRITER = Mappers.STRICT.writerFor(Snapshot.Header.class);
+  private static final ObjectReader HEADER_READER =
       Mappers.STRICT
-          .readerFor(Snapshot.Head.class)
+          .readerFor(Snapshot.Header.class)
           .without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
   private StoreCodec() {}
 
-  /** The bytes of a log entry. */
+  /** Encodes a Raft log entry. */
   public static byte[] encode(LogEntry entry) {
-    return versioned(ENTRY_OUT.writeValueAsBytes(entry));
+    return prependVersion(ENTRY_WRITER.writeValueAsBytes(entry));
   }
 
   /**
-   * The log entry of these bytes.
+   * Decodes a Raft log entry.
    *
-   * @throws UnknownFeatureException if another build wrote something that this one does not know
+   * @throws UnknownFeatureException if the entry uses a feature that this build does not support
    */
   public static LogEntry decodeEntry(byte[] bytes) {
-    return decode(ENTRY_IN, bytes, "log entry");
+    return decode(ENTRY_READER, bytes, "log entry");
   }
 
-  /** The bytes of an outcome. */
-  public static byte[] encode(Outcome outcome) {
-    return versioned(OUTCOME_OUT.writeValueAsBytes(outcome));
+  /** Encodes a transaction outcome. */
+  public static byte[] encode(TransactionOutcome outcome) {
+    return prependVersion(OUTCOME_WRITER.writeValueAsBytes(outcome));
   }
 
-  /** The outcome of these bytes. */
-  public static Outcome decodeOutcome(byte[] bytes) {
-    return decode(OUTCOME_IN, bytes, "outcome");
+  /** Decodes a transaction outcome. */
+  public static TransactionOutcome decodeOutcome(byte[] bytes) {
+    return decode(OUTCOME_READER, bytes, "transaction outcome");
   }
 
-  /** Writes a state; equal states give equal bytes. The stream is not closed. */
+  /**
+   * Writes a snapshot of the cluster state. Equal states produce identical bytes. This method does
+   * not close the stream.
+   */
   public static void writeSnapshot(ClusterState state, OutputStream out) throws IOException {
-    out.write(FORMAT);
+    out.write(FORMAT_VERSION);
     try (JsonGenerator generator =
         Mappers.STRICT
             .writer()
             .without(StreamWriteFeature.AUTO_CLOSE_TARGET)
             .createGenerator(out)) {
-      HEAD_OUT.writeValue(generator, Snapshot.head(state));
-      Snapshot.resources(state).forEach(resource -> RESOURCE_OUT.writeValue(generator, resource));
+      HEADER_WRITER.writeValue(generator, Snapshot.header(state));
+      Snapshot.resources(state)
+          .forEach(resource -> RESOURCE_WRITER.writeValue(generator, resource));
     }
   }
 
   /**
-   * Reads what {@link #writeSnapshot} wrote, up to the end of the stream.
+   * Reads a snapshot written by {@link #writeSnapshot}, consuming the stream to its end.
    *
-   * @throws UnknownFeatureException if another build wrote something that this one does not know
+   * @throws UnknownFeatureException if the snapshot uses a feature that this build does not support
    */
   public static ClusterState readSnapshot(InputStream in) throws IOException {
     checkFormat(in.read(), "snapshot");
     try (JsonParser parser = Mappers.STRICT.createParser(in)) {
-      Snapshot.Head head = HEAD_IN.readValue(parser);
-      if (head.featureLevel() > ClusterState.FEATURE_LEVEL) {
-        throw new UnknownFeatureException("the snapshot has feature level " + head.featureLevel());
+      Snapshot.Header header = HEADER_READER.readValue(parser);
+      if (header.featureLevel() > ClusterState.FEATURE_LEVEL) {
+        throw new UnknownFeatureException(
+            "the snapshot requires feature level " + header.featureLevel());
       }
       List<Resource> resources = new ArrayList<>();
-      RESOURCE_IN.<Resource>readValues(parser).forEachRemaining(resources::add);
-      return Snapshot.restore(head, resources);
+      RESOURCE_READER.<Resource>readValues(parser).forEachRemaining(resources::add);
+      return Snapshot.restore(header, resources);
     } catch (JacksonException e) {
-      throw new UnknownFeatureException(
-          "the snapshot cannot be read: " + e.getOriginalMessage(), e);
+      throw new UnknownFeatureException("cannot decode snapshot: " + e.getOriginalMessage(), e);
     }
   }
 
-  /** SHA-256 of the snapshot: equal on every manager at the same revision. */
+  /**
+   * Returns the SHA-256 digest of the state's snapshot in hexadecimal. All managers compute the
+   * same digest at the same revision.
+   */
   public static String digest(ClusterState state) {
     try {
       MessageDigest digest = MessageDigest.getInstance("SHA-256");
       writeSnapshot(state, new DigestOutputStream(OutputStream.nullOutputStream(), digest));
       return HexFormat.of().formatHex(digest.digest());
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
+      throw new IllegalStateException("SHA-256 is not available on this Java platform", e);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private static byte[] versioned(byte[] body) {
+  private static byte[] prependVersion(byte[] body) {
     byte[] bytes = new byte[body.length + 1];
-    bytes[0] = FORMAT;
+    bytes[0] = FORMAT_VERSION;
     System.arraycopy(body, 0, bytes, 1, body.length);
     return bytes;
   }
 
-  private static <T> T decode(ObjectReader reader, byte[] bytes, String what) {
-    checkFormat(bytes.length == 0 ? -1 : bytes[0], what);
+  private static <T> T decode(ObjectReader reader, byte[] bytes, String description) {
+    checkFormat(bytes.length == 0 ? -1 : bytes[0], description);
     try {
       return reader.readValue(bytes, 1, bytes.length - 1);
     } catch (JacksonException e) {
       throw new UnknownFeatureException(
-          "a " + what + " cannot be read: " + e.getOriginalMessage(), e);
+          "cannot decode " + description + ": " + e.getOriginalMessage(), e);
     }
   }
 
-  private static void checkFormat(int found, String what) {
-    if (found != FORMAT) {
+  private static void checkFormat(int version, String description) {
+    if (version != FORMAT_VERSION) {
       throw new UnknownFeatureException(
-          "a " + what + " has format " + found + ", this build knows " + FORMAT);
+          "the "
+              + description
+              + " has format version "
+              + version
+              + ", but this build supports version "
+              + FORMAT_VERSION);
     }
   }
 }

@@ -1,15 +1,20 @@
 package dev.skep.api.codec;
 
-/** A session message of a type that this version does not know: the other end is newer. */
+/**
+ * Thrown when a session message has an unknown type, which means that the peer runs a newer
+ * version.
+ */
 public final class UnknownMessageException extends IllegalArgumentException {
   private final String type;
 
   UnknownMessageException(String type) {
-    super("the type of session messages '" + type + "' is unknown to this version");
+    super("session message type '" + type + "' is not supported by this version");
     this.type = type;
   }
 
-  /** The type's name: letters and hyphens, not many. */
+  /**
+   * Returns the name of the unknown type. The name is short and contains only letters and hyphens.
+   */
   public String type() {
     return type;
   }

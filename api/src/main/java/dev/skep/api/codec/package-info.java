@@ -1,7 +1,8 @@
 /**
- * Binary and text forms of the model. Log and snapshot are read strictly: an unknown field or type
- * means that another build wrote it, and replicas would diverge. Session messages and the API are
- * read tolerantly, so that hosts of neighbouring versions can talk.
+ * Binary and JSON encodings of the model. Raft log entries and snapshots are decoded strictly: an
+ * unknown field or type means that a different build wrote the data, and ignoring it would make
+ * replicas diverge. Session messages and API bodies are decoded leniently so that nodes on adjacent
+ * versions can communicate.
  */
 @NullMarked
 package dev.skep.api.codec;

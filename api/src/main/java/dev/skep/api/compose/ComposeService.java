@@ -16,15 +16,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A service as its section of a Compose file would describe it, in the long forms, whatever way it
- * came. Booleans and settings with a default are there also where nobody wrote them, so {@code
- * privileged} is always true or false; what nobody asked for is not, and neither is a 0 that means
- * "no limit". Amounts are numbers, of bytes or CPUs, so that they can be compared. The image is
- * without the digest that the cluster found for its tag.
+ * Converts a service spec to the equivalent service definition of a Compose file, in long syntax,
+ * regardless of how the service was created.
+ *
+ * <p>Booleans and settings that have a default are always included, so {@code privileged} is always
+ * true or false. Other unset values are omitted, as is a 0 that means "no limit". Quantities are
+ * plain numbers of bytes or CPUs so that they can be compared. The image omits the digest that the
+ * cluster resolved for its tag.
  */
 public final class ComposeService {
-  /** Components in which 0 means 0. */
-  private static final Set<String> COUNTS =
+  /** Names of the record components for which 0 is a real value rather than "unset". */
+  private static final Set<String> ZERO_ALLOWED_COMPONENTS =
       Set.of(
           "replicas",
           "totalCompletions",
@@ -34,11 +36,14 @@ public final class ComposeService {
           "soft",
           "hard");
 
-  /** Permissions, which files write as octal numbers. */
-  private static final Set<String> PERMISSIONS = Set.of("mode", "tmpfsMode");
+  /**
+   * Names of the record components that hold file modes, which are written in octal in Compose
+   * files.
+   */
+  private static final Set<String> FILE_MODE_COMPONENTS = Set.of("mode", "tmpfsMode");
 
-  /** What a Compose file does not say. */
-  private static final Set<String> NOT_WRITTEN =
+  /** Paths of the service spec fields that have no equivalent in a Compose file. */
+  private static final Set<String> OMITTED_PATHS =
       Set.of(
           "name",
           "task.forceUpdate",
@@ -47,14 +52,17 @@ public final class ComposeService {
           "task.container.configs.object",
           "task.container.configs.digest");
 
-  private static final String STACK_LABELS = "com.docker.stack.";
+  private static final String STACK_LABEL_PREFIX = "com.docker.stack.";
 
-  /** Lists of the model that are mappings in a file, with the component that is the key there. */
-  private static final Map<String, String> KEYED =
+  /** The key field of each service spec list that is written as a mapping in a Compose file. */
+  private static final Map<String, String> LIST_KEYS =
       Map.of("dependencies", "service", "task.container.ulimits", "name");
 
-  /** Components of elements of lists, where a file has them elsewhere in the element. */
-  private static final Map<String, String> IN_ELEMENTS =
+  /**
+   * Compose paths of list element fields, relative to the element. Only fields that are named
+   * differently in Compose are listed.
+   */
+  private static final Map<String, String> ELEMENT_PATHS =
       Map.ofEntries(
           Map.entry("task.networks.address", "ipv4_address"),
           Map.entry("task.container.secrets.name", "source"),
@@ -72,66 +80,73 @@ public final class ComposeService {
 
   private ComposeService() {}
 
-  /** The section of a service. */
+  /** Returns the Compose service definition for a spec. */
   public static Tree of(ServiceSpec spec) {
     ComposeService service = new ComposeService();
-    // People write rules for these below sections that are there.
-    service.inner("deploy.resources.limits");
-    service.inner("deploy.resources.reservations");
-    service.record("", "", (Map<?, ?>) ApiCodec.tree(spec));
-    return tree(service.section);
+    // Always create these sections so that policy rules can refer to keys inside them.
+    service.getOrCreateMapping("deploy.resources.limits");
+    service.getOrCreateMapping("deploy.resources.reservations");
+    service.addRecord("", "", (Map<?, ?>) ApiCodec.toTree(spec));
+    return toTree(service.section);
   }
 
-  private void record(String path, String model, Map<?, ?> components) {
+  private void addRecord(String path, String modelPath, Map<?, ?> components) {
     components.forEach((name, value) -> {
-      String inModel = ComposePaths.join(model, name.toString());
-      @Nullable String inElement = IN_ELEMENTS.get(inModel);
-      if (value != null && !NOT_WRITTEN.contains(inModel)) {
-        value(inElement == null ? ComposePaths.of(path, inModel) : inElement, inModel, value);
+      String componentPath = ComposePaths.join(modelPath, name.toString());
+      @Nullable String elementPath = ELEMENT_PATHS.get(componentPath);
+      if (value != null && !OMITTED_PATHS.contains(componentPath)) {
+        value(
+            elementPath == null ? ComposePaths.of(path, componentPath) : elementPath,
+            componentPath,
+            value);
       }
     });
   }
 
-  private void value(String path, String model, Object value) {
+  private void value(String path, String modelPath, Object value) {
     switch (value) {
-      case Map<?, ?> own when ComposePaths.hasOwnNames(model) -> put(path, written(own));
-      case Map<?, ?> components -> record(path, model, components);
-      case List<?> items -> list(path, model, items);
-      default -> put(path, single(model, value));
+      case Map<?, ?> entries when ComposePaths.hasUserDefinedKeys(modelPath) ->
+          put(path, userEntries(entries));
+      case Map<?, ?> components -> addRecord(path, modelPath, components);
+      case List<?> items -> list(path, modelPath, items);
+      default -> put(path, convertScalar(modelPath, value));
     }
   }
 
-  /** Without the labels that a stack's services have from the cluster. */
-  private static Map<String, Object> written(Map<?, ?> own) {
-    Map<String, Object> written = new LinkedHashMap<>();
-    own.forEach((name, value) -> {
-      if (!name.toString().startsWith(STACK_LABELS)) {
-        written.put(name.toString(), value);
+  /** Returns a copy of the map without the labels that the cluster adds to a stack's services. */
+  private static Map<String, Object> userEntries(Map<?, ?> entries) {
+    Map<String, Object> userEntries = new LinkedHashMap<>();
+    entries.forEach((name, value) -> {
+      if (!name.toString().startsWith(STACK_LABEL_PREFIX)) {
+        userEntries.put(name.toString(), value);
       }
     });
-    return written;
+    return userEntries;
   }
 
-  private void list(String path, String model, List<?> items) {
-    switch (model) {
+  private void list(String path, String modelPath, List<?> items) {
+    switch (modelPath) {
       case "task.container.env" -> put(path, variables(items));
       case "task.container.extraHosts" ->
-          put(path, items.stream().map(item -> hostFirst(item.toString())).toList());
+          put(path, items.stream().map(item -> formatExtraHost(item.toString())).toList());
       case "task.container.capabilitiesAdd", "task.container.capabilitiesDrop" ->
-          put(path, items.stream().map(item -> capability(item.toString())).toList());
-      case "task.networks" -> networks(path, items);
+          put(path, items.stream().map(item -> normalizeCapability(item.toString())).toList());
+      case "task.networks" -> addNetworks(path, items);
       case "task.placement.spread" ->
           put(path, items.stream().map(label -> Map.of("spread", label)).toList());
       case "task.placement.platforms" -> put(path, items.size() == 1 ? items.getFirst() : "");
       default -> {
-        @Nullable String key = KEYED.get(model);
-        put(path, key == null ? elements(model, items) : byKey(key, model, items));
+        @Nullable String key = LIST_KEYS.get(modelPath);
+        put(path, key == null ? elements(modelPath, items) : byKey(key, modelPath, items));
       }
     }
   }
 
-  /** Those of every engine are modes in a file, whichever way it named them. */
-  private void networks(String path, List<?> attachments) {
+  /**
+   * Adds the service's network attachments. Predefined Docker networks are always written as {@code
+   * network_mode}, regardless of how the original file referred to them.
+   */
+  private void addNetworks(String path, List<?> attachments) {
     List<Object> declared = new ArrayList<>();
     for (Object attachment : attachments) {
       String network = String.valueOf(((Map<?, ?>) attachment).get("network"));
@@ -153,60 +168,68 @@ public final class ComposeService {
     return variables;
   }
 
-  /** The model has the form of a hosts file. */
-  private static String hostFirst(String line) {
+  /**
+   * Converts an entry from the hosts file format used in the model ({@code address host}) to {@code
+   * host=address}.
+   */
+  private static String formatExtraHost(String line) {
     String[] parts = line.split(" ", 2);
     return parts.length == 1 ? line : parts[1] + "=" + parts[0];
   }
 
-  /** As nearly all files write it; the model has the kernel's spelling, and users any. */
-  private static String capability(String name) {
+  /**
+   * Returns the capability name in uppercase without the {@code CAP_} prefix, as in most Compose
+   * files. The model uses the kernel's spelling, and user input varies.
+   */
+  private static String normalizeCapability(String name) {
     String upper = name.toUpperCase(Locale.ROOT);
     return upper.startsWith("CAP_") ? upper.substring("CAP_".length()) : upper;
   }
 
-  private static List<Object> elements(String model, List<?> items) {
+  private static List<Object> elements(String modelPath, List<?> items) {
     List<Object> elements = new ArrayList<>();
     for (Object item : items) {
-      elements.add(item instanceof Map<?, ?> components ? element(model, components) : item);
+      elements.add(item instanceof Map<?, ?> components ? element(modelPath, components) : item);
     }
     return elements;
   }
 
-  private static Map<String, Object> byKey(String key, String model, List<?> items) {
+  private static Map<String, Object> byKey(String key, String modelPath, List<?> items) {
     Map<String, Object> elements = new LinkedHashMap<>();
     for (Object item : items) {
       Map<String, Object> components = new LinkedHashMap<>();
       ((Map<?, ?>) item).forEach((name, value) -> components.put(name.toString(), value));
-      elements.put(String.valueOf(components.remove(key)), element(model, components));
+      elements.put(String.valueOf(components.remove(key)), element(modelPath, components));
     }
     return elements;
   }
 
-  private static Map<String, Object> element(String model, Map<?, ?> components) {
+  private static Map<String, Object> element(String modelPath, Map<?, ?> components) {
     ComposeService element = new ComposeService();
-    element.record("", model, components);
+    element.addRecord("", modelPath, components);
     return element.section;
   }
 
-  private static Object single(String model, Object value) {
-    String component = model.substring(model.lastIndexOf('.') + 1);
+  private static Object convertScalar(String modelPath, Object value) {
+    String component = modelPath.substring(modelPath.lastIndexOf('.') + 1);
     return switch (value) {
-      // It is a volume's, and every mount has the component.
-      case Boolean copies when !copies && component.equals("noCopy") -> "";
+      // Every mount has this field, but it applies only to volumes, so omit it when false.
+      case Boolean noCopy when !noCopy && component.equals("noCopy") -> "";
       case Boolean flag -> flag;
-      case Number zero when zero.doubleValue() == 0 && !COUNTS.contains(component) -> "";
+      case Number zero
+          when zero.doubleValue() == 0 && !ZERO_ALLOWED_COMPONENTS.contains(component) ->
+          "";
       case Number cpus when component.equals("nanoCpus") ->
           BigDecimal.valueOf(cpus.longValue(), 9).stripTrailingZeros();
-      case Number permissions when PERMISSIONS.contains(component) ->
+      case Number permissions when FILE_MODE_COMPONENTS.contains(component) ->
           ComposeValues.of("mode", permissions);
       case Number number -> number;
-      case String image when component.equals("image") -> ImageName.of(image).brief();
+      case String image when component.equals("image") -> ImageName.of(image).displayName();
       default -> ComposeValues.of(component, value);
     };
   }
 
-  /** Puts what says something. */
+  /** Stores the value at the path unless the value is empty. */
   private void put(String path, Object value) {
     boolean empty =
         value.equals("")
@@ -214,28 +237,31 @@ public final class ComposeService {
             || value instanceof List<?> list && list.isEmpty();
     if (!empty) {
       int dot = path.lastIndexOf('.');
-      (dot < 0 ? section : inner(path.substring(0, dot))).put(path.substring(dot + 1), value);
+      (dot < 0 ? section : getOrCreateMapping(path.substring(0, dot)))
+          .put(path.substring(dot + 1), value);
     }
   }
 
-  /** The mapping at a path, which is there from now on. */
+  /** Returns the mapping at the path, creating it if necessary. */
   @SuppressWarnings("unchecked")
-  private Map<String, Object> inner(String path) {
-    Map<String, Object> at = section;
+  private Map<String, Object> getOrCreateMapping(String path) {
+    Map<String, Object> current = section;
     for (String key : path.split("\\.")) {
-      at = (Map<String, Object>) at.computeIfAbsent(key, _ -> new LinkedHashMap<String, Object>());
+      current =
+          (Map<String, Object>)
+              current.computeIfAbsent(key, _ -> new LinkedHashMap<String, Object>());
     }
-    return at;
+    return current;
   }
 
-  private static Tree tree(Object value) {
+  private static Tree toTree(Object value) {
     return switch (value) {
       case Map<?, ?> map -> {
         Map<String, Tree> fields = new LinkedHashMap<>();
-        map.forEach((name, field) -> fields.put(name.toString(), tree(field)));
+        map.forEach((name, field) -> fields.put(name.toString(), toTree(field)));
         yield Tree.of(fields);
       }
-      case List<?> items -> Tree.of(items.stream().map(ComposeService::tree).toList());
+      case List<?> items -> Tree.of(items.stream().map(ComposeService::toTree).toList());
       case Boolean flag -> Tree.of(flag);
       case BigDecimal number -> Tree.number(number.toPlainString());
       case Number number -> Tree.number(number.toString());

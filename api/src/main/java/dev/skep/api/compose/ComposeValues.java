@@ -5,14 +5,14 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Set;
 
-/** The values of a service's spec as a Compose file writes them. */
+/** Formats the values of a service spec in Compose file syntax. */
 public final class ComposeValues {
-  /** Enough to tell two contents apart, and short enough to read. */
-  private static final int DIGEST_CHARACTERS = 12;
+  /** Length of an abbreviated digest, chosen to be readable while keeping collisions unlikely. */
+  private static final int SHORT_DIGEST_LENGTH = 12;
 
-  private static final Set<String> BYTES =
+  private static final Set<String> BYTE_COMPONENTS =
       Set.of("memoryBytes", "tmpfsSizeBytes", "shmBytes", "memorySwapBytes");
-  private static final Set<String> DURATIONS =
+  private static final Set<String> DURATION_COMPONENTS =
       Set.of(
           "delay",
           "monitor",
@@ -22,15 +22,15 @@ public final class ComposeValues {
           "startPeriod",
           "startInterval",
           "stopGracePeriod");
-  private static final Set<String> WORDS =
+  private static final Set<String> ENUM_COMPONENTS =
       Set.of("onFailure", "order", "condition", "type", "mode", "protocol", "pull");
 
   private ComposeValues() {}
 
   /**
-   * The text of a value.
+   * Formats a value in Compose file syntax.
    *
-   * @param component the name of the component of the model that has it
+   * @param component the name of the record component that holds the value
    */
   public static String of(String component, Object value) {
     if (value instanceof Number number) {
@@ -39,12 +39,12 @@ public final class ComposeValues {
     String text = value.toString();
     if (component.equals("digest")) {
       return digest(text);
-    } else if (DURATIONS.contains(component) && text.startsWith("PT")) {
+    } else if (DURATION_COMPONENTS.contains(component) && text.startsWith("PT")) {
       return duration(Duration.parse(text));
-    } else if (WORDS.contains(component)) {
-      String word = text.toLowerCase(Locale.ROOT);
-      // Of all words only the conditions of dependencies have no hyphens.
-      return word.startsWith("service_") ? word : word.replace('_', '-');
+    } else if (ENUM_COMPONENTS.contains(component)) {
+      String lowercase = text.toLowerCase(Locale.ROOT);
+      // Dependency conditions keep their underscores. All other enum values use hyphens.
+      return lowercase.startsWith("service_") ? lowercase : lowercase.replace('_', '-');
     }
     return text;
   }
@@ -52,7 +52,7 @@ public final class ComposeValues {
   private static String of(String component, Number number) {
     if (component.equals("nanoCpus")) {
       return BigDecimal.valueOf(number.longValue(), 9).stripTrailingZeros().toPlainString();
-    } else if (BYTES.contains(component)) {
+    } else if (BYTE_COMPONENTS.contains(component)) {
       return bytes(number.longValue());
     } else if (component.equals("mode")) {
       return "0" + Long.toOctalString(number.longValue());
@@ -61,10 +61,11 @@ public final class ComposeValues {
   }
 
   /**
-   * A digest for people, for example {@code digest 0a1b2c3d4e5f}; tells nothing about the content.
+   * Abbreviates a digest for display, for example {@code digest 0a1b2c3d4e5f}. The result does not
+   * reveal the content.
    */
   public static String digest(String digest) {
-    return "digest " + digest.substring(0, Math.min(DIGEST_CHARACTERS, digest.length()));
+    return "digest " + digest.substring(0, Math.min(SHORT_DIGEST_LENGTH, digest.length()));
   }
 
   private static String bytes(long bytes) {
@@ -83,12 +84,12 @@ public final class ComposeValues {
       return "0s";
     }
     StringBuilder text = new StringBuilder(duration.isNegative() ? "-" : "");
-    Duration rest = duration.abs();
-    append(text, rest.toHours(), "h");
-    append(text, rest.toMinutesPart(), "m");
-    append(text, rest.toSecondsPart(), "s");
-    append(text, rest.toMillisPart(), "ms");
-    append(text, rest.toNanosPart() % 1_000_000, "ns");
+    Duration magnitude = duration.abs();
+    append(text, magnitude.toHours(), "h");
+    append(text, magnitude.toMinutesPart(), "m");
+    append(text, magnitude.toSecondsPart(), "s");
+    append(text, magnitude.toMillisPart(), "ms");
+    append(text, magnitude.toNanosPart() % 1_000_000, "ns");
     return text.toString();
   }
 

@@ -1,6 +1,6 @@
 /**
- * Services in the words of a Compose file: for people who read them, for policies, and for files
- * that are written from services.
+ * Represents services in Compose file syntax. This representation is used for display, for policy
+ * evaluation, and for exporting services to files.
  */
 @NullMarked
 package dev.skep.api.compose;

@@ -9,14 +9,17 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The options of the engine's own log drivers, as Docker Engine 20.10 to 28 check them when they
- * make a container. What depends on an engine's own defaults, such as which options need each
- * other, is left to it.
+ * Validates options of the built-in log drivers in the same way as Docker Engine 20.10 to 28 does
+ * when it creates a container. Checks that depend on an engine's configured defaults, such as
+ * dependencies between options, are left to the engine.
  */
 public final class LogOptions {
   private static final String NONE = "none";
 
-  /** Of every driver: how its lines reach it, and the copy that {@code docker logs} reads. */
+  /**
+   * Log options that all log drivers support. They configure the delivery mode and the local cache
+   * that {@code docker logs} reads.
+   */
   private static final List<String> COMMON =
       List.of(
           "mode",
@@ -27,7 +30,7 @@ public final class LogOptions {
           "cache-compress");
 
   private static final List<String> ROTATION = List.of("max-size", "max-file", "compress");
-  private static final List<String> FACTS =
+  private static final List<String> ATTRIBUTES =
       List.of("labels", "labels-regex", "env", "env-regex", "tag");
   private static final List<String> SYSLOG =
       List.of(
@@ -46,18 +49,22 @@ public final class LogOptions {
           "gelf-tcp-max-reconnect",
           "gelf-tcp-reconnect-delay");
 
-  /** Options by driver, for those that have no others in any of the engine's versions. */
-  private static final Map<String, List<String>> BY_DRIVER =
+  /**
+   * Supported options by driver. Only drivers whose options are fully known for all engine versions
+   * are listed.
+   */
+  private static final Map<String, List<String>> OPTIONS_BY_DRIVER =
       Map.of(
-          "json-file", together(COMMON, ROTATION, FACTS),
-          "local", together(COMMON, ROTATION),
-          "journald", together(COMMON, FACTS),
-          "syslog", together(COMMON, FACTS, SYSLOG),
-          "gelf", together(COMMON, FACTS, GELF));
+          "json-file", concat(COMMON, ROTATION, ATTRIBUTES),
+          "local", concat(COMMON, ROTATION),
+          "journald", concat(COMMON, ATTRIBUTES),
+          "syslog", concat(COMMON, ATTRIBUTES, SYSLOG),
+          "gelf", concat(COMMON, ATTRIBUTES, GELF));
 
-  private static final List<String> ALL = together(COMMON, ROTATION, FACTS, SYSLOG, GELF);
+  private static final List<String> ALL_OPTIONS =
+      concat(COMMON, ROTATION, ATTRIBUTES, SYSLOG, GELF);
 
-  /** The engine's own on Linux, and the usual name of a widespread plugin. */
+  /** The built-in log drivers on Linux, plus the usual name of the popular Loki plugin. */
   private static final List<String> DRIVERS =
       List.of(
           NONE,
@@ -77,9 +84,9 @@ public final class LogOptions {
           "(?:[0-9]+(?:\\.[0-9]*)?|\\.[0-9]+) ?(?:[kmgtp]i?)?b?", Pattern.CASE_INSENSITIVE);
   private static final Pattern ZERO = Pattern.compile("0+(?:\\.0+)?[^0-9]*");
   private static final Pattern COUNT = Pattern.compile("\\+?[0-9]{1,18}");
-  private static final Pattern FLAG =
+  private static final Pattern BOOLEAN_PATTERN =
       Pattern.compile("1|t|T|TRUE|true|True|0|f|F|FALSE|false|False");
-  private static final Pattern NO = Pattern.compile("0|f|F|FALSE|false|False");
+  private static final Pattern FALSE_PATTERN = Pattern.compile("0|f|F|FALSE|false|False");
   private static final Pattern FACILITY =
       Pattern.compile(
           "kern|user|mail|daemon|auth|syslog|lpr|news|uucp|cron|authpriv|ftp|local[0-7]"
@@ -90,112 +97,122 @@ public final class LogOptions {
   private LogOptions() {}
 
   /**
-   * Why the name of a log driver is taken for a misspelling, with the way out; empty when it is a
-   * known one or may be a plugin's.
+   * Returns an error message with a suggestion if a log driver name looks misspelled. Returns empty
+   * if the driver is known or could be a plugin.
    */
-  public static Optional<String> driver(String name) {
+  public static Optional<String> validateDriver(String name) {
     if (name.isEmpty() || DRIVERS.contains(name) || name.contains(":") || name.contains("/")) {
       return Optional.empty();
     }
-    return Spelling.closest(name, DRIVERS)
+    return SpellingSuggester.findClosest(name, DRIVERS)
         .map(known ->
-            "the log driver '%s' is unknown; did you mean '%s'? For a plugin write '%s:latest'"
+            ("unknown log driver '%s'; did you mean '%s'? To use a plugin, specify '%s:latest'")
                 .formatted(name, known, name));
   }
 
   /**
-   * Why an engine would refuse an option, with the way out; empty when it would not, or when only
-   * the engine can tell.
+   * Validates a log option. Returns an error message with a suggested fix, or empty if the option
+   * is valid or only the engine can check it.
    *
-   * @param driver its name; empty is the engine's default, whichever that is
+   * @param driverName the log driver name, or an empty string for the engine's default driver
    */
-  public static Optional<String> problem(String driver, String name, String value) {
-    if (driver.equals(NONE)) {
+  public static Optional<String> validateOption(String driverName, String name, String value) {
+    if (driverName.equals(NONE)) {
       return Optional.empty();
     }
-    Collection<String> known = BY_DRIVER.get(driver);
+    Collection<String> known = OPTIONS_BY_DRIVER.get(driverName);
     if (known == null) {
-      // Whose options are not known here: but none spells them with underscores.
-      String spelt = name.replace('_', '-');
-      return !spelt.equals(name) && ALL.contains(spelt)
-          ? Optional.of(unknown(driver, name, ALL))
+      // This driver's options are unknown, but no driver spells the standard options with
+      // underscores.
+      String hyphenated = name.replace('_', '-');
+      return !hyphenated.equals(name) && ALL_OPTIONS.contains(hyphenated)
+          ? Optional.of(unknownOptionMessage(driverName, name, ALL_OPTIONS))
           : Optional.empty();
     }
     return known.contains(name)
-        ? wanted(driver, name, value)
-            .map(wanted -> "the log option '" + name + "' is " + wanted + ", not '" + value + "'")
-        : Optional.of(unknown(driver, name, known));
+        ? expectedValue(driverName, name, value)
+            .map(expectedValue ->
+                "log option '" + name + "' must be " + expectedValue + ", not '" + value + "'")
+        : Optional.of(unknownOptionMessage(driverName, name, known));
   }
 
   /**
-   * What hardly works together, with the way out; empty when all does. An engine may have defaults
-   * of its own that make it work.
+   * Returns a warning with a suggested fix if a combination of options is likely to fail, or empty
+   * otherwise. This is not an error because the engine's configured defaults may make the
+   * combination work.
    */
-  public static Optional<String> doubt(String driver, Map<String, String> options) {
-    boolean compresses = !NO.matcher(options.getOrDefault("compress", "true")).matches();
-    return driver.equals("local") && options.getOrDefault("max-file", "").equals("1") && compresses
+  public static Optional<String> findWarning(String driverName, Map<String, String> options) {
+    boolean compresses = !FALSE_PATTERN.matcher(options.getOrDefault("compress", "true")).matches();
+    return driverName.equals("local")
+            && options.getOrDefault("max-file", "").equals("1")
+            && compresses
         ? Optional.of(
-            "the log driver local compresses the files that it has closed and does not start with a"
-                + " single one; add compress: \"false\", or allow 2 files")
+            "the local log driver compresses rotated files and fails to start when max-file is 1;"
+                + " add compress: \"false\" or set max-file to at least 2")
         : Optional.empty();
   }
 
-  private static String unknown(String driver, String name, Collection<String> known) {
-    String suggestion = Spelling.suggestion(name, known);
-    return (driver.isEmpty() ? "log drivers have" : "the log driver " + driver + " has")
+  private static String unknownOptionMessage(
+      String driverName, String name, Collection<String> known) {
+    String suggestion = SpellingSuggester.suggestion(name, known);
+    return (driverName.isEmpty() ? "log drivers have" : "log driver " + driverName + " has")
         + " no option '"
         + name
         + "'"
-        + (suggestion.isEmpty() ? "; known are " + String.join(", ", known) : suggestion);
+        + (suggestion.isEmpty() ? "; supported options: " + String.join(", ", known) : suggestion);
   }
 
-  /** What belongs in the place of a value that is wrong. */
-  private static Optional<String> wanted(String driver, String name, String value) {
+  /**
+   * Returns a description of the expected value if the given value is invalid, or empty if it is
+   * valid.
+   */
+  private static Optional<String> expectedValue(String driverName, String name, String value) {
     return switch (name) {
       case "max-size" ->
-          unless(
+          expectUnless(
               SIZE.matcher(value).matches()
-                  && !(driver.equals("json-file") && ZERO.matcher(value).matches()),
+                  && !(driverName.equals("json-file") && ZERO.matcher(value).matches()),
               "a size such as 10m");
       case "max-buffer-size", "cache-max-size" ->
-          unless(SIZE.matcher(value).matches(), "a size such as 4m");
+          expectUnless(SIZE.matcher(value).matches(), "a size such as 4m");
       case "max-file", "cache-max-file" ->
-          unless(
+          expectUnless(
               COUNT.matcher(value).matches()
-                  && !(driver.equals("json-file") && ZERO.matcher(value).matches()),
+                  && !(driverName.equals("json-file") && ZERO.matcher(value).matches()),
               "a number of files such as 3");
       case "compress", "cache-disabled", "cache-compress" ->
-          unless(
-              FLAG.matcher(value).matches() || value.isEmpty() && name.startsWith("cache-"),
+          expectUnless(
+              BOOLEAN_PATTERN.matcher(value).matches()
+                  || value.isEmpty() && name.startsWith("cache-"),
               "true or false");
       case "mode" ->
-          unless(
+          expectUnless(
               Set.of("", "blocking", "non-blocking").contains(value), "blocking or non-blocking");
       case "syslog-facility" ->
-          unless(
+          expectUnless(
               value.isEmpty() || FACILITY.matcher(value).matches(),
               "a facility such as daemon or local0");
       case "syslog-format" ->
-          unless(
+          expectUnless(
               Set.of("", "rfc3164", "rfc5424", "rfc5424micro").contains(value),
               "rfc3164, rfc5424 or rfc5424micro");
       case "syslog-address" ->
-          unless(
+          expectUnless(
               value.isEmpty() || ADDRESS.matcher(value).matches(),
               "an address such as udp://logs.example:514");
       default -> Optional.empty();
     };
   }
 
-  private static Optional<String> unless(boolean good, String wanted) {
-    return good ? Optional.empty() : Optional.of(wanted);
+  private static Optional<String> expectUnless(boolean valid, String expectedValue) {
+    return valid ? Optional.empty() : Optional.of(expectedValue);
   }
 
   @SafeVarargs
-  private static List<String> together(List<String>... some) {
+  private static List<String> concat(List<String>... lists) {
     List<String> all = new ArrayList<>();
-    for (List<String> each : some) {
-      all.addAll(each);
+    for (List<String> list : lists) {
+      all.addAll(list);
     }
     return List.copyOf(all);
   }

@@ -7,23 +7,24 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A placeholder such as {@code {{.Task.Slot}}} in a task's environment, hostname or mounts, which
- * is filled in on the node that runs the task. The names are swarm's; of the template language only
- * plain fields, {@code index} and string literals are known.
+ * A template placeholder, such as {@code {{.Task.Slot}}}, in a task's environment, hostname, or
+ * mounts. It is expanded on the node that runs the task. The field names are the same as in Swarm.
+ * Only field references, {@code index}, and string literals from the Go template language are
+ * supported.
  *
- * @param start the offset of its opening braces
- * @param end the offset behind its closing braces
- * @param expression what is between them, without blanks around it
+ * @param start the offset of the opening braces
+ * @param end the offset just after the closing braces
+ * @param expression the expression between the braces, without surrounding whitespace
  */
 public record Placeholder(int start, int end, String expression) {
-  /** How a placeholder begins. */
+  /** The opening delimiter of a placeholder. */
   public static final String OPEN = "{{";
 
-  /** The problem of a placeholder without an end. */
-  public static final String UNCLOSED = "is without \"}}\"";
+  /** Error message suffix for a placeholder that is not closed. */
+  public static final String UNCLOSED = "has no closing \"}}\"";
 
-  /** The problem of a placeholder for a label that is not there. */
-  public static final String NO_SUCH_LABEL = "names a label that the service does not have";
+  /** Error message suffix for a placeholder that refers to a missing label. */
+  public static final String NO_SUCH_LABEL = "refers to a label that the service does not have";
 
   private static final List<String> FIELDS =
       List.of(
@@ -37,40 +38,46 @@ public record Placeholder(int start, int end, String expression) {
           ".Task.Name",
           ".Task.Slot");
 
-  /** The problem of a placeholder that is unknown, with those that are known. */
+  /** Error message suffix for an unsupported placeholder. It lists the supported placeholders. */
   public static final String UNKNOWN =
-      "is unknown; known are " + String.join(", ", FIELDS) + " and index .Service.Labels \"name\"";
+      "is not supported; supported placeholders are "
+          + String.join(", ", FIELDS)
+          + " and index .Service.Labels \"name\"";
 
   private static final String LABEL_FIELD = ".Service.Labels.";
   private static final Pattern LABEL_INDEX =
       Pattern.compile("index\\s+\\.Service\\.Labels\\s+[\"`]([^\"`]*)[\"`]");
   private static final Pattern LITERAL = Pattern.compile("[\"`]([^\"`]*)[\"`]");
 
-  /** What a placeholder stands for. */
-  public sealed interface Meaning {
-    /** A fact about the task, by its name in swarm, for example {@code .Task.Slot}. */
-    record Field(String name) implements Meaning {}
+  /** The parsed expression of a placeholder. */
+  public sealed interface Expression {
+    /**
+     * A reference to a task, service, or node field by its Swarm name, for example {@code
+     * .Task.Slot}.
+     */
+    record Field(String name) implements Expression {}
 
     /**
-     * A label of the task's service.
+     * A reference to a label of the task's service.
      *
-     * @param name of the label
-     * @param needed whether the service must have it; otherwise it is empty
+     * @param name the label key
+     * @param required whether the service must have the label; if false, a missing label expands to
+     *     an empty string
      */
-    record Label(String name, boolean needed) implements Meaning {}
+    record Label(String name, boolean required) implements Expression {}
 
-    /** The text itself. */
-    record Literal(String text) implements Meaning {}
+    /** A string literal. */
+    record Literal(String text) implements Expression {}
 
-    /** The placeholder is unknown. */
-    record Nothing() implements Meaning {}
+    /** An expression that is not supported. */
+    record Unsupported() implements Expression {}
   }
 
   /**
-   * The placeholder that opens at an offset; empty if it is never closed, or not before a brace or
-   * quote that stands alone. Each character is looked at once.
+   * Parses the placeholder that starts at the given offset, in a single pass. Returns empty if the
+   * placeholder is never closed, or if an unmatched brace or quote precedes its closing braces.
    */
-  public static Optional<Placeholder> at(String text, int open) {
+  public static Optional<Placeholder> parseAt(String text, int open) {
     int i = open + OPEN.length();
     while (i < text.length() && text.charAt(i) != '}') {
       char character = text.charAt(i);
@@ -88,62 +95,69 @@ public record Placeholder(int start, int end, String expression) {
         : Optional.empty();
   }
 
-  /** What the placeholder stands for. */
-  public Meaning meaning() {
+  /** Parses the placeholder's expression. */
+  public Expression parseExpression() {
     if (FIELDS.contains(expression)) {
-      return new Meaning.Field(expression);
+      return new Expression.Field(expression);
     }
     Matcher index = LABEL_INDEX.matcher(expression);
     if (index.matches()) {
-      return new Meaning.Label(index.group(1), false);
+      return new Expression.Label(index.group(1), false);
     }
     if (expression.startsWith(LABEL_FIELD)) {
-      return new Meaning.Label(expression.substring(LABEL_FIELD.length()), true);
+      return new Expression.Label(expression.substring(LABEL_FIELD.length()), true);
     }
     Matcher literal = LITERAL.matcher(expression);
-    return literal.matches() ? new Meaning.Literal(literal.group(1)) : new Meaning.Nothing();
+    return literal.matches()
+        ? new Expression.Literal(literal.group(1))
+        : new Expression.Unsupported();
   }
 
   /**
-   * Why the placeholders of a text cannot be filled in, with the way out; empty when they can.
+   * Validates all placeholders in a string. Returns an error message for the first one that cannot
+   * be expanded, or empty if all are valid.
    *
-   * @param hasLabel whether the service has a label of a name
+   * @param hasLabel tests whether the service has a label with the given key
    */
-  public static Optional<String> problem(String text, Predicate<String> hasLabel) {
+  public static Optional<String> validate(String text, Predicate<String> hasLabel) {
     int open = text.indexOf(OPEN);
     while (open >= 0) {
-      Optional<Placeholder> placeholder = at(text, open);
+      Optional<Placeholder> placeholder = parseAt(text, open);
       if (placeholder.isEmpty()) {
         return Optional.of("a \"{{\" " + UNCLOSED);
       }
-      String problem =
-          switch (placeholder.get().meaning()) {
-            case Meaning.Label(String name, boolean needed) when needed && !hasLabel.test(name) ->
+      String error =
+          switch (placeholder.get().parseExpression()) {
+            case Expression.Label(String name, boolean required)
+                when required && !hasLabel.test(name) ->
                 NO_SUCH_LABEL;
-            case Meaning.Nothing _ -> UNKNOWN;
-            case Meaning.Field _, Meaning.Label _, Meaning.Literal _ -> "";
+            case Expression.Unsupported _ -> UNKNOWN;
+            case Expression.Field _, Expression.Label _, Expression.Literal _ -> "";
           };
-      if (!problem.isEmpty()) {
+      if (!error.isEmpty()) {
         return Optional.of(
-            "the placeholder " + OPEN + placeholder.get().expression() + "}} " + problem);
+            "the placeholder " + OPEN + placeholder.get().expression() + "}} " + error);
       }
       open = text.indexOf(OPEN, placeholder.get().end());
     }
     return Optional.empty();
   }
 
-  /** A text with something else in the place of every placeholder, to see what is around them. */
-  public static String replaceAll(String text, String by) {
+  /**
+   * Replaces every placeholder in a string with a fixed value, so that the surrounding characters
+   * can be validated.
+   */
+  public static String replaceAll(String text, String replacement) {
     StringBuilder replaced = new StringBuilder();
-    int done = 0;
-    for (int open = text.indexOf(OPEN); open >= 0; open = text.indexOf(OPEN, done)) {
-      Optional<Placeholder> placeholder = at(text, open);
+    int position = 0;
+    for (int open = text.indexOf(OPEN); open >= 0; open = text.indexOf(OPEN, position)) {
+      Optional<Placeholder> placeholder = parseAt(text, open);
       if (placeholder.isEmpty()) {
         break;
       }
-      replaced.append(text, done, open).append(by);
-      done = placeholder.get().end();
+      replaced.append(text, position, open).append(replacement);
+      position = placeholder.get().end();
     }
-    return replaced.append(text, done, text.length()).toString();
+    return replaced.append(text, position, text.length()).toString();
   }
 }

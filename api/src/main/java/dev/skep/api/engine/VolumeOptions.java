@@ -5,49 +5,59 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The options of the engine's own volume driver, {@code local}, as Docker Engine 20.10 to 28 checks
- * them when it makes a volume. Those of other drivers are the drivers' own.
+ * Validates options of the built-in {@code local} volume driver in the same way as Docker Engine
+ * 20.10 to 28 does when it creates a volume. Options of other drivers are not validated.
  */
 public final class VolumeOptions {
-  /** The driver that is meant where none is named. */
+  /** Name of the default volume driver. */
   public static final String LOCAL = "local";
 
   private static final String TYPE = "type";
   private static final String DEVICE = "device";
   private static final String MOUNT_OPTIONS = "o";
-  private static final List<String> KNOWN = List.of(TYPE, DEVICE, MOUNT_OPTIONS, "size");
+  private static final List<String> SUPPORTED_OPTIONS =
+      List.of(TYPE, DEVICE, MOUNT_OPTIONS, "size");
 
   private VolumeOptions() {}
 
-  /** Why the driver has no option of a name, with the way out; empty when it has. */
-  public static Optional<String> problem(String driver, String name) {
-    if (!isLocal(driver) || KNOWN.contains(name)) {
+  /**
+   * Validates an option name. Returns an error message with a suggestion, or empty if the driver
+   * supports the option.
+   */
+  public static Optional<String> validateOptionName(String driver, String name) {
+    if (!isLocal(driver) || SUPPORTED_OPTIONS.contains(name)) {
       return Optional.empty();
     }
-    String suggestion = Spelling.suggestion(name, KNOWN);
+    String suggestion = SpellingSuggester.suggestion(name, SUPPORTED_OPTIONS);
     return Optional.of(
-        "the volume driver local has no option '"
+        "the local volume driver has no option '"
             + name
             + "'"
-            + (suggestion.isEmpty() ? "; known are " + String.join(", ", KNOWN) : suggestion));
+            + (suggestion.isEmpty()
+                ? "; supported options: " + String.join(", ", SUPPORTED_OPTIONS)
+                : suggestion));
   }
 
-  /** Which option is missing beside these, with the way out; empty when none is. */
-  public static Optional<String> missing(String driver, Map<String, String> options) {
-    return isLocal(driver) && KNOWN.containsAll(options.keySet())
-        ? missing(options)
+  /**
+   * Checks that no required volume driver option is missing, since some options depend on others.
+   * Returns an error message with an example, or empty if nothing is missing.
+   */
+  public static Optional<String> checkRequiredOptions(String driver, Map<String, String> options) {
+    return isLocal(driver) && SUPPORTED_OPTIONS.containsAll(options.keySet())
+        ? checkRequiredOptions(options)
         : Optional.empty();
   }
 
-  private static Optional<String> missing(Map<String, String> options) {
-    boolean mounts = has(options, TYPE) || has(options, DEVICE) || has(options, MOUNT_OPTIONS);
-    for (String needed : List.of(TYPE, DEVICE)) {
-      if (mounts && !has(options, needed)) {
+  private static Optional<String> checkRequiredOptions(Map<String, String> options) {
+    boolean hasMountOptions =
+        has(options, TYPE) || has(options, DEVICE) || has(options, MOUNT_OPTIONS);
+    for (String required : List.of(TYPE, DEVICE)) {
+      if (hasMountOptions && !has(options, required)) {
         return Optional.of(
-            "the volume driver local needs the option '"
-                + needed
-                + "' here, for example {type: tmpfs, device: tmpfs, o: size=64m} or {type: none,"
-                + " device: /srv/data, o: bind}");
+            "the local volume driver also requires the option '"
+                + required
+                + "', for example {type: tmpfs, device: tmpfs, o: size=64m} or {type: none, device:"
+                + " /srv/data, o: bind}");
       }
     }
     return Optional.empty();

@@ -1,6 +1,6 @@
 /**
- * What a service may ask of the engines of its nodes, and the words in which Docker and Compose
- * write it.
+ * Validation of the Docker Engine settings that a service can request, using the names and syntax
+ * of Docker and Compose.
  */
 @NullMarked
 package dev.skep.api.engine;

@@ -4,32 +4,35 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * To make a stack as its files say, or the cluster as a set of manifests says, in one transaction.
+ * A request to apply a stack's Compose files, or an apply set's manifests, in one transaction.
  *
- * @param files all manifests, at least one; of Compose files of one stack later ones change earlier
- *     ones
- * @param directory absolute, on the client: where relative paths in the files of a stack start
- * @param stack of a set: the name of the stack that the named Compose files make up; empty for the
- *     name of the first one's folder
- * @param environment the variables that the manifests refer to and that are set; nothing else of
- *     the client's environment
+ * @param files the manifests, at least one; among the Compose files of one stack, later files
+ *     override earlier ones
+ * @param directory the absolute client directory against which relative paths in a stack's files
+ *     are resolved
+ * @param stack for an apply set, the name of the stack formed by the explicitly named Compose
+ *     files; empty to use the name of the first file's directory
+ * @param environment the variables that the manifests refer to and that are set on the client; no
+ *     other client variables are sent
  * @param referenced the files that the manifests refer to
- * @param dryRun whether only to say what would change
- * @param prune of a set: whether what it brought before and the manifests no longer have goes
- * @param noPrune of a stack: whether what the files no longer have stays, and stays the stack's
- * @param strict of a stack: whether the files are read as the docker CLI reads them
- * @param profiles whose services to take besides those without a profile; {@code *} is all
- * @param resolveImage when registries are asked for the content of tags: {@code always}, which is
- *     also meant by an empty text, {@code changed} for services that are new or have another tag,
- *     or {@code never}
- * @param logins at registries, which the services keep whose images are there
+ * @param dryRun whether to report the changes without applying them
+ * @param prune for an apply set, whether to delete objects that it owns and that are no longer in
+ *     the manifests
+ * @param noPrune for a stack, whether objects that are no longer in the files are kept as part of
+ *     the stack
+ * @param strict for a stack, whether to parse the files exactly as the docker CLI does
+ * @param profiles the profiles to enable in addition to services without a profile; {@code *}
+ *     enables all profiles
+ * @param resolveImage when to resolve image tags to digests: {@code always} (the default if empty),
+ *     {@code changed} (only for new services and changed tags), or {@code never}
+ * @param logins registry credentials; each service stores the credentials for its image's registry
  */
 public record ApplyRequest(
     List<File> files,
     String directory,
     String stack,
     Map<String, String> environment,
-    List<Referenced> referenced,
+    List<ReferencedFile> referenced,
     boolean dryRun,
     boolean prune,
     boolean noPrune,
@@ -38,50 +41,54 @@ public record ApplyRequest(
     String resolveImage,
     List<RegistryView.Login> logins) {
   public ApplyRequest {
-    files = Wire.list(files);
-    directory = Wire.text(directory);
-    stack = Wire.text(stack);
-    environment = Wire.map(environment);
-    referenced = Wire.list(referenced);
-    profiles = Wire.list(profiles);
-    resolveImage = Wire.text(resolveImage);
-    logins = Wire.list(logins);
+    files = WireDefaults.list(files);
+    directory = WireDefaults.string(directory);
+    stack = WireDefaults.string(stack);
+    environment = WireDefaults.map(environment);
+    referenced = WireDefaults.list(referenced);
+    profiles = WireDefaults.list(profiles);
+    resolveImage = WireDefaults.string(resolveImage);
+    logins = WireDefaults.list(logins);
   }
 
   /**
-   * A manifest.
+   * A manifest file.
    *
-   * @param name as the user named it or the folder in which it was found, {@code -} for standard
-   *     input; problems carry it
-   * @param text the content
-   * @param path of a set: absolute, on the client; relative paths in the manifest start in its
-   *     folder
-   * @param named of a set: whether the user named the file itself; Compose files that are named are
-   *     one stack, those that are found in folders are one stack each
+   * @param name the file name used in error messages, based on the file or directory that the user
+   *     specified; {@code -} for standard input
+   * @param text the file content
+   * @param path for an apply set, the absolute path on the client; relative paths in the manifest
+   *     are resolved against its directory
+   * @param named for an apply set, whether the user specified this file explicitly. Explicitly
+   *     specified Compose files are merged into one stack, while each Compose file found in a
+   *     directory is a separate stack.
    */
   public record File(String name, String text, String path, boolean named) {
     public File {
-      name = Wire.text(name);
-      text = Wire.text(text);
-      path = Wire.text(path);
+      name = WireDefaults.string(name);
+      text = WireDefaults.string(text);
+      path = WireDefaults.string(path);
     }
   }
 
   /**
-   * A file that a manifest refers to, for example the content of a secret.
+   * A file that a manifest refers to, such as the content of a secret.
    *
-   * @param path absolute, on the client
-   * @param content base64 (RFC 4648)
+   * @param path the absolute path on the client
+   * @param content the file content, encoded in base64 (RFC 4648)
    */
-  public record Referenced(String path, String content) {
-    /** Never tells the content. */
+  public record ReferencedFile(String path, String content) {
+    /** Returns a string representation that omits the file content, which may be secret. */
     @Override
     public String toString() {
-      return "Referenced[" + path + "]";
+      return "ReferencedFile[" + path + "]";
     }
   }
 
-  /** Never tells the values of variables. */
+  /**
+   * Returns a string representation that omits the values of environment variables, which may be
+   * secret.
+   */
   @Override
   public String toString() {
     return "ApplyRequest[" + files.stream().map(File::name).toList() + "]";

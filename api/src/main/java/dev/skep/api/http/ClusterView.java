@@ -6,19 +6,19 @@ import java.util.Map;
 /**
  * The cluster's settings.
  *
- * @param id of the cluster
- * @param name always {@code default}
- * @param labels of the cluster
- * @param heartbeatPeriod how often an agent reports that it is alive, for example {@code 1s}
- * @param missedHeartbeats after how many missed ones a node counts as down
- * @param taskHistoryLimit tasks kept per slot; negative keeps all
- * @param addressPool CIDR from which networks get their subnets
- * @param subnetSize prefix length of such a subnet
- * @param dataPathPort UDP port of the containers' traffic between nodes
- * @param certificateExpiry validity of node certificates, for example {@code 2160h}
- * @param version of the last write of the settings
- * @param createdAt when the cluster was made
- * @param updatedAt commit time of the last write
+ * @param id the cluster ID
+ * @param name the cluster name, which is always {@code default}
+ * @param labels the cluster's labels
+ * @param heartbeatPeriod the interval between agent heartbeats, for example {@code 1s}
+ * @param missedHeartbeats the number of missed heartbeats after which a node is marked down
+ * @param taskHistoryLimit the number of tasks retained per slot; a negative value retains all tasks
+ * @param addressPool the CIDR block from which network subnets are allocated
+ * @param subnetSize the prefix length of allocated subnets
+ * @param dataPathPort the UDP port for container traffic between nodes
+ * @param certificateExpiry the validity period of node certificates, for example {@code 2160h}
+ * @param version the revision at which the settings were last written
+ * @param createdAt the time at which the cluster was created
+ * @param updatedAt the commit time of the last update
  */
 public record ClusterView(
     String id,
@@ -35,6 +35,6 @@ public record ClusterView(
     Instant createdAt,
     Instant updatedAt) {
   public ClusterView {
-    labels = Wire.map(labels);
+    labels = WireDefaults.map(labels);
   }
 }

@@ -4,25 +4,29 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a daemon stands; answered by every node.
+ * The status of a daemon. Every node serves this information.
  *
- * @param version of the daemon
- * @param state {@code inactive}, {@code pending}, {@code loading}, {@code active} or {@code error}:
- *     the node's membership; a manager is {@code loading} until it knows the cluster's state
- * @param nodeId this node's id; empty outside a cluster
- * @param clusterId empty outside a cluster
- * @param role {@code worker} or {@code manager}; empty outside a cluster
- * @param address what this node advertises; empty outside a cluster
- * @param controlAvailable whether this node serves the cluster's state: a running manager
- * @param leader whether it leads the managers
- * @param error why the last attempt to be a member failed; empty when nothing is wrong
- * @param managers managers that this node knows of
- * @param host what the host has
- * @param engineError why there is no container engine; empty when there is one
- * @param cluster the cluster in numbers; null on nodes that do not serve its state
- * @param settings the cluster's settings; null on nodes that do not serve its state
- * @param raft how managers watch each other; null on nodes that do not serve the cluster's state
- * @param troubles of managers, this one and those that it hears from; empty on workers
+ * @param version the daemon version
+ * @param state the node's membership state: {@code inactive}, {@code pending}, {@code loading},
+ *     {@code active}, or {@code error}; a manager is {@code loading} until it has loaded the
+ *     cluster state
+ * @param nodeId this node's ID, or empty if it is not in a cluster
+ * @param clusterId the cluster ID, or empty if this node is not in a cluster
+ * @param role {@code worker} or {@code manager}, or empty if this node is not in a cluster
+ * @param address this node's advertised address, or empty if it is not in a cluster
+ * @param controlAvailable whether this node is a running manager that serves the cluster state
+ * @param leader whether this node is the leader
+ * @param error the error from the last attempt to join or rejoin the cluster, or empty if there was
+ *     none
+ * @param managers the managers known to this node
+ * @param host the host's resources and software versions
+ * @param engineError the reason why the container engine is unavailable, or empty if it is
+ *     available
+ * @param cluster cluster statistics, or null if this node does not serve the cluster state
+ * @param settings the cluster's settings, or null if this node does not serve the cluster state
+ * @param raft the Raft timing settings, or null if this node does not serve the cluster state
+ * @param alarms the alarms raised by this manager and by the managers that it is in contact with;
+ *     empty on workers
  */
 public record DaemonInfo(
     String version,
@@ -37,42 +41,43 @@ public record DaemonInfo(
     List<Manager> managers,
     HostView host,
     String engineError,
-    @Nullable ClusterNumbers cluster,
+    @Nullable ClusterStats cluster,
     @Nullable ClusterView settings,
     @Nullable Raft raft,
-    List<Trouble> troubles) {
+    List<Alarm> alarms) {
   public DaemonInfo {
-    managers = Wire.list(managers);
-    troubles = Wire.list(troubles);
+    managers = WireDefaults.list(managers);
+    alarms = WireDefaults.list(alarms);
   }
 
   /**
-   * What keeps a manager from its work until somebody does something about it.
+   * A condition that prevents a manager from working and requires operator action.
    *
-   * @param nodeId of the manager
-   * @param hostname of the manager
-   * @param message what is wrong, where, and the way out
+   * @param nodeId the manager's node ID
+   * @param hostname the manager's hostname
+   * @param message a description of the problem and how to fix it
    */
-  public record Trouble(String nodeId, String hostname, String message) {}
+  public record Alarm(String nodeId, String hostname, String message) {}
 
-  /** A manager and where its API is. */
+  /** A manager's node ID and API address. */
   public record Manager(String nodeId, String address) {}
 
   /**
-   * How managers watch each other.
+   * Raft timing settings.
    *
-   * @param heartbeatInterval how often the leader tells the others that it is there, for example
-   *     {@code 0.15s}
-   * @param electionTimeout after how much silence they begin to elect another one
+   * @param heartbeatInterval the interval between the leader's heartbeats, for example {@code
+   *     0.15s}
+   * @param electionTimeout how long followers wait without a heartbeat before they start an
+   *     election
    */
   public record Raft(String heartbeatInterval, String electionTimeout) {}
 
   /**
-   * The cluster in numbers.
+   * Cluster statistics, including object counts.
    *
-   * @param revision commits so far, as seen by this manager
-   * @param term of the leader that wrote last
+   * @param revision the latest revision applied on this manager
+   * @param term the term of the leader that wrote the latest revision
    */
-  public record ClusterNumbers(
+  public record ClusterStats(
       long revision, long term, int nodes, int managers, int stacks, int services, int tasks) {}
 }

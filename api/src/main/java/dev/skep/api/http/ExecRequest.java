@@ -3,14 +3,14 @@ package dev.skep.api.http;
 import java.util.List;
 
 /**
- * A command to run in the container of a task, beside what runs there.
+ * A request to run an additional command in a task's container.
  *
- * @param command the program and its arguments
- * @param input whether it gets what the client sends
- * @param terminal whether it has a terminal
- * @param user name or id, with or without a group; empty for that of the container
- * @param directory where it runs; empty for that of the container
- * @param environment further variables, {@code NAME=value}
+ * @param command the executable and its arguments
+ * @param input whether to attach the client's input to the command's standard input
+ * @param terminal whether to allocate a pseudo-terminal
+ * @param user the user name or ID, optionally with a group; empty to use the container's user
+ * @param directory the working directory; empty to use the container's working directory
+ * @param environment additional environment variables, as {@code NAME=value}
  */
 public record ExecRequest(
     List<String> command,
@@ -20,9 +20,9 @@ public record ExecRequest(
     String directory,
     List<String> environment) {
   public ExecRequest {
-    command = Wire.list(command);
-    user = Wire.text(user);
-    directory = Wire.text(directory);
-    environment = Wire.list(environment);
+    command = WireDefaults.list(command);
+    user = WireDefaults.string(user);
+    directory = WireDefaults.string(directory);
+    environment = WireDefaults.list(environment);
   }
 }

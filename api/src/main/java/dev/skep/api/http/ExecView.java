@@ -1,14 +1,14 @@
 package dev.skep.api.http;
 
 /**
- * A command in the container of a task, as it stands.
+ * The status of a command executed in a task's container.
  *
- * @param id names it
- * @param running whether it runs now; not before its connection was opened
- * @param exitCode of the command; 0 while it runs
+ * @param id the exec ID
+ * @param running whether the command is running; false until its connection has been opened
+ * @param exitCode the command's exit code, or 0 while it is running
  */
 public record ExecView(String id, boolean running, int exitCode) {
   public ExecView {
-    id = Wire.text(id);
+    id = WireDefaults.string(id);
   }
 }

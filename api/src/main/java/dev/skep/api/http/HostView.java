@@ -4,19 +4,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a host has, as its agent reports it.
+ * A host's resources and software versions, as reported by its agent.
  *
- * @param hostname as the engine or the kernel gives it
- * @param os for example {@code linux}
- * @param architecture for example {@code x86_64}
- * @param nanoCpus billionths of a CPU
- * @param memoryBytes main memory
- * @param genericResources named amounts
- * @param engineVersion of the container engine; empty when there is none
- * @param engineLabels labels of the engine's configuration
- * @param plugins {@code type/name}
- * @param runtime {@code docker}, or {@code simulated} where no containers run
- * @param skepVersion of the agent
+ * @param hostname the hostname reported by the engine or the kernel
+ * @param os the operating system, for example {@code linux}
+ * @param architecture the CPU architecture, for example {@code x86_64}
+ * @param nanoCpus the CPU capacity, in billionths of a CPU
+ * @param memoryBytes the total memory, in bytes
+ * @param genericResources the quantities of user-defined resources, by name
+ * @param engineVersion the container engine's version, or empty if there is no engine
+ * @param engineLabels the labels from the engine's configuration
+ * @param plugins the engine's plugins, as {@code type/name}
+ * @param runtime {@code docker}, or {@code simulated} if the node does not run real containers
+ * @param skepVersion the agent's version
  */
 public record HostView(
     String hostname,
@@ -30,12 +30,12 @@ public record HostView(
     List<String> plugins,
     String runtime,
     String skepVersion) {
-  /** The runtime that starts no containers. */
+  /** Name of the simulated runtime, which does not start real containers. */
   public static final String SIMULATED = "simulated";
 
   public HostView {
-    genericResources = Wire.map(genericResources);
-    engineLabels = Wire.map(engineLabels);
-    plugins = Wire.list(plugins);
+    genericResources = WireDefaults.map(genericResources);
+    engineLabels = WireDefaults.map(engineLabels);
+    plugins = WireDefaults.list(plugins);
   }
 }

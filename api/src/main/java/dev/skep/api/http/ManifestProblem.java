@@ -4,22 +4,23 @@ import dev.skep.api.intent.Problem;
 import java.util.Locale;
 
 /**
- * Something that a user should know about a manifest.
+ * An error or warning about a manifest.
  *
  * @param severity {@code error} or {@code warning}
- * @param file as the user named it; {@code -} for standard input, empty for none
- * @param line from 1; 0 when no place can be named
- * @param column from 1; 0 when no place can be named
- * @param message what is wrong and the way out
+ * @param file the file name as the user specified it, {@code -} for standard input, or empty if no
+ *     file applies
+ * @param line the 1-based line number, or 0 if the location is unknown
+ * @param column the 1-based column number, or 0 if the location is unknown
+ * @param message a description of the problem and how to fix it
  */
 public record ManifestProblem(String severity, String file, int line, int column, String message) {
   public ManifestProblem {
-    severity = Wire.text(severity);
-    file = Wire.text(file);
-    message = Wire.text(message);
+    severity = WireDefaults.string(severity);
+    file = WireDefaults.string(file);
+    message = WireDefaults.string(message);
   }
 
-  /** The problem as it is sent. */
+  /** Converts a problem to its API representation. */
   public static ManifestProblem of(Problem problem) {
     return new ManifestProblem(
         problem.severity().name().toLowerCase(Locale.ROOT),

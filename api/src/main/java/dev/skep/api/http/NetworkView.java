@@ -6,27 +6,27 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A network.
+ * The API representation of a network.
  *
- * @param id of the network
- * @param name of the network
- * @param driver for example {@code overlay}
- * @param attachable whether plain containers may join
- * @param internal whether it has no way out
- * @param ipv6 whether it carries IPv6
- * @param options of the driver
- * @param subnets that the user chose; empty where the system chooses
- * @param labels of the network
- * @param stack that it belongs to; empty if none
- * @param version of the last write of the spec
- * @param createdAt commit time of the first write
- * @param updatedAt commit time of the last write
- * @param vni the number by which VXLAN tells it from others; 0 while it has none
- * @param pools the addresses that it has; empty while it has none
- * @param used addresses that belong to somebody
- * @param capacity addresses that there are
- * @param balancers the address of each node's balancer, by the node's id
- * @param waitingOn why something of it is still missing; empty when nothing is
+ * @param id the network ID
+ * @param name the network name
+ * @param driver the network driver, for example {@code overlay}
+ * @param attachable whether standalone containers can attach to the network
+ * @param internal whether external access is disabled
+ * @param ipv6 whether IPv6 is enabled
+ * @param options the driver options
+ * @param subnets the user-specified subnets, or empty if the subnet is allocated automatically
+ * @param labels the network's labels
+ * @param stack the stack that the network belongs to, or empty if none
+ * @param version the revision at which the spec was last written
+ * @param createdAt the commit time of the network's creation
+ * @param updatedAt the commit time of the last update
+ * @param vni the VXLAN network identifier, or 0 if not yet allocated
+ * @param pools the address pools, or empty if not yet allocated
+ * @param used the number of allocated addresses
+ * @param capacity the total number of allocatable addresses
+ * @param loadBalancers the address of each node's load balancer, by node ID
+ * @param waitingOn the reason why allocation is incomplete, or empty if it is complete
  */
 public record NetworkView(
     String id,
@@ -46,46 +46,46 @@ public record NetworkView(
     List<Pool> pools,
     int used,
     long capacity,
-    Map<String, String> balancers,
+    Map<String, String> loadBalancers,
     String waitingOn) {
   public NetworkView {
-    options = Wire.map(options);
-    subnets = Wire.list(subnets);
-    labels = Wire.map(labels);
-    pools = Wire.list(pools);
-    balancers = Wire.map(balancers);
-    waitingOn = Wire.text(waitingOn);
+    options = WireDefaults.map(options);
+    subnets = WireDefaults.list(subnets);
+    labels = WireDefaults.map(labels);
+    pools = WireDefaults.list(pools);
+    loadBalancers = WireDefaults.map(loadBalancers);
+    waitingOn = WireDefaults.string(waitingOn);
   }
 
   /**
-   * A block of addresses.
+   * An address pool of a network.
    *
-   * @param subnet the block
-   * @param gateway the way out, the same address on every node
-   * @param range the part from which addresses are given away; empty when it is the whole block
+   * @param subnet the subnet in CIDR notation
+   * @param gateway the gateway address, which is the same on every node
+   * @param range the range from which addresses are allocated, or empty for the entire subnet
    */
   public record Pool(String subnet, String gateway, String range) {
     public Pool {
-      range = Wire.text(range);
+      range = WireDefaults.string(range);
     }
   }
 
   /**
-   * A network to be made.
+   * A request to create a network.
    *
-   * @param name of the network
-   * @param driver empty is {@code overlay}
-   * @param attachable whether plain containers may join
-   * @param internal whether it has no way out
-   * @param ipv6 whether it carries IPv6
-   * @param options of the driver
-   * @param subnets CIDRs; empty lets the system choose
-   * @param gateways at most one in each subnet
-   * @param ranges CIDRs, at most one in each subnet, from which addresses are given away
-   * @param labels of the network
+   * @param name the network name
+   * @param driver the network driver; empty means {@code overlay}
+   * @param attachable whether standalone containers can attach to the network
+   * @param internal whether external access is disabled
+   * @param ipv6 whether IPv6 is enabled
+   * @param options the driver options
+   * @param subnets the subnets in CIDR notation, or empty to allocate one automatically
+   * @param gateways the gateway addresses, at most one per subnet
+   * @param ranges the CIDR ranges from which addresses are allocated, at most one per subnet
+   * @param labels the network's labels
    */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
-  public record New(
+  public record CreateRequest(
       String name,
       String driver,
       boolean attachable,
@@ -96,14 +96,14 @@ public record NetworkView(
       List<String> gateways,
       List<String> ranges,
       Map<String, String> labels) {
-    public New {
-      name = Wire.text(name);
-      driver = Wire.text(driver);
-      options = Wire.map(options);
-      subnets = Wire.list(subnets);
-      gateways = Wire.list(gateways);
-      ranges = Wire.list(ranges);
-      labels = Wire.map(labels);
+    public CreateRequest {
+      name = WireDefaults.string(name);
+      driver = WireDefaults.string(driver);
+      options = WireDefaults.map(options);
+      subnets = WireDefaults.list(subnets);
+      gateways = WireDefaults.list(gateways);
+      ranges = WireDefaults.list(ranges);
+      labels = WireDefaults.map(labels);
     }
   }
 }

@@ -6,23 +6,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node.
+ * The API representation of a node.
  *
- * @param id of the node
- * @param hostname of the host
- * @param self whether it is the node that answered
+ * @param id the node ID
+ * @param hostname the node's hostname
+ * @param self whether this is the node that handled the request
  * @param role {@code worker} or {@code manager}
- * @param availability {@code active}, {@code pause} or {@code drain}
- * @param state {@code unknown}, {@code down}, {@code ready} or {@code disconnected}
- * @param message why it is in that state; empty when there is nothing to say
- * @param address from which its session comes
- * @param manager null for workers
- * @param labels that constraints read
- * @param host what it has
- * @param tasks that are assigned to it and wanted
- * @param version of the last write of the spec
- * @param createdAt when it joined
- * @param updatedAt commit time of the last write of the spec
+ * @param availability {@code active}, {@code pause}, or {@code drain}
+ * @param state {@code unknown}, {@code down}, {@code ready}, or {@code disconnected}
+ * @param message the reason for the state, or empty if there is none
+ * @param address the source address of the node's session
+ * @param manager the manager status, or null for a worker
+ * @param labels the node labels, which placement constraints can match
+ * @param host the host's resources and software versions
+ * @param tasks the number of tasks that are assigned to the node and are not being shut down
+ * @param version the revision at which the spec was last written
+ * @param createdAt the time at which the node joined
+ * @param updatedAt the commit time of the last spec update
  */
 public record NodeView(
     String id,
@@ -41,37 +41,37 @@ public record NodeView(
     Instant createdAt,
     Instant updatedAt) {
   public NodeView {
-    labels = Wire.map(labels);
+    labels = WireDefaults.map(labels);
   }
 
   /**
-   * What a manager is to the others.
+   * The Raft status of a manager.
    *
-   * @param leader whether it leads
-   * @param reachability whether the leader's log reaches it: {@code reachable}, {@code unreachable}
-   *     or {@code unknown}
-   * @param address {@code host:port} of its API
-   * @param trouble what keeps it from its work until somebody does something about it; empty if
-   *     nothing is known
+   * @param leader whether the manager is the leader
+   * @param reachability whether the leader can replicate its Raft log to the manager: {@code
+   *     reachable}, {@code unreachable}, or {@code unknown}
+   * @param address the {@code host:port} address of the manager's API
+   * @param alarm a condition that prevents the manager from working and requires operator action,
+   *     or empty if none is known
    */
-  public record ManagerStatus(
-      boolean leader, String reachability, String address, String trouble) {}
+  public record ManagerStatus(boolean leader, String reachability, String address, String alarm) {}
 
   /**
-   * A node with what only its inspection tells.
+   * A node with the additional details returned by inspect.
    *
-   * @param node in short
-   * @param trustRoot PEM of the root that signed its certificate
+   * @param node the node summary
+   * @param trustRoot the PEM-encoded root certificate that signed the node's certificate
    */
   public record Detail(NodeView node, String trustRoot) {}
 
   /**
-   * A change of a node.
+   * A partial update of a node.
    *
-   * @param role {@code manager} or {@code worker}; null leaves it
-   * @param availability {@code active}, {@code pause} or {@code drain}; null leaves it
-   * @param labelsAdd labels to set
-   * @param labelsRemove keys to take away; a key that is not there is refused
+   * @param role {@code manager} or {@code worker}, or null to leave the role unchanged
+   * @param availability {@code active}, {@code pause}, or {@code drain}, or null to leave the
+   *     availability unchanged
+   * @param labelsAdd the labels to add or update
+   * @param labelsRemove the label keys to remove; the request is rejected if a key does not exist
    */
   public record Patch(
       @Nullable String role,
@@ -79,8 +79,8 @@ public record NodeView(
       Map<String, String> labelsAdd,
       List<String> labelsRemove) {
     public Patch {
-      labelsAdd = Wire.map(labelsAdd);
-      labelsRemove = Wire.list(labelsRemove);
+      labelsAdd = WireDefaults.map(labelsAdd);
+      labelsRemove = WireDefaults.list(labelsRemove);
     }
   }
 }

@@ -6,24 +6,26 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A notification, with how it fares. Secrets are named, never shown.
+ * The API representation of a webhook notification and its delivery status. Secrets appear only by
+ * name.
  *
- * @param id of the notification
- * @param name of the notification
- * @param labels of the notification
- * @param url where messages go, as it was written
- * @param kinds of the objects that it tells of; without any all
- * @param names of the objects that it tells of; without any all
- * @param reasons of the events that it tells of; without any all
- * @param body of its messages, as it was written
- * @param headers of its messages, as they were written
- * @param signingKey the secret under which messages are signed; empty if they are not
- * @param ca certificates in PEM form of the authorities that may vouch for the receiver; empty for
- *     those that each manager knows
- * @param problem why nothing is delivered; empty while all is well
- * @param version of the last write
- * @param createdAt commit time of the first write
- * @param updatedAt commit time of the last write
+ * @param id the notification ID
+ * @param name the notification name
+ * @param labels the notification's labels
+ * @param url the webhook URL, with placeholders unexpanded
+ * @param kinds the object kinds to match; empty matches all
+ * @param names the object names to match; empty matches all
+ * @param reasons the event reasons to match; empty matches all
+ * @param body the request body template
+ * @param headers the request header templates
+ * @param signingKey the name of the secret used to sign requests, or empty if requests are not
+ *     signed
+ * @param ca the PEM-encoded CA certificates used to verify the receiver, or empty to use each
+ *     manager's default trust store
+ * @param problem the reason why delivery is failing, or empty if it is healthy
+ * @param version the revision of the last update
+ * @param createdAt the commit time of the notification's creation
+ * @param updatedAt the commit time of the last update
  */
 public record NotificationView(
     String id,
@@ -42,10 +44,10 @@ public record NotificationView(
     Instant createdAt,
     Instant updatedAt) {
   public NotificationView {
-    labels = Wire.map(labels);
-    kinds = Wire.list(kinds);
-    names = Wire.list(names);
-    reasons = Wire.list(reasons);
-    headers = Wire.map(headers);
+    labels = WireDefaults.map(labels);
+    kinds = WireDefaults.list(kinds);
+    names = WireDefaults.list(names);
+    reasons = WireDefaults.list(reasons);
+    headers = WireDefaults.map(headers);
   }
 }

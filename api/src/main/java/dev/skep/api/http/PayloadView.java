@@ -4,20 +4,21 @@ import java.time.Instant;
 import java.util.Map;
 
 /**
- * A secret or a config, without its content.
+ * The API representation of a secret or config, without its content.
  *
- * @param id of the object
- * @param name of the object
- * @param labels of the object
- * @param stack that it belongs to; empty if none
- * @param digest keyed digest of the present content: equal contents have equal digests within a
- *     cluster
- * @param sizeBytes size of the present content
- * @param versions how many contents are kept, the present one included
- * @param templateDriver the language of its placeholders; empty when it is taken as it is
- * @param version of the last write of the spec
- * @param createdAt commit time of the first write
- * @param updatedAt commit time of the last write
+ * @param id the object's ID
+ * @param name the object's name
+ * @param labels the object's labels
+ * @param stack the stack that the object belongs to, or empty if none
+ * @param digest the keyed digest of the current content; within a cluster, equal content has the
+ *     same digest
+ * @param sizeBytes the size of the current content, in bytes
+ * @param versions the number of retained versions, including the current one
+ * @param templateDriver the template language of the content, or empty if the content is not a
+ *     template
+ * @param version the revision at which the spec was last written
+ * @param createdAt the commit time of the object's creation
+ * @param updatedAt the commit time of the last update
  */
 public record PayloadView(
     String id,
@@ -32,41 +33,41 @@ public record PayloadView(
     Instant createdAt,
     Instant updatedAt) {
   public PayloadView {
-    labels = Wire.map(labels);
+    labels = WireDefaults.map(labels);
   }
 
   /**
-   * A request for a new secret or config.
+   * A request to create a secret or config.
    *
-   * @param name of the object
-   * @param labels of the object
-   * @param templateDriver {@code golang} for a content with placeholders; empty for none
-   * @param content base64 (RFC 4648)
+   * @param name the object's name
+   * @param labels the object's labels
+   * @param templateDriver {@code golang} if the content is a template, otherwise empty
+   * @param content the content, encoded in base64 (RFC 4648)
    */
-  public record New(
+  public record CreateRequest(
       String name, Map<String, String> labels, String templateDriver, String content) {
-    public New {
-      name = Wire.text(name);
-      labels = Wire.map(labels);
-      templateDriver = Wire.text(templateDriver);
-      content = Wire.text(content);
+    public CreateRequest {
+      name = WireDefaults.string(name);
+      labels = WireDefaults.map(labels);
+      templateDriver = WireDefaults.string(templateDriver);
+      content = WireDefaults.string(content);
     }
 
-    /** Never tells the content. */
+    /** Returns a string representation that omits the content, which may be secret. */
     @Override
     public String toString() {
-      return "New[" + name + "]";
+      return "CreateRequest[" + name + "]";
     }
   }
 
   /**
-   * A config with its content.
+   * A config together with its content.
    *
-   * @param config in short
-   * @param content base64 (RFC 4648)
+   * @param config the config summary
+   * @param content the content, encoded in base64 (RFC 4648)
    */
   public record Config(PayloadView config, String content) {
-    /** Never tells the content. */
+    /** Returns a string representation that omits the content, which may be sensitive. */
     @Override
     public String toString() {
       return "Config[" + config + "]";

@@ -6,19 +6,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A policy, with what breaks it now.
+ * The API representation of a policy and its current violations.
  *
- * @param id of the policy
- * @param name of the policy
- * @param labels of the policy
- * @param message for people whose service breaks it
- * @param enforce {@code refuse} or {@code warn}
- * @param appliesTo labels that a service must have to be held to it; without any all services are
- * @param schema the JSON Schema over a service
- * @param violations what services have that it does not want, at most {@link #MAX_VIOLATIONS}
- * @param version of the last write
- * @param createdAt commit time of the first write
- * @param updatedAt commit time of the last write
+ * @param id the policy ID
+ * @param name the policy name
+ * @param labels the policy's labels
+ * @param message the message shown to users whose service violates the policy
+ * @param enforce the enforcement mode: {@code refuse} or {@code warn}
+ * @param appliesTo the labels that a service must have for the policy to apply; empty matches all
+ *     services
+ * @param schema the JSON Schema that services must satisfy
+ * @param violations the violations in existing services, at most {@link #MAX_VIOLATIONS}
+ * @param version the revision of the last update
+ * @param createdAt the commit time of the policy's creation
+ * @param updatedAt the commit time of the last update
  */
 public record PolicyView(
     String id,
@@ -32,22 +33,22 @@ public record PolicyView(
     long version,
     Instant createdAt,
     Instant updatedAt) {
-  /** More than anybody reads. */
+  /** Maximum number of violations reported for one policy. */
   public static final int MAX_VIOLATIONS = 1_000;
 
   public PolicyView {
-    labels = Wire.map(labels);
-    appliesTo = Wire.map(appliesTo);
-    violations = Wire.list(violations);
+    labels = WireDefaults.map(labels);
+    appliesTo = WireDefaults.map(appliesTo);
+    violations = WireDefaults.list(violations);
   }
 
   /**
-   * A part of a service that the policy does not want.
+   * A policy violation in a service.
    *
-   * @param service its name
-   * @param path as a Compose file has it, for example {@code deploy.resources.limits.memory}; empty
-   *     for the service as a whole
-   * @param problem what is wrong there
+   * @param service the service name
+   * @param path the path of the offending field in Compose syntax, for example {@code
+   *     deploy.resources.limits.memory}; empty if the violation applies to the whole service
+   * @param problem a description of the violation
    */
   public record Violation(String service, String path, String problem) {}
 }

@@ -3,28 +3,31 @@ package dev.skep.api.http;
 import java.time.Instant;
 
 /**
- * A login at a registry that the cluster keeps; never with its password.
+ * A registry login stored in the cluster. The password is never included.
  *
- * @param registry for example {@code registry.example.com:5000}
- * @param service the one that it came with; empty if it is good for all
- * @param repository of that service's image; empty if it is good for all
- * @param givenAt commit time
+ * @param registry the registry address, for example {@code registry.example.com:5000}
+ * @param service the service that the login is scoped to, or empty if it applies to all services
+ * @param repository the repository of that service's image, or empty if the login applies to all
+ *     services
+ * @param storedAt the commit time at which the login was stored
  */
-public record RegistryView(String registry, String service, String repository, Instant givenAt) {
+public record RegistryView(String registry, String service, String repository, Instant storedAt) {
   /**
-   * A login that is given to the cluster.
+   * Registry credentials that a client submits to the cluster.
    *
-   * @param registry as Docker's clients write it: a host with its port, or an address
-   * @param credentials as engines take them in the header {@code X-Registry-Auth}: JSON with {@code
-   *     username} and {@code password}, or an {@code identitytoken}, in base64 for URLs
+   * @param registry the registry in the format that Docker clients use: a host with its port, or a
+   *     URL
+   * @param credentials the credentials in the format of the {@code X-Registry-Auth} header:
+   *     base64url-encoded JSON with either {@code username} and {@code password}, or {@code
+   *     identitytoken}
    */
   public record Login(String registry, String credentials) {
     public Login {
-      registry = Wire.text(registry);
-      credentials = Wire.text(credentials);
+      registry = WireDefaults.string(registry);
+      credentials = WireDefaults.string(credentials);
     }
 
-    /** Never tells the credentials. */
+    /** Returns a string representation that omits the credentials. */
     @Override
     public String toString() {
       return "Login[" + registry + "]";

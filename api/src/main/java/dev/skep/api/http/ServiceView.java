@@ -7,32 +7,35 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A service.
+ * The API representation of a service.
  *
- * @param id of the service
- * @param name of the service
- * @param stack the stack that it belongs to; empty when it belongs to none
- * @param mode {@code replicated}, {@code global}, {@code replicated-job} or {@code global-job}
- * @param running tasks that run, on nodes that are not down
- * @param desired tasks that shall run; of replicated jobs how many at once, of global services and
- *     jobs the nodes that have or shall get one, without those where the job is complete
- * @param completed tasks that ran to completion; of jobs only
- * @param total completions that are wanted; of replicated jobs only
- * @param maxPerNode 0 is unlimited
- * @param reservedNanoCpus for each task
- * @param reservedMemoryBytes for each task
- * @param image as the user wrote it, with the digest that was found for the tag
- * @param ports published ports
- * @param labels of the service
- * @param revision counts the changes of its spec, from 1
- * @param monitorMillis how long a new task is watched before it counts as stable
- * @param waitingOn why something does not happen yet; empty when there is nothing to explain
- * @param update how far the latest change of the spec has come; null when it needed no new tasks
- * @param outcome what became of the change that the query named with {@code change}; null without
- * @param removing whether it is being removed
- * @param version of the last write of the spec
- * @param createdAt commit time of the first write
- * @param updatedAt commit time of the last write of the spec
+ * @param id the service ID
+ * @param name the service name
+ * @param stack the stack that the service belongs to, or empty if none
+ * @param mode {@code replicated}, {@code global}, {@code replicated-job}, or {@code global-job}
+ * @param running the number of running tasks on nodes that are not down
+ * @param desired the desired number of running tasks. For a replicated job, this is the number of
+ *     concurrent tasks. For a global service or job, it is the number of nodes that have or should
+ *     get a task, excluding nodes where the job has completed.
+ * @param completed the number of completed tasks (jobs only)
+ * @param total the required number of completions (replicated jobs only)
+ * @param maxPerNode the maximum number of tasks per node, or 0 for no limit
+ * @param reservedNanoCpus the CPU reservation per task, in billionths of a CPU
+ * @param reservedMemoryBytes the memory reservation per task, in bytes
+ * @param image the image reference as specified, with the digest that was resolved for its tag
+ * @param ports the published ports
+ * @param labels the service's labels
+ * @param revision the spec revision number, starting at 1
+ * @param monitorMillis how long a new task is monitored before it is considered stable, in
+ *     milliseconds
+ * @param waitingOn the reason why the service is not progressing, or empty if there is none
+ * @param update the status of the latest update, or null if that update did not require new tasks
+ * @param outcome the outcome of the change identified by the {@code change} query parameter, or
+ *     null if the parameter is absent
+ * @param removing whether the service is being removed
+ * @param version the cluster revision at which the spec was last written
+ * @param createdAt the commit time of the service's creation
+ * @param updatedAt the commit time of the last spec update
  */
 public record ServiceView(
     String id,
@@ -59,102 +62,107 @@ public record ServiceView(
     Instant createdAt,
     Instant updatedAt) {
   public ServiceView {
-    ports = Wire.list(ports);
-    labels = Wire.map(labels);
+    ports = WireDefaults.list(ports);
+    labels = WireDefaults.map(labels);
   }
 
   /**
-   * A service with its spec.
+   * A service together with its spec.
    *
-   * @param service in short
-   * @param swarm all of it in the JSON of Docker's swarm mode, see {@link dev.skep.api.swarm}:
-   *     {@code Spec} is what the user wants of it, {@code PreviousSpec} what a rollback makes it
-   * @param addresses those that stand for all of its tasks, one for each of its networks; empty
-   *     while it has none
+   * @param service the service summary
+   * @param swarm the full service in Docker Swarm's JSON format (see {@link dev.skep.api.swarm}),
+   *     where {@code Spec} is the desired spec and {@code PreviousSpec} is the rollback target
+   * @param addresses the service's virtual IP addresses, one per network; empty until they are
+   *     allocated
    */
   public record Detail(ServiceView service, Tree swarm, List<VirtualAddress> addresses) {
     public Detail {
-      addresses = Wire.list(addresses);
+      addresses = WireDefaults.list(addresses);
     }
   }
 
   /**
-   * An address that stands for all tasks of a service.
+   * A virtual IP address that load-balances across a service's tasks.
    *
-   * @param networkId id of the network on which it is
-   * @param network name of that network
-   * @param address with the prefix length of its block, for example {@code 10.0.1.2/24}
+   * @param networkId the ID of the network that the address belongs to
+   * @param network the name of that network
+   * @param address the address with its subnet's prefix length, for example {@code 10.0.1.2/24}
    */
   public record VirtualAddress(String networkId, String network, String address) {}
 
   /**
-   * How far a change of a spec has come.
+   * The status of a rolling update.
    *
    * @param state {@code updating}, {@code paused}, {@code completed}, {@code rollback_started},
-   *     {@code rollback_paused} or {@code rollback_completed}
-   * @param startedAt when it began
-   * @param completedAt when nothing was left to do; null before
-   * @param message for example {@code update completed}
+   *     {@code rollback_paused}, or {@code rollback_completed}
+   * @param startedAt the time at which the update started
+   * @param completedAt the time at which the update completed, or null if it has not completed
+   * @param message a status message, for example {@code update completed}
    */
   public record Update(
       String state, Instant startedAt, @Nullable Instant completedAt, String message) {}
 
   /**
-   * What became of one change of a spec, whatever happened since.
+   * The outcome of a change to a service's spec. It remains available after later changes.
    *
-   * @param state {@code current} while nothing has ended it, so that its tasks say how far it is;
-   *     {@code completed} if it had been carried out when a later change came; {@code paused} if
-   *     its tasks failed and the update goes no further by itself; {@code failed} if they failed
-   *     and it went back or was given up; {@code superseded} if a later change took its place
-   *     before it was carried out
-   * @param message why it failed, or what took its place; empty otherwise
-   * @param rolls whether it asked for other tasks; if not, it does not matter to it which revision
-   *     they run
+   * @param state {@code current} if the change is still in effect, in which case the service's
+   *     tasks show its progress; {@code completed} if it finished before a later change; {@code
+   *     paused} if its tasks failed and the update is paused; {@code failed} if its tasks failed
+   *     and the update was rolled back or abandoned; {@code superseded} if a later change replaced
+   *     it before it finished
+   * @param message the reason for the failure or a description of the superseding change; otherwise
+   *     empty
+   * @param replacesTasks whether the change requires replacing tasks; if false, existing tasks
+   *     count as up to date regardless of their revision
    */
-  public record Outcome(String state, String message, boolean rolls) {}
+  public record Outcome(String state, String message, boolean replacesTasks) {}
 
   /**
-   * A request to make a service, as {@code service create} does.
+   * A request to create a service, equivalent to {@code service create}.
    *
-   * @param image of the containers
-   * @param args replaces the image's command; empty keeps that
-   * @param flags those of the docker CLI's {@code service create}, without their dashes, each with
-   *     its values in order; a switch has {@code true}
-   * @param logins at registries; the service keeps the one for its image
+   * @param image the container image
+   * @param args the arguments that override the image's command, or empty to keep it
+   * @param flags the docker CLI's {@code service create} flags, keyed by name without leading
+   *     dashes, each with its values in order; a boolean flag has the value {@code true}
+   * @param logins registry credentials; the service stores the credentials for its image's registry
    */
-  public record New(
+  public record CreateRequest(
       String image,
       List<String> args,
       Map<String, List<String>> flags,
       List<RegistryView.Login> logins) {
-    public New {
-      image = Wire.text(image);
-      args = Wire.list(args);
-      flags = Wire.lists(flags);
-      logins = Wire.list(logins);
+    public CreateRequest {
+      image = WireDefaults.string(image);
+      args = WireDefaults.list(args);
+      flags = WireDefaults.lists(flags);
+      logins = WireDefaults.list(logins);
     }
   }
 
   /**
-   * A request to change a service, as {@code service update} does. What no flag speaks of stays.
+   * A request to update a service, equivalent to {@code service update}. Settings that no flag
+   * refers to are left unchanged.
    *
-   * @param flags those of the docker CLI's {@code service update}, as in {@link New}
-   * @param logins as in {@link New}; without one the service keeps what it has
+   * @param flags the docker CLI's {@code service update} flags, in the same format as in {@link
+   *     CreateRequest}
+   * @param logins registry credentials, as in {@link CreateRequest}; if there are none, the service
+   *     keeps its stored credentials
    */
-  public record Change(Map<String, List<String>> flags, List<RegistryView.Login> logins) {
-    public Change {
-      flags = Wire.lists(flags);
-      logins = Wire.list(logins);
+  public record UpdateRequest(Map<String, List<String>> flags, List<RegistryView.Login> logins) {
+    public UpdateRequest {
+      flags = WireDefaults.lists(flags);
+      logins = WireDefaults.list(logins);
     }
   }
 
-  /** A request for another number of replicas. */
-  public record Scale(long replicas) {}
+  /** A request to change the number of replicas. */
+  public record ScaleRequest(long replicas) {}
 
   /**
-   * The service after it was scaled.
+   * The response to a scale request.
    *
-   * @param revision the commit that did it, or the state in which it was so already
+   * @param revision the revision of the commit, or the current revision if the service already had
+   *     that number of replicas
    */
-  public record Scaled(String id, String name, long replicas, long revision) {}
+  public record ScaleResponse(String id, String name, long replicas, long revision) {}
 }

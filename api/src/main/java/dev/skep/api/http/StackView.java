@@ -4,54 +4,54 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * A stack.
+ * The API representation of a stack.
  *
- * @param id of the stack
- * @param name of the stack
- * @param services how many it has
- * @param revision counts its applies, from 1
- * @param appliedAt commit time of the last apply
- * @param createdAt commit time of the first apply
+ * @param id the stack ID
+ * @param name the stack name
+ * @param services the number of services in the stack
+ * @param revision the stack's revision number, which starts at 1 and increases with each apply
+ * @param appliedAt the commit time of the last apply
+ * @param createdAt the commit time of the first apply
  */
 public record StackView(
     String id, String name, int services, long revision, Instant appliedAt, Instant createdAt) {
   /**
-   * A stack with its text.
+   * A stack together with its manifest.
    *
-   * @param stack in short
-   * @param manifest the text that was applied last
+   * @param stack the stack summary
+   * @param manifest the most recently applied manifest
    */
   public record Detail(StackView stack, String manifest) {}
 
   /**
-   * A state that a stack was brought to and can be rolled back to.
+   * A revision of a stack, which can be used as a rollback target.
    *
-   * @param number from 1
-   * @param current whether it is the last one
-   * @param appliedAt when
-   * @param by who asked for it; empty when not known
-   * @param files the names of the files that were applied; empty when not known
-   * @param services how many it had
-   * @param changes what it changed
+   * @param number the revision number, starting at 1
+   * @param current whether this is the latest revision
+   * @param appliedAt the time at which the revision was applied
+   * @param appliedBy the caller that applied the revision, or empty if unknown
+   * @param files the names of the applied files, or empty if unknown
+   * @param services the number of services in the revision
+   * @param changes a summary of the changes in the revision
    */
   public record Revision(
       long number,
       boolean current,
       Instant appliedAt,
-      String by,
+      String appliedBy,
       List<String> files,
       int services,
       String changes) {
     public Revision {
-      files = Wire.list(files);
+      files = WireDefaults.list(files);
     }
   }
 
   /**
-   * To make a stack what it was.
+   * A request to roll a stack back to an earlier revision.
    *
-   * @param to the number of the revision; 0 for the one before the last
-   * @param dryRun whether only to say what would change
+   * @param to the target revision number, or 0 for the previous revision
+   * @param dryRun whether to report the changes without applying them
    */
-  public record Rollback(long to, boolean dryRun) {}
+  public record RollbackRequest(long to, boolean dryRun) {}
 }

@@ -4,25 +4,25 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * What a task used in the last hour.
+ * A task's resource usage over the last hour.
  *
- * @param task its id
- * @param everySeconds how far apart the samples are
- * @param samples the oldest first; none if its node knows of none
+ * @param task the task ID
+ * @param intervalSeconds the interval between samples, in seconds
+ * @param samples the samples, oldest first; empty if the task's node has none
  */
-public record TaskUsageView(String task, int everySeconds, List<Sample> samples) {
+public record TaskUsageView(String task, int intervalSeconds, List<Sample> samples) {
   public TaskUsageView {
-    samples = Wire.list(samples);
+    samples = WireDefaults.list(samples);
   }
 
   /**
-   * What it used since the sample before.
+   * A task's resource usage since the previous sample.
    *
-   * @param at when that was measured, by the clock of the node
-   * @param cpu in cores
-   * @param memoryBytes at that time, without what the kernel can drop at any time
-   * @param receivedPerSecond in bytes
-   * @param sentPerSecond in bytes
+   * @param at the measurement time, according to the node's clock
+   * @param cpu the CPU usage, in cores
+   * @param memoryBytes the memory usage at the measurement time, excluding reclaimable memory
+   * @param receivedPerSecond the network receive rate, in bytes per second
+   * @param sentPerSecond the network transmit rate, in bytes per second
    */
   public record Sample(
       Instant at, double cpu, long memoryBytes, long receivedPerSecond, long sentPerSecond) {}

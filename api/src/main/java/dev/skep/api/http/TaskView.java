@@ -4,30 +4,30 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * A task.
+ * The API representation of a task.
  *
- * @param id of the task
- * @param name {@code service.slot}, or {@code service.node} where the node is the slot
- * @param serviceId of its service
- * @param service name of its service
- * @param stack the stack of its service; empty when it belongs to none
- * @param slot from 1; 0 where the node is the slot
- * @param nodeId empty until it is scheduled
- * @param node host name; empty until it is scheduled
- * @param image as the user wrote it, with the digest that was found for the tag
- * @param desired the state that it shall reach
- * @param state the state that was reported last
- * @param since commit time of that report
- * @param message what happened, for example {@code started}
- * @param error why it failed; empty when it did not
- * @param waitingOn why nothing happens yet; empty when there is nothing to explain
- * @param ports host ports that lead to it
- * @param containerId of the engine; empty when there is no container
- * @param exitCode of the container's last run
- * @param upToDate whether it runs what the service's present spec wants
- * @param createdAt commit time of its creation
- * @param misconfigured whether its node's engine refuses what the service asks for, so that another
- *     task like it would end the same; not for troubles that may pass
+ * @param id the task ID
+ * @param name {@code service.slot}, or {@code service.node} for a task of a global service
+ * @param serviceId the ID of the task's service
+ * @param service the name of the task's service
+ * @param stack the stack that the service belongs to, or empty if none
+ * @param slot the slot number, starting at 1; 0 for a task of a global service
+ * @param nodeId the ID of the assigned node, or empty until the task is scheduled
+ * @param node the hostname of the assigned node, or empty until the task is scheduled
+ * @param image the image reference as specified, with the digest that was resolved for its tag
+ * @param desired the desired state
+ * @param state the most recently reported state
+ * @param since the commit time of that status report
+ * @param message the status message, for example {@code started}
+ * @param error the error message, or empty if the task did not fail
+ * @param waitingOn the reason why the task is not progressing, or empty if there is none
+ * @param ports the host ports that forward to the task
+ * @param containerId the engine's container ID, or empty if there is no container
+ * @param exitCode the exit code of the container's last run
+ * @param upToDate whether the task matches the service's current spec
+ * @param createdAt the commit time of the task's creation
+ * @param misconfigured whether the engine rejected the service's configuration, so that a
+ *     replacement task would fail in the same way; false for transient errors
  */
 public record TaskView(
     String id,
@@ -52,14 +52,14 @@ public record TaskView(
     Instant createdAt,
     boolean misconfigured) {
   public TaskView {
-    ports = Wire.list(ports);
+    ports = WireDefaults.list(ports);
   }
 
   /**
-   * The state as users read it: a task that had failed before it was told to stop is {@code
-   * failed}. To the managers, who wanted its end, it is {@code shutdown} with an error.
+   * Returns the state to show to users. A task that failed before it was asked to stop is shown as
+   * {@code failed}, although the managers record it as {@code shutdown} with an error.
    */
-  public String outcome() {
+  public String displayState() {
     return state.equals("shutdown") && !error.isEmpty() ? "failed" : state;
   }
 }

@@ -5,28 +5,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What nodes and tasks use.
+ * The current resource usage of nodes and tasks.
  *
- * @param nodes those that answered
- * @param missing the others
+ * @param nodes the usage of the nodes that responded
+ * @param missing the nodes that did not respond
  */
-public record UsageView(List<Node> nodes, List<Missing> missing) {
+public record UsageView(List<Node> nodes, List<UnresponsiveNode> missing) {
   public UsageView {
-    nodes = Wire.list(nodes);
-    missing = Wire.list(missing);
+    nodes = WireDefaults.list(nodes);
+    missing = WireDefaults.list(missing);
   }
 
   /**
-   * What a node used in the seconds before it measured last.
+   * A node's resource usage during its latest measurement interval.
    *
-   * @param node its id
-   * @param name its host's
-   * @param at when it measured, by its own clock
-   * @param cores that it has
-   * @param cpu of the whole host, in cores
-   * @param memoryBytes of the whole host
-   * @param memoryTotalBytes that it has
-   * @param tasks that run there
+   * @param node the node ID
+   * @param name the node's hostname
+   * @param at the measurement time, according to the node's clock
+   * @param cores the number of CPU cores
+   * @param cpu the CPU usage of the entire host, in cores
+   * @param memoryBytes the memory usage of the entire host
+   * @param memoryTotalBytes the host's total memory
+   * @param tasks the usage of the tasks that run on the node
    */
   public record Node(
       String node,
@@ -38,19 +38,19 @@ public record UsageView(List<Node> nodes, List<Missing> missing) {
       long memoryTotalBytes,
       List<Task> tasks) {
     public Node {
-      tasks = Wire.list(tasks);
+      tasks = WireDefaults.list(tasks);
     }
   }
 
   /**
-   * What a task used in the same time.
+   * A task's resource usage during its node's latest measurement interval.
    *
-   * @param task its id
-   * @param cpu in cores
-   * @param memoryBytes without what the kernel can drop at any time
-   * @param memoryLimitBytes null if there is none
-   * @param receivedPerSecond in bytes
-   * @param sentPerSecond in bytes
+   * @param task the task ID
+   * @param cpu the CPU usage, in cores
+   * @param memoryBytes the memory usage, excluding reclaimable memory
+   * @param memoryLimitBytes the memory limit, or null if there is none
+   * @param receivedPerSecond the network receive rate, in bytes per second
+   * @param sentPerSecond the network transmit rate, in bytes per second
    */
   public record Task(
       String task,
@@ -61,11 +61,11 @@ public record UsageView(List<Node> nodes, List<Missing> missing) {
       long sentPerSecond) {}
 
   /**
-   * A node that did not answer.
+   * A node that did not respond.
    *
-   * @param node its id
-   * @param name its host's
-   * @param reason for people
+   * @param node the node ID
+   * @param name the node's hostname
+   * @param reason a human-readable explanation
    */
-  public record Missing(String node, String name, String reason) {}
+  public record UnresponsiveNode(String node, String name, String reason) {}
 }

@@ -3,12 +3,13 @@ package dev.skep.api.http;
 import dev.skep.api.tree.Tree;
 
 /**
- * What a commit did to an object that a client has, so that it need not ask for it again.
+ * An incremental update to an object, which lets a client keep its copy current without fetching
+ * the object again.
  *
- * @param op {@code created}, {@code updated} or {@code deleted}
- * @param kind {@code node}, {@code service}, {@code stack} or {@code task}
- * @param id of the object
- * @param fields of its view: all when it was created, those that changed when it was updated, none
- *     when it was deleted
+ * @param op {@code created}, {@code updated}, or {@code deleted}
+ * @param kind {@code node}, {@code service}, {@code stack}, or {@code task}
+ * @param id the object's ID
+ * @param fields the view's fields: all fields for a created object, the changed fields for an
+ *     updated object, and none for a deleted object
  */
 public record ViewChange(String op, String kind, String id, Tree fields) {}

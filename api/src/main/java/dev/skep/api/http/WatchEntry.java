@@ -3,18 +3,18 @@ package dev.skep.api.http;
 import java.time.Instant;
 
 /**
- * One thing that happened, as the watch tells it.
+ * One entry in a watch stream.
  *
- * @param revision the commit that carried it
- * @param at commit time
- * @param op {@code created}, {@code updated}, {@code deleted}, {@code waiting}, {@code event} or
+ * @param revision the revision of the commit that contains the change
+ * @param at the commit time
+ * @param op {@code created}, {@code updated}, {@code deleted}, {@code waiting}, {@code event}, or
  *     {@code term}
- * @param kind of the object
- * @param id of the object
- * @param name of the object, for people; a task's is {@code service.slot}
- * @param what changed, in a few words
- * @param why it changed; empty when nobody said
- * @param source the controller or verb that decided; of events only
+ * @param kind the object's kind
+ * @param id the object's ID
+ * @param name the object's display name; for a task, {@code service.slot}
+ * @param summary a short summary of the change
+ * @param reason the reason for the change, or empty if none was recorded
+ * @param source the controller or admission operation that caused the change (events only)
  */
 public record WatchEntry(
     long revision,
@@ -23,6 +23,6 @@ public record WatchEntry(
     String kind,
     String id,
     String name,
-    String what,
-    String why,
+    String summary,
+    String reason,
     String source) {}

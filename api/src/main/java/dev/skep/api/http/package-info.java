@@ -1,12 +1,11 @@
 /**
- * The bodies of the native HTTP API, as described by {@code skep.yaml}: what the daemon sends and
- * what a client reads.
+ * Request and response bodies of the native HTTP API, as specified in {@code skep.yaml}.
  *
- * <p>What always holds: every type is a record whose components are texts, numbers, booleans,
- * instants, other such records, and lists and maps of these, so that a client needs no data binding
- * library to read them; what has the form of Docker's API is a {@link dev.skep.api.tree.Tree}.
- * States, roles and modes are lower-case words. A missing list or map is an empty one. Fields are
- * only ever added; readers ignore those that they do not know.
+ * <p>Every type is a record whose components are strings, numbers, booleans, instants, other such
+ * records, or lists and maps of these, so a client can read them without a data binding library.
+ * Data in Docker's API format is held in a {@link dev.skep.api.tree.Tree}. States, roles, and modes
+ * are lowercase strings. A missing list or map is treated as empty. Fields may be added but are
+ * never removed, and readers ignore unknown fields.
  */
 @NullMarked
 package dev.skep.api.http;

@@ -5,10 +5,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster's settings as a file describes them; what is null stays as it is. For the meaning of
- * each see {@link dev.skep.api.model.Cluster.Spec}.
+ * Cluster settings as declared in a manifest. A null component leaves the setting unchanged. See
+ * {@link dev.skep.api.model.Cluster.Spec} for the meaning of each setting.
  *
- * @param labels those that the file owns; others stay
+ * @param labels the labels that the manifest owns; other labels are left unchanged
  */
 public record DesiredCluster(
     Map<String, String> labels,

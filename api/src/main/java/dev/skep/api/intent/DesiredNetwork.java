@@ -4,12 +4,12 @@ import dev.skep.api.model.Network;
 import java.util.Map;
 
 /**
- * A network of a stack.
+ * A network as declared in a manifest.
  *
- * @param name final name
- * @param labels of the network
- * @param external whether it must exist already instead of being made
- * @param spec ignored for an external one
+ * @param name the full name, including any stack prefix
+ * @param labels the network's labels
+ * @param external whether the network must already exist instead of being created
+ * @param spec the network spec, which is ignored for an external network
  */
 public record DesiredNetwork(
     String name, Map<String, String> labels, boolean external, Network.Spec spec) {

@@ -6,13 +6,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node as a file describes it. Nodes come and go by joining and leaving; a file only says what
- * those that are there shall be.
+ * A node as declared in a manifest. A manifest can only configure existing nodes. Nodes are added
+ * and removed by joining and leaving the cluster.
  *
- * @param node its id, or its host name
- * @param labels those that the file owns; others stay
- * @param availability null leaves it
- * @param role null leaves it
+ * @param node the node's ID or hostname
+ * @param labels the labels that the manifest owns; other labels are left unchanged
+ * @param availability the desired availability, or null to leave it unchanged
+ * @param role the desired role, or null to leave it unchanged
  */
 public record DesiredNode(
     String node,

@@ -5,16 +5,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that a set of manifests describes. All of it is applied together or not at all.
+ * All objects declared by the manifests of an apply set. They are applied atomically.
  *
- * @param cluster the cluster's settings; null when no file speaks of them
- * @param nodes nodes, each once
- * @param networks networks that belong to no stack; none is external
- * @param secrets secrets that belong to no stack; of an external one only the labels change
- * @param configs configs that belong to no stack; of an external one only the labels change
- * @param policies rules that hold for the services of the stacks already
- * @param notifications whom to tell of events
- * @param stacks stacks, each once
+ * @param cluster the cluster settings, or null if no manifest declares them
+ * @param nodes the nodes, without duplicates
+ * @param networks the networks that do not belong to a stack; none of them is external
+ * @param secrets the secrets that do not belong to a stack; for an external secret, only the labels
+ *     are updated
+ * @param configs the configs that do not belong to a stack; for an external config, only the labels
+ *     are updated
+ * @param policies the policies, which also apply to the stacks in the same request
+ * @param notifications the event notifications
+ * @param stacks the stacks, without duplicates
  */
 @Withers
 public record DesiredObjects(
@@ -37,7 +39,7 @@ public record DesiredObjects(
     stacks = List.copyOf(stacks);
   }
 
-  /** Stacks and nothing else. */
+  /** Creates an instance that contains only the given stacks. */
   public static DesiredObjects of(DesiredStack... stacks) {
     return new DesiredObjects(
         null, List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), List.of(stacks));

@@ -5,9 +5,10 @@ import dev.skep.api.tree.Tree;
 import java.util.Map;
 
 /**
- * A policy as a file describes it; for the meaning of each see {@link dev.skep.api.model.Policy}.
+ * A policy as declared in a manifest. See {@link dev.skep.api.model.Policy} for the meaning of each
+ * component.
  *
- * @param schema with the places of the file, so that a mistake in it can be shown
+ * @param schema the JSON Schema, with source positions for error reporting
  */
 public record DesiredPolicy(
     String name,

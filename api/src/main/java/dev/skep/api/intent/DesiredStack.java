@@ -5,15 +5,16 @@ import dev.skep.api.model.ServiceSpec;
 import java.util.List;
 
 /**
- * A stack as its files describe it. All names are final: services, networks, secrets and configs
- * that belong to the stack carry its prefix and its namespace label already.
+ * A stack as declared in its files. All names are fully qualified: the stack's services, networks,
+ * secrets, and configs already have the stack prefix and the namespace label.
  *
  * @param name the stack's name
- * @param manifest the resolved file as JSON, kept with the stack; empty where nothing will be kept
- * @param services the services
- * @param networks networks the services attach to
- * @param secrets secrets the services refer to
- * @param configs configs the services refer to
+ * @param manifest the resolved manifest as JSON, which is stored with the stack; empty if nothing
+ *     will be stored
+ * @param services the stack's services
+ * @param networks the networks that the services attach to
+ * @param secrets the secrets that the services refer to
+ * @param configs the configs that the services refer to
  */
 @Withers
 public record DesiredStack(

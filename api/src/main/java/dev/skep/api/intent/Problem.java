@@ -1,25 +1,26 @@
 package dev.skep.api.intent;
 
 /**
- * Something that a user should know about a manifest.
+ * An error or warning about a manifest.
  *
- * @param severity errors refuse the manifest, warnings do not
- * @param file as the user named it; {@code -} for standard input, empty for none
- * @param line from 1; 0 when no place can be named
- * @param column from 1; 0 when no place can be named
- * @param message what is wrong and the way out
+ * @param severity the severity; errors cause the manifest to be rejected, and warnings do not
+ * @param file the file name as the user specified it, {@code -} for standard input, or empty if no
+ *     file applies
+ * @param line the 1-based line number, or 0 if the location is unknown
+ * @param column the 1-based column number, or 0 if the location is unknown
+ * @param message a description of the problem and how to fix it
  */
 public record Problem(Severity severity, String file, int line, int column, String message) {
-  /** How bad a problem is. */
+  /** The severity of a problem. */
   public enum Severity {
     ERROR,
     WARNING
   }
 
-  /** {@code file:line:column: message}, as editors understand it. */
+  /** Returns the problem as {@code file:line:column: message}, a format that editors recognize. */
   @Override
   public String toString() {
-    String place = line == 0 ? file : file + ":" + line + ":" + column;
-    return place.isEmpty() ? message : place + ": " + message;
+    String location = line == 0 ? file : file + ":" + line + ":" + column;
+    return location.isEmpty() ? message : location + ": " + message;
   }
 }

@@ -1,7 +1,6 @@
 /**
- * What users ask for, before admission decides whether the cluster takes it: the meeting point of
- * {@code manifests}, which reads files into these records, and {@code controllers}, whose admission
- * turns them into transactions.
+ * The desired state that users submit, before admission. The {@code manifests} module parses files
+ * into these records, and admission in the {@code controllers} module turns them into transactions.
  */
 @NullMarked
 package dev.skep.api.intent;

@@ -9,21 +9,22 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * What a set of manifests brought to the cluster, so that it can be taken back when the manifests
- * no longer have it. An object belongs to one set at most; of a node or the cluster each field
- * does.
+ * Tracks the objects that a set of manifests created, so that they can be pruned when they are
+ * removed from the manifests. An object belongs to at most one apply set. For nodes and the
+ * cluster, ownership is tracked per field.
  *
- * @param meta the set's name
- * @param members what the set owns, at most {@link #MAX_MEMBERS}
+ * @param meta the metadata, including the apply set's name
+ * @param members the owned objects, at most {@link #MAX_MEMBERS}
  */
 @Withers
-public record ApplySet(Meta meta, List<Member> members) implements Resource, ApplySetBuilder.With {
-  /** The name of the set for those who name none. */
+public record ApplySet(Metadata meta, List<Member> members)
+    implements Resource, ApplySetBuilder.With {
+  /** Name of the apply set that is used when the user does not specify one. */
   public static final String DEFAULT_NAME = "default";
 
   /**
-   * Objects that a set owns at most: it is written as a whole with every change, in half of what a
-   * small transaction may hold.
+   * Maximum number of objects in an apply set. The whole apply set is rewritten on every change, so
+   * it must take up no more than half of a small transaction.
    */
   public static final int MAX_MEMBERS = 5_000;
 
@@ -31,29 +32,32 @@ public record ApplySet(Meta meta, List<Member> members) implements Resource, App
     members = Immutable.list(members);
   }
 
-  /** The member that stands for an object. */
+  /** Returns the member for the given object, or empty if the apply set does not own it. */
   public Optional<Member> member(Kind kind, Id object) {
-    Predicate<Member> same = member -> member.kind() == kind && member.object().equals(object);
-    return members.stream().filter(same).findFirst();
+    Predicate<Member> matches = member -> member.kind() == kind && member.object().equals(object);
+    return members.stream().filter(matches).findFirst();
   }
 
   /**
-   * An object that a set owns.
+   * An object that an apply set owns.
    *
-   * @param kind stack, network, secret, config, node or cluster
-   * @param object its id; it may be gone already
-   * @param fields what the set owns of a node or of the cluster: {@code labels.KEY}, or the name of
-   *     a field of the spec; empty for an object that the set owns altogether
-   * @param leaving whether it goes as soon as nothing uses it any more
+   * @param kind the object's kind: stack, network, secret, config, node, or cluster
+   * @param object the object's ID; the object may already have been deleted
+   * @param fields the owned fields of a node or the cluster, each either {@code labels.KEY} or the
+   *     name of a spec field; empty if the apply set owns the entire object
+   * @param pendingDeletion whether the object will be deleted as soon as it is no longer in use
    */
   @Withers
-  public record Member(Kind kind, Id object, List<String> fields, boolean leaving)
+  public record Member(Kind kind, Id object, List<String> fields, boolean pendingDeletion)
       implements ApplySetMemberBuilder.With {
     public Member {
       fields = Immutable.list(fields);
     }
 
-    /** An object that the set owns altogether. */
+    /**
+     * Creates an apply set member that represents ownership of an entire resource rather than
+     * individual fields.
+     */
     public static Member of(Resource resource) {
       return new Member(resource.kind(), resource.id(), List.of(), false);
     }

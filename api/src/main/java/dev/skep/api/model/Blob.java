@@ -4,12 +4,12 @@ import dev.skep.api.Withers;
 import dev.skep.api.value.SealedValue;
 
 /**
- * A staged payload: the sealed content of a secret or config version. It is written before the
- * transaction that refers to it, so that large contents do not travel in one transaction, and
- * collected when nothing refers to it.
+ * The encrypted content of one version of a secret or config. A blob is written before the
+ * transaction that refers to it, which keeps large content out of that transaction. It is
+ * garbage-collected when nothing refers to it.
  *
- * @param meta without a name
- * @param content sealed
+ * @param meta the metadata, with an empty name
+ * @param content the encrypted content
  */
 @Withers
-public record Blob(Meta meta, SealedValue content) implements Resource, BlobBuilder.With {}
+public record Blob(Metadata meta, SealedValue content) implements Resource, BlobBuilder.With {}

@@ -4,41 +4,45 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of one change of a service's spec, as the state has recorded it.
+ * The outcome of one change to a service's spec, derived from the cluster state.
  *
- * @param state how it ended, or that it goes on
- * @param message why it failed, or what took its place; empty otherwise
- * @param rolls whether it asked for other tasks. If not, say because it only asked for more of
- *     them, it does not matter to it which revision they run
+ * @param state the state of the change
+ * @param message the reason for the failure or a description of the superseding change; otherwise
+ *     empty
+ * @param replacesTasks whether the change requires replacing tasks. If false, as when scaling,
+ *     existing tasks count as up to date regardless of their revision.
  */
-public record ChangeOutcome(State state, String message, boolean rolls) {
+public record ChangeOutcome(State state, String message, boolean replacesTasks) {
 
-  /** Where a change stands. */
+  /** The state of a spec change. */
   public enum State {
-    /** Nothing has ended the change; its tasks tell whether it has converged. */
+    /**
+     * The spec change is still in effect. Check the service's tasks to determine whether it has
+     * converged.
+     */
     CURRENT,
-    /** The change had been carried out when a later one came. */
+    /** The change finished before a later change was committed. */
     COMPLETED,
-    /** Tasks of the change failed; its update waits until somebody wants it to go on. */
+    /** The change's tasks failed, and the update is paused until a user resumes it. */
     PAUSED,
-    /** Tasks of the change failed; its update went back or was given up. */
+    /** The change's tasks failed, and the update was rolled back or abandoned. */
     FAILED,
-    /** A later change took its place before it had been carried out. */
+    /** A later change replaced this one before it finished. */
     SUPERSEDED;
 
-    /** The lower-case word of the API. */
-    public String word() {
+    /** Returns the lowercase name used in the API. */
+    public String wireName() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
   /**
-   * What became of the change that a commit made.
+   * Returns the outcome of the spec change that was committed at the given cluster revision.
    *
-   * @param service as it is now
-   * @param commit revision of the state that first had the change; of an apply that found the
-   *     service as wanted the revision that it looked at, so that all that the service was then
-   *     counts as asked for
+   * @param service the service in its current state
+   * @param commit the first revision that contained the change. For an apply operation that changed
+   *     nothing, pass the revision that it was evaluated against; the service's entire spec at that
+   *     revision is then treated as the requested change.
    */
   public static ChangeOutcome of(Service service, long commit) {
     return of(
@@ -46,50 +50,55 @@ public record ChangeOutcome(State state, String message, boolean rolls) {
         service.changes().stream()
             .filter(change -> change.commit() == commit)
             .findFirst()
-            .orElseGet(() -> asked(commit, true)));
+            .orElseGet(() -> syntheticChange(commit, true)));
   }
 
   /**
-   * What became of a request for a number of tasks, also if there were as many already.
+   * Returns the outcome of a scale request, even if the request did not change the replica count.
    *
-   * @param service as it is now
-   * @param commit revision of the state that first had the number
+   * @param service the service in its current state
+   * @param commit the first revision that contained the requested replica count
    */
   public static ChangeOutcome ofScaling(Service service, long commit) {
-    return of(service, asked(commit, false));
+    return of(service, syntheticChange(commit, false));
   }
 
-  private static ChangeOutcome of(Service service, SpecChange asked) {
+  private static ChangeOutcome of(Service service, SpecChange requested) {
     return service.changes().stream()
-        .filter(change -> change.commit() > asked.commit() && change.undoes(asked))
+        .filter(change -> change.commit() > requested.commit() && change.supersedes(requested))
         .findFirst()
-        .map(change -> endedBy(change, asked.tasks()))
-        .orElseGet(() -> present(service.update(), asked.tasks()));
+        .map(change -> endedBy(change, requested.replacesTasks()))
+        .orElseGet(() -> currentOutcome(service.update(), requested.replacesTasks()));
   }
 
-  private static SpecChange asked(long commit, boolean tasks) {
-    return new SpecChange(0, commit, tasks, true, ServiceRevision.Cause.UNKNOWN, false, "");
+  private static SpecChange syntheticChange(long commit, boolean replacesTasks) {
+    return new SpecChange(0, commit, replacesTasks, true, ServiceRevision.Cause.UNKNOWN, false, "");
   }
 
-  private static ChangeOutcome endedBy(SpecChange later, boolean rolls) {
+  private static ChangeOutcome endedBy(SpecChange later, boolean replacesTasks) {
     if (later.cause().failure()) {
-      return new ChangeOutcome(State.FAILED, later.cause().text(), rolls);
+      return new ChangeOutcome(State.FAILED, later.cause().message(), replacesTasks);
     }
-    if (later.afterEnd()) {
-      return new ChangeOutcome(State.COMPLETED, "", rolls);
+    if (later.afterConvergence()) {
+      return new ChangeOutcome(State.COMPLETED, "", replacesTasks);
     }
-    if (rolls && !later.paused().isEmpty()) {
-      return new ChangeOutcome(State.FAILED, later.paused(), true);
+    if (replacesTasks && !later.pauseReason().isEmpty()) {
+      return new ChangeOutcome(State.FAILED, later.pauseReason(), true);
     }
-    String by = later.cause().text().isEmpty() ? "" : " (" + later.cause().text() + ")";
-    String message = "superseded by revision " + later.revision() + by;
-    return new ChangeOutcome(State.SUPERSEDED, message, rolls);
+    String causeSuffix =
+        later.cause().message().isEmpty() ? "" : " (" + later.cause().message() + ")";
+    String message = "superseded by revision " + later.revision() + causeSuffix;
+    return new ChangeOutcome(State.SUPERSEDED, message, replacesTasks);
   }
 
-  /** What asked for no other tasks has not failed with those of a paused rollout. */
-  private static ChangeOutcome present(@Nullable UpdateStatus update, boolean rolls) {
-    return update != null && update.isPaused() && rolls
+  /**
+   * Returns the outcome of a spec change that is still in effect. A change that did not replace
+   * tasks is never reported as paused.
+   */
+  private static ChangeOutcome currentOutcome(
+      @Nullable UpdateStatus update, boolean replacesTasks) {
+    return update != null && update.isPaused() && replacesTasks
         ? new ChangeOutcome(State.PAUSED, update.message(), true)
-        : new ChangeOutcome(State.CURRENT, "", rolls);
+        : new ChangeOutcome(State.CURRENT, "", replacesTasks);
   }
 }

@@ -10,53 +10,62 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster itself; exactly one exists.
+ * The cluster resource. Exactly one instance exists.
  *
- * @param meta name is always {@code default}, as in swarm
- * @param spec settings that users change
+ * @param meta the metadata; the name is always {@code default}, as in Swarm
+ * @param spec the user-configurable settings
  * @param trust the certificate authority and the join secrets
- * @param newest what a network was given last; null before the first. It does not touch the version
- * @param logins at registries, good for all services; one for each registry
+ * @param lastAllocation the most recent network allocation, or null if there has been none;
+ *     updating it does not change the version
+ * @param logins the registry credentials that apply to all services, one entry per registry
  */
 @Withers
 public record Cluster(
-    Meta meta, Spec spec, Trust trust, @Nullable NewestNetwork newest, List<RegistryLogin> logins)
+    Metadata meta,
+    Spec spec,
+    Trust trust,
+    @Nullable NetworkAllocation lastAllocation,
+    List<RegistryLogin> logins)
     implements Resource, ClusterBuilder.With {
-  /** The one cluster's name. */
+  /** The name of the cluster resource. */
   public static final String NAME = "default";
 
   public Cluster {
     logins = Immutable.list(logins);
   }
 
-  /** A new cluster. */
-  public Cluster(Meta meta, Spec spec, Trust trust) {
+  /** Creates a cluster that has no network allocations or registry credentials. */
+  public Cluster(Metadata meta, Spec spec, Trust trust) {
     this(meta, spec, trust, null, List.of());
   }
 
   /**
-   * What a network was given last. The next one gets what follows: a node that is silent, or where
-   * a container is left, goes on with a network that was removed, so its subnet and number rest
-   * until all others have been given.
+   * The most recently allocated subnet and VNI. Allocation continues from these values, so freed
+   * subnets and VNIs are reused last. This matters because an unresponsive node, or a node with a
+   * leftover container, may still be using a deleted network.
    *
-   * @param subnet the last one from the pool; null if all networks had subnets that users chose
-   * @param vni its number
+   * @param subnet the last subnet allocated from the pool, or null if all networks have had
+   *     user-specified subnets
+   * @param vni the last allocated VXLAN network identifier
    */
-  public record NewestNetwork(@Nullable Cidr subnet, int vni) {}
+  public record NetworkAllocation(@Nullable Cidr subnet, int vni) {}
 
   /**
-   * Settings.
+   * The cluster's settings.
    *
-   * @param heartbeatPeriod how often an agent reports that it is alive
-   * @param missedHeartbeats after how many missed ones a node counts as down; swarm's grace of 3
-   * @param taskHistoryLimit tasks kept per slot, the running one included; negative keeps all
-   * @param addressPool CIDR from which networks get their subnets
-   * @param subnetSize prefix length of such a subnet
-   * @param certificateExpiry validity of node certificates
-   * @param orphanedAfter how long a node must be down before its tasks are orphaned, see {@link
-   *     #orphanTime}; null is {@link #ORPHANED_AFTER}
-   * @param dataPathPort UDP port of the containers' traffic between nodes, from {@link
-   *     #FIRST_DATA_PATH_PORT} to {@link #LAST_DATA_PATH_PORT}; 0 is {@link #DATA_PATH_PORT}
+   * @param heartbeatPeriod the interval between agent heartbeats
+   * @param missedHeartbeats the number of missed heartbeats after which a node is marked down;
+   *     Swarm uses 3
+   * @param taskHistoryLimit the number of tasks retained per slot, including the running task; a
+   *     negative value retains all tasks
+   * @param addressPool the CIDR block from which network subnets are allocated
+   * @param subnetSize the prefix length of allocated subnets
+   * @param certificateExpiry the validity period of node certificates
+   * @param orphanedAfter how long a node must be down before its tasks are orphaned (see {@link
+   *     #orphanTimeout}); null means {@link #DEFAULT_ORPHAN_TIMEOUT}
+   * @param dataPathPort the UDP port for container traffic between nodes, from {@link
+   *     #MIN_DATA_PATH_PORT} to {@link #MAX_DATA_PATH_PORT}; 0 means {@link
+   *     #DEFAULT_DATA_PATH_PORT}
    */
   @Withers
   public record Spec(
@@ -69,55 +78,68 @@ public record Cluster(
       @Nullable Duration orphanedAfter,
       int dataPathPort)
       implements ClusterSpecBuilder.With {
-    /** IANA's port for VXLAN (RFC 7348), and swarm's. */
-    public static final int DATA_PATH_PORT = 4_789;
+    /**
+     * Default data path port. It is the IANA port for VXLAN (RFC 7348) and also Swarm's default.
+     */
+    public static final int DEFAULT_DATA_PATH_PORT = 4_789;
 
-    /** Swarm's bounds: neither privileged ports nor those that hosts give away themselves. */
-    public static final int FIRST_DATA_PATH_PORT = 1_024;
+    /**
+     * Lowest allowed data path port. As in Swarm, the allowed range excludes privileged and
+     * ephemeral ports.
+     */
+    public static final int MIN_DATA_PATH_PORT = 1_024;
 
-    public static final int LAST_DATA_PATH_PORT = 49_151;
+    public static final int MAX_DATA_PATH_PORT = 49_151;
 
-    /** Swarm's number. */
-    public static final Duration ORPHANED_AFTER = Duration.ofHours(24);
+    /** Default time that a node must be down before its tasks are orphaned, as in Swarm. */
+    public static final Duration DEFAULT_ORPHAN_TIMEOUT = Duration.ofHours(24);
 
     public Spec {
-      dataPathPort = dataPathPort == 0 ? DATA_PATH_PORT : dataPathPort;
+      dataPathPort = dataPathPort == 0 ? DEFAULT_DATA_PATH_PORT : dataPathPort;
     }
 
-    /** Swarm's defaults, except for the heartbeat, which is one second here. */
+    /**
+     * Returns the default settings. They match Swarm's, except that the heartbeat period is one
+     * second.
+     */
     public static Spec defaults() {
       return new Spec(Duration.ofSeconds(1), 3, 5, "10.0.0.0/8", 24, Duration.ofDays(90), null, 0);
     }
 
-    /** How long a node is believed to be alive after its last heartbeat. */
+    /**
+     * Returns the heartbeat lease duration, which is how long a node is considered alive after its
+     * last heartbeat.
+     */
     public Duration lease() {
       return heartbeatPeriod.multipliedBy(missedHeartbeats);
     }
 
-    /** The addresses from which networks get their subnets. */
+    /** Returns the address pool from which network subnets are allocated. */
     public Cidr pool() {
       return Cidr.parse(addressPool);
     }
 
-    /** The first block of the pool, kept for the network of the mesh as in swarm. */
-    public Cidr meshBlock() {
+    /**
+     * Returns the first subnet of the pool, which is reserved for the ingress network, as in Swarm.
+     */
+    public Cidr ingressSubnet() {
       Cidr pool = pool();
-      return Cidr.around(pool.first(), Math.max(subnetSize, pool.prefix()));
+      return Cidr.containing(pool.first(), Math.max(subnetSize, pool.prefix()));
     }
 
-    /** How long a node must be down before nobody counts on its tasks any more. */
-    public Duration orphanTime() {
-      return orphanedAfter == null ? ORPHANED_AFTER : orphanedAfter;
+    /** Returns how long a node must be down before its tasks are orphaned. */
+    public Duration orphanTimeout() {
+      return orphanedAfter == null ? DEFAULT_ORPHAN_TIMEOUT : orphanedAfter;
     }
   }
 
   /**
-   * Trust material.
+   * The cluster's certificate authority and join secrets.
    *
-   * @param caCertificate PEM of the root that signs node certificates
-   * @param caKey its private key, sealed
-   * @param workerSecret last part of the join token for workers, sealed
-   * @param managerSecret last part of the join token for managers, sealed
+   * @param caCertificate the PEM-encoded root certificate that signs node certificates
+   * @param caKey the encrypted private key of the root certificate
+   * @param workerSecret the encrypted secret that forms the last part of the worker join token
+   * @param managerSecret the encrypted secret that forms the last part of the manager join token
    */
   public record Trust(
       String caCertificate,

@@ -10,36 +10,38 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A container as the engine shall make it. Where a component is empty or null the image's own value
- * or the engine's default holds.
+ * The specification of a task's container. An empty or null component means that the image's value
+ * or the engine's default is used.
  *
- * @param image reference, as the user wrote it
- * @param command replaces the image's entry point
- * @param args replaces the image's command
- * @param env {@code NAME=value}
- * @param workingDir inside the container
- * @param user name or number, optionally with a group
- * @param groups additional groups
- * @param hostname of the container
- * @param labels of the container
- * @param stopSignal for example {@code SIGINT}
- * @param stopGracePeriod between the stop signal and SIGKILL; null is swarm's 10 s
- * @param init whether the engine runs its init process; null is the engine's default
+ * @param image the image reference, as the user specified it
+ * @param command the command that overrides the image's entrypoint
+ * @param args the arguments that override the image's command
+ * @param env the environment variables, as {@code NAME=value}
+ * @param workingDir the working directory inside the container
+ * @param user the user name or ID, optionally with a group
+ * @param groups the supplementary groups
+ * @param hostname the container's hostname
+ * @param labels the container's labels
+ * @param stopSignal the signal that stops the container, for example {@code SIGINT}
+ * @param stopGracePeriod the time between the stop signal and SIGKILL; null means Swarm's default
+ *     of 10 seconds
+ * @param init whether the engine runs an init process in the container; null means the engine's
+ *     default
  * @param readOnly whether the root file system is read-only
- * @param tty whether it has a terminal
- * @param openStdin whether standard input stays open
- * @param mounts file systems
- * @param healthCheck overrides the image's
- * @param capabilitiesAdd Linux capabilities beyond the default
- * @param capabilitiesDrop Linux capabilities to take away
- * @param sysctls namespaced kernel settings
- * @param ulimits process limits
- * @param extraHosts {@code address name}, as in a hosts file
- * @param dns resolver settings
- * @param log where output goes
- * @param secrets files in {@code /run/secrets}
- * @param configs files anywhere
- * @param engine what is asked of the node's engine beyond swarm's services
+ * @param tty whether to allocate a pseudo-terminal
+ * @param openStdin whether to keep standard input open
+ * @param mounts the file system mounts
+ * @param healthCheck the health check that overrides the image's health check
+ * @param capabilitiesAdd the Linux capabilities to add to the default set
+ * @param capabilitiesDrop the Linux capabilities to drop from the default set
+ * @param sysctls the namespaced kernel parameters
+ * @param ulimits the process resource limits
+ * @param extraHosts additional hosts file entries, as {@code address name}
+ * @param dns the DNS resolver settings
+ * @param log the log driver and its options
+ * @param secrets the secrets to mount as files in {@code /run/secrets}
+ * @param configs the configs to mount as files at arbitrary paths
+ * @param engine additional engine options that Swarm services do not support
  */
 @Withers
 public record ContainerSpec(
@@ -72,19 +74,19 @@ public record ContainerSpec(
     EngineOptions engine)
     implements ContainerSpecBuilder.With {
 
-  /** Swarm's time between the stop signal and SIGKILL. */
+  /** Default time between the stop signal and SIGKILL, as in Swarm. */
   public static final Duration DEFAULT_STOP_GRACE_PERIOD = Duration.ofSeconds(10);
 
   public ContainerSpec {
     command = Immutable.list(command);
     args = Immutable.list(args);
     env = Immutable.list(env);
-    workingDir = Immutable.text(workingDir);
-    user = Immutable.text(user);
+    workingDir = Immutable.string(workingDir);
+    user = Immutable.string(user);
     groups = Immutable.list(groups);
-    hostname = Immutable.text(hostname);
+    hostname = Immutable.string(hostname);
     labels = Immutable.map(labels);
-    stopSignal = Immutable.text(stopSignal);
+    stopSignal = Immutable.string(stopSignal);
     mounts = Immutable.list(mounts);
     capabilitiesAdd = Immutable.list(capabilitiesAdd);
     capabilitiesDrop = Immutable.list(capabilitiesDrop);
@@ -94,43 +96,43 @@ public record ContainerSpec(
     dns = Objects.requireNonNullElse(dns, Dns.NONE);
     secrets = Immutable.list(secrets);
     configs = Immutable.list(configs);
-    // Texts from before there were such options have none.
+    // Specs that were serialized before engine options were introduced do not have this field.
     engine = Objects.requireNonNullElse(engine, EngineOptions.none());
   }
 
-  /** A builder that starts from an image and defaults. */
+  /** Returns a builder initialized with the given image and default values. */
   public static ContainerSpecBuilder of(String image) {
     return ContainerSpecBuilder.builder().image(image);
   }
 
-  /** A builder that starts from this container. */
+  /** Returns a builder initialized with the values of this spec. */
   public ContainerSpecBuilder toBuilder() {
     return with();
   }
 
-  /** The time between the stop signal and SIGKILL. */
+  /** Returns the time between the stop signal and SIGKILL, using the default if none is set. */
   public Duration effectiveStopGracePeriod() {
     return stopGracePeriod == null ? DEFAULT_STOP_GRACE_PERIOD : stopGracePeriod;
   }
 
   /**
-   * A file system in the container.
+   * A file system mount in a container.
    *
-   * @param type what it is
-   * @param source host path, volume name, or empty
-   * @param target absolute path in the container
-   * @param readOnly whether writes are refused
-   * @param consistency as written, ignored on Linux; empty when not written
-   * @param propagation of a bind mount; empty is the engine's default
-   * @param noCopy whether a new volume stays empty instead of taking the image's content
-   * @param subpath the folder of a volume that is mounted instead of all of it; empty for all
-   * @param volumeLabels labels of a volume that is made on demand
-   * @param volumeDriver driver of such a volume; empty is {@code local}
-   * @param volumeOptions options of that driver
-   * @param tmpfsSizeBytes size of a tmpfs; 0 is unlimited
-   * @param tmpfsMode permission bits of a tmpfs; 0 is the default
-   * @param tmpfsOptions further options of a tmpfs as mount(8) takes them, for example {@code exec}
-   *     or {@code uid=1000}
+   * @param type the mount type
+   * @param source the host path or volume name, or empty
+   * @param target the absolute path in the container
+   * @param readOnly whether the mount is read-only
+   * @param consistency the consistency setting as specified, or empty; it is ignored on Linux
+   * @param propagation the propagation mode of a bind mount; empty means the engine's default
+   * @param noCopy whether a new volume is left empty instead of being populated from the image
+   * @param subpath the volume subdirectory to mount, or empty to mount the entire volume
+   * @param volumeLabels the labels of a volume that is created on demand
+   * @param volumeDriver the driver of a volume that is created on demand; empty means {@code local}
+   * @param volumeOptions the options for that driver
+   * @param tmpfsSizeBytes the size of a tmpfs, in bytes; 0 means unlimited
+   * @param tmpfsMode the permission bits of a tmpfs; 0 means the default
+   * @param tmpfsOptions additional tmpfs options in mount(8) syntax, for example {@code exec} or
+   *     {@code uid=1000}
    */
   @Withers
   public record Mount(
@@ -150,16 +152,16 @@ public record ContainerSpec(
       List<String> tmpfsOptions)
       implements ContainerSpecMountBuilder.With {
     public Mount {
-      consistency = Immutable.text(consistency);
-      propagation = Immutable.text(propagation);
-      subpath = Immutable.text(subpath);
+      consistency = Immutable.string(consistency);
+      propagation = Immutable.string(propagation);
+      subpath = Immutable.string(subpath);
       volumeLabels = Immutable.map(volumeLabels);
-      volumeDriver = Immutable.text(volumeDriver);
+      volumeDriver = Immutable.string(volumeDriver);
       volumeOptions = Immutable.map(volumeOptions);
       tmpfsOptions = Immutable.list(tmpfsOptions);
     }
 
-    /** A plain mount without options. */
+    /** Creates a mount that has no additional options. */
     public static Mount of(Type type, String source, String target, boolean readOnly) {
       return ContainerSpecMountBuilder.builder()
           .type(type)
@@ -169,7 +171,7 @@ public record ContainerSpec(
           .build();
     }
 
-    /** What kind of thing is mounted. */
+    /** The type of a mount. */
     public enum Type {
       BIND,
       VOLUME,
@@ -180,14 +182,15 @@ public record ContainerSpec(
   }
 
   /**
-   * How the engine tells whether the container is healthy.
+   * A container health check. Unset values are inherited from the image.
    *
-   * @param test {@code NONE}, {@code CMD …} or {@code CMD-SHELL …}; empty inherits the image's
-   * @param interval between checks; null inherits
-   * @param timeout of one check; null inherits
-   * @param startPeriod during which failures do not count; null inherits
-   * @param startInterval between checks in the start period; null inherits
-   * @param retries failures in a row that make it unhealthy; 0 inherits
+   * @param test {@code NONE}, {@code CMD …}, or {@code CMD-SHELL …}; empty to inherit
+   * @param interval the time between checks; null to inherit
+   * @param timeout the timeout for one check; null to inherit
+   * @param startPeriod the startup period during which failures are not counted; null to inherit
+   * @param startInterval the time between checks during the start period; null to inherit
+   * @param retries the number of consecutive failures after which the container is unhealthy; 0 to
+   *     inherit
    */
   public record HealthCheck(
       List<String> test,
@@ -201,10 +204,10 @@ public record ContainerSpec(
     }
   }
 
-  /** A process limit. */
+  /** A process resource limit, with soft and hard values. */
   public record Ulimit(String name, long soft, long hard) {}
 
-  /** Resolver settings. */
+  /** The DNS resolver settings of a container. */
   public record Dns(List<String> nameservers, List<String> search, List<String> options) {
     private static final Dns NONE = new Dns(List.of(), List.of(), List.of());
 
@@ -215,7 +218,7 @@ public record ContainerSpec(
     }
   }
 
-  /** Where output goes. */
+  /** The log driver of a container, with its options. */
   public record LogDriver(String name, Map<String, String> options) {
     public LogDriver {
       options = Immutable.map(options);
@@ -223,17 +226,17 @@ public record ContainerSpec(
   }
 
   /**
-   * A secret or a config as a file in the container.
+   * A reference to a secret or config that is mounted as a file in the container.
    *
-   * @param name the stable name that the user knows
-   * @param object the secret or config; null until the reference is resolved
-   * @param digest which content-addressed version of it; empty until resolved
-   * @param target file name under {@code /run/secrets}, or an absolute path
-   * @param uid owner
-   * @param gid group
-   * @param mode permission bits
-   * @param templateDriver the language of the placeholders that the node fills in for each task;
-   *     empty when the content is taken as it is
+   * @param name the name of the secret or config
+   * @param object the ID of the secret or config, or null until the reference is resolved
+   * @param digest the digest of the referenced version, or empty until the reference is resolved
+   * @param target a file name under {@code /run/secrets}, or an absolute path
+   * @param uid the file's owner ID
+   * @param gid the file's group ID
+   * @param mode the file's permission bits
+   * @param templateDriver the template language that the node uses to expand the content for each
+   *     task, or empty if the content is not a template
    */
   @Withers
   public record FileReference(
@@ -246,27 +249,27 @@ public record ContainerSpec(
       int mode,
       String templateDriver)
       implements ContainerSpecFileReferenceBuilder.With {
-    /** The only language of placeholders. */
+    /** Name of the only supported template driver. */
     public static final String GOLANG = "golang";
 
     public FileReference {
-      digest = Immutable.text(digest);
-      templateDriver = Immutable.text(templateDriver);
+      digest = Immutable.string(digest);
+      templateDriver = Immutable.string(templateDriver);
     }
 
-    /** Whether the content has placeholders. */
+    /** Returns whether the content is a template. */
     public boolean isTemplate() {
       return !templateDriver.isEmpty();
     }
 
-    /** The same as a template. */
+    /** Returns a copy of this reference that treats the content as a template. */
     public FileReference asTemplate() {
       return withTemplateDriver(GOLANG);
     }
 
-    /** The same, resolved to a version. */
-    public FileReference resolved(Id to, String version) {
-      return withObject(to).withDigest(version);
+    /** Returns a copy of this reference that points to the given object and version digest. */
+    public FileReference resolved(Id objectId, String version) {
+      return withObject(objectId).withDigest(version);
     }
   }
 }

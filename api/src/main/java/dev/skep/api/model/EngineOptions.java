@@ -7,24 +7,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a container wants of its node's engine beyond what swarm's services know: it weakens the
- * wall around the container, or names devices and settings of the host. Where a component is empty,
- * zero or null, the engine's default holds. The meanings are those of the Docker Engine API's
- * {@code HostConfig}.
+ * Container options that Swarm services do not support. They either reduce the container's
+ * isolation or refer to host devices and settings. An empty, zero, or null component means that the
+ * engine's default is used. The semantics match {@code HostConfig} in the Docker Engine API.
  *
- * @param privileged whether it has all capabilities and all devices of the host
- * @param devices devices of the host
- * @param deviceRequests devices that a driver of the engine picks, for example GPUs
- * @param deviceRules cgroup rules for devices, for example {@code c 1:3 mr}
- * @param securityOptions for example {@code no-new-privileges:true}
- * @param annotations for the OCI runtime
- * @param storageOptions for the storage driver, for example {@code size=1G}
- * @param namespaces which namespaces it shares with the host
- * @param tuning shares and limits beyond {@link TaskSpec.Resources}
- * @param shmBytes size of {@code /dev/shm}
- * @param runtime name of the OCI runtime
- * @param domainName of the container
- * @param pull when the node asks the registry
+ * @param privileged whether the container has all capabilities and access to all host devices
+ * @param devices the host devices to expose
+ * @param deviceRequests requests for devices that an engine driver selects, such as GPUs
+ * @param deviceRules the device cgroup rules, for example {@code c 1:3 mr}
+ * @param securityOptions the security options, for example {@code no-new-privileges:true}
+ * @param annotations the annotations passed to the OCI runtime
+ * @param storageOptions the storage driver options, for example {@code size=1G}
+ * @param namespaces the namespaces that the container shares with the host
+ * @param tuning resource shares and limits in addition to {@link TaskSpec.Resources}
+ * @param shmBytes the size of {@code /dev/shm}, in bytes
+ * @param runtime the name of the OCI runtime
+ * @param domainName the container's domain name
+ * @param pull the image pull policy
  */
 @Withers
 public record EngineOptions(
@@ -40,13 +39,13 @@ public record EngineOptions(
     long shmBytes,
     String runtime,
     String domainName,
-    Pull pull)
+    PullPolicy pull)
     implements EngineOptionsBuilder.With {
   private static final EngineOptions NONE =
       EngineOptionsBuilder.builder()
-          .namespaces(Namespaces.own())
+          .namespaces(Namespaces.defaults())
           .tuning(Tuning.none())
-          .pull(Pull.MISSING)
+          .pull(PullPolicy.MISSING)
           .build();
 
   public EngineOptions {
@@ -56,37 +55,40 @@ public record EngineOptions(
     securityOptions = Immutable.list(securityOptions);
     annotations = Immutable.map(annotations);
     storageOptions = Immutable.map(storageOptions);
-    runtime = Immutable.text(runtime);
-    domainName = Immutable.text(domainName);
+    runtime = Immutable.string(runtime);
+    domainName = Immutable.string(domainName);
   }
 
-  /** The engine's defaults. */
+  /** Returns options that use the engine's defaults for everything. */
   public static EngineOptions none() {
     return NONE;
   }
 
-  /** A copy with another score for the kernel, which ends high ones first when memory is short. */
+  /**
+   * Returns a copy with the given OOM score adjustment. The kernel kills processes with higher
+   * scores first when it runs out of memory.
+   */
   public EngineOptions withOomScoreAdj(int score) {
     return withTuning(tuning.withOomScoreAdj(score));
   }
 
   /**
-   * A device of the host.
+   * A host device that is exposed to the container.
    *
-   * @param host path on the host, or the qualified name of a CDI device
-   * @param container path in the container
-   * @param permissions some of {@code r}, {@code w} and {@code m}
+   * @param host the path on the host, or the qualified name of a CDI device
+   * @param container the path in the container
+   * @param permissions any combination of {@code r}, {@code w}, and {@code m}
    */
   public record Device(String host, String container, String permissions) {}
 
   /**
-   * Devices that a driver picks.
+   * A request for host devices, such as GPUs, that are selected by a device driver.
    *
-   * @param driver name; empty is any
-   * @param count how many; −1 is all; 0 where ids are given
-   * @param ids which ones
-   * @param capabilities what they must be able to do, for example {@code gpu}
-   * @param options of the driver
+   * @param driver the driver name; empty matches any driver
+   * @param count the number of devices; -1 for all devices, or 0 if IDs are specified
+   * @param ids the IDs of specific devices
+   * @param capabilities the required device capabilities, for example {@code gpu}
+   * @param options the driver options
    */
   public record DeviceRequest(
       String driver,
@@ -94,11 +96,11 @@ public record EngineOptions(
       List<String> ids,
       List<String> capabilities,
       Map<String, String> options) {
-    /** The count that means all. */
+    /** Special device count that requests all available devices. */
     public static final int ALL = -1;
 
     public DeviceRequest {
-      driver = Immutable.text(driver);
+      driver = Immutable.string(driver);
       ids = Immutable.list(ids);
       capabilities = Immutable.list(capabilities);
       options = Immutable.map(options);
@@ -106,48 +108,48 @@ public record EngineOptions(
   }
 
   /**
-   * Which namespaces a container shares, each as the engine writes it, for example {@code host}.
+   * A container's namespace modes, in the engine's syntax, for example {@code host}.
    *
-   * @param ipc {@code none}, {@code private}, {@code shareable} or {@code host}
-   * @param pid {@code host}
-   * @param uts {@code host}
-   * @param user {@code host}
-   * @param cgroup {@code private} or {@code host}
-   * @param cgroupParent the cgroup above the container's
+   * @param ipc the IPC mode: {@code none}, {@code private}, {@code shareable}, or {@code host}
+   * @param pid the PID mode: {@code host} or empty
+   * @param uts the UTS mode: {@code host} or empty
+   * @param user the user namespace mode: {@code host} or empty
+   * @param cgroup the cgroup namespace mode: {@code private} or {@code host}
+   * @param cgroupParent the container's parent cgroup
    */
   public record Namespaces(
       String ipc, String pid, String uts, String user, String cgroup, String cgroupParent) {
-    private static final Namespaces OWN = new Namespaces("", "", "", "", "", "");
+    private static final Namespaces DEFAULTS = new Namespaces("", "", "", "", "", "");
 
     public Namespaces {
-      ipc = Immutable.text(ipc);
-      pid = Immutable.text(pid);
-      uts = Immutable.text(uts);
-      user = Immutable.text(user);
-      cgroup = Immutable.text(cgroup);
-      cgroupParent = Immutable.text(cgroupParent);
+      ipc = Immutable.string(ipc);
+      pid = Immutable.string(pid);
+      uts = Immutable.string(uts);
+      user = Immutable.string(user);
+      cgroup = Immutable.string(cgroup);
+      cgroupParent = Immutable.string(cgroupParent);
     }
 
-    /** The engine's defaults. */
-    public static Namespaces own() {
-      return OWN;
+    /** Returns the engine's default namespace modes. */
+    public static Namespaces defaults() {
+      return DEFAULTS;
     }
   }
 
   /**
-   * Shares and limits of the kernel.
+   * Kernel resource shares and limits for a container.
    *
-   * @param cpuShares relative weight
-   * @param cpuPeriod of the CFS scheduler, in microseconds
-   * @param cpuQuota of the CFS scheduler, in microseconds
-   * @param cpuRealtimePeriod in microseconds
-   * @param cpuRealtimeRuntime in microseconds
-   * @param cpuset CPUs, for example {@code 0-3,6}
-   * @param memorySwapBytes memory and swap together; −1 is unlimited
-   * @param memorySwappiness 0 to 100
-   * @param oomKillDisable whether the kernel spares it when memory is short
-   * @param oomScoreAdj −1000 to 1000
-   * @param blockIoWeight 10 to 1000
+   * @param cpuShares the relative CPU weight
+   * @param cpuPeriod the CFS scheduler period, in microseconds
+   * @param cpuQuota the CFS scheduler quota, in microseconds
+   * @param cpuRealtimePeriod the real-time scheduler period, in microseconds
+   * @param cpuRealtimeRuntime the real-time scheduler runtime, in microseconds
+   * @param cpuset the allowed CPUs, for example {@code 0-3,6}
+   * @param memorySwapBytes the combined limit for memory and swap; -1 means unlimited
+   * @param memorySwappiness the swappiness, from 0 to 100
+   * @param oomKillDisable whether the OOM killer is disabled for the container
+   * @param oomScoreAdj the OOM score adjustment, from -1000 to 1000
+   * @param blockIoWeight the relative block I/O weight, from 10 to 1000
    */
   @Withers
   public record Tuning(
@@ -166,22 +168,25 @@ public record EngineOptions(
     private static final Tuning NONE = new Tuning(0, 0, 0, 0, 0, "", 0, null, false, 0, 0);
 
     public Tuning {
-      cpuset = Immutable.text(cpuset);
+      cpuset = Immutable.string(cpuset);
     }
 
-    /** The engine's defaults. */
+    /** Returns settings that use the engine's defaults for everything. */
     public static Tuning none() {
       return NONE;
     }
   }
 
-  /** When a node asks the registry for an image. */
-  public enum Pull {
-    /** Only if the node has no image of this name. */
+  /** Determines when a node pulls an image from its registry. */
+  public enum PullPolicy {
+    /** Pull only if the image is not present on the node. */
     MISSING,
-    /** Before each task; what the node has serves if the registry does not answer. */
+    /**
+     * Pull before starting each task, and fall back to the local image if the registry does not
+     * respond.
+     */
     ALWAYS,
-    /** Never: the node must have the image. */
+    /** Never pull. The image must be present on the node. */
     NEVER
   }
 }

@@ -7,17 +7,19 @@ import java.time.Instant;
 import java.util.Map;
 
 /**
- * A decision and its reason: what the cluster did, to which object, why.
+ * A record of an action that the cluster took on an object, and the reason for it.
  *
- * @param number one more than that of the event before; filled in when applied
- * @param revision the commit that carries it; filled in when applied
- * @param at commit time; filled in when applied
- * @param source the controller or verb that decided, for example {@code scheduling}
- * @param kind of the object
- * @param object whom it concerns
- * @param name of the object, for people, for example {@code web.3}
- * @param reason one CamelCase word that scripts can match, for example {@code TaskAssigned}
- * @param message a sentence for people, at most {@link #MAX_MESSAGE} characters
+ * @param number the sequence number, assigned when the event is applied
+ * @param revision the revision of the commit that contains the event, assigned when the event is
+ *     applied
+ * @param at the commit time, assigned when the event is applied
+ * @param source the controller or admission operation that produced the event, for example {@code
+ *     scheduling}
+ * @param kind the kind of the affected object
+ * @param object the ID of the affected object
+ * @param name the object's display name, for example {@code web.3}
+ * @param reason a machine-readable CamelCase reason code, for example {@code TaskAssigned}
+ * @param message a human-readable message of at most {@link #MAX_MESSAGE_LENGTH} characters
  */
 @Withers
 public record Event(
@@ -31,39 +33,39 @@ public record Event(
     String reason,
     String message)
     implements EventBuilder.With {
-  /** Bound of the message, so that the kept history has a known size. */
-  public static final int MAX_MESSAGE = 512;
+  /** Maximum message length, in characters. It limits the size of the retained event history. */
+  public static final int MAX_MESSAGE_LENGTH = 512;
 
   public Event {
-    if (message.length() > MAX_MESSAGE) {
-      message = message.substring(0, MAX_MESSAGE - 1) + "…";
+    if (message.length() > MAX_MESSAGE_LENGTH) {
+      message = message.substring(0, MAX_MESSAGE_LENGTH - 1) + "…";
     }
   }
 
-  /** An event that has not been committed yet. */
+  /** Creates an uncommitted event. */
   public static Event of(
       String source, Kind kind, Id object, String name, String reason, String message) {
     return new Event(0, 0, Instant.EPOCH, source, kind, object, name, reason, message);
   }
 
-  /** An event of a resource that has a name. */
-  public static Event of(String source, Resource about, String reason, String message) {
-    return of(source, about.kind(), about.id(), about.meta().name(), reason, message);
+  /** Creates an uncommitted event for a named resource. */
+  public static Event of(String source, Resource resource, String reason, String message) {
+    return of(source, resource.kind(), resource.id(), resource.meta().name(), reason, message);
   }
 
-  /** A copy with its place among all events, and the revision and time of its commit. */
-  public Event committed(long place, long atRevision, Instant when) {
-    return withNumber(place).withRevision(atRevision).withAt(when);
+  /** Returns a copy with the given sequence number, commit revision, and commit time. */
+  public Event committed(long sequenceNumber, long commitRevision, Instant commitTime) {
+    return withNumber(sequenceNumber).withRevision(commitRevision).withAt(commitTime);
   }
 
-  /** Its fields by the names that the templates of notifications have for them. */
-  public Map<String, String> texts() {
+  /** Returns the event's fields, keyed by the names used in notification templates. */
+  public Map<String, String> templateFields() {
     return Map.of(
         "number", String.valueOf(number),
         "revision", String.valueOf(revision),
         "at", at.toString(),
         "source", source,
-        "kind", kind.word(),
+        "kind", kind.displayName(),
         "id", object.toString(),
         "name", name,
         "reason", reason,

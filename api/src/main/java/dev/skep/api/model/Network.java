@@ -14,56 +14,70 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A network that spans the cluster.
+ * A cluster-wide network.
  *
- * @param meta name and labels
- * @param spec what the user wants
- * @param status what the system gave it; null until it has addresses. It does not touch the version
+ * @param meta the metadata, including the name and labels
+ * @param spec the desired configuration
+ * @param status the allocated resources, or null until addresses are allocated; updating it does
+ *     not change the version
  */
 @Withers
-public record Network(Meta meta, Spec spec, @Nullable Status status)
+public record Network(Metadata meta, Spec spec, @Nullable Status status)
     implements Resource, NetworkBuilder.With {
-  /** The network of the ports that are published on every node; swarm's name. */
+  /**
+   * Name of the routing mesh network, which carries ports published on every node. Swarm uses the
+   * same name.
+   */
   public static final String INGRESS = "ingress";
 
-  /** How to get a larger {@code ingress}, for messages that say that its addresses are used up. */
-  public static final String LARGER_INGRESS =
-      "make a larger one while no service publishes ports: skep network rm ingress; skep network"
-          + " create --ingress --subnet 10.1.0.0/16 ingress";
+  /**
+   * Instructions for creating a larger {@code ingress} network, appended to address exhaustion
+   * messages.
+   */
+  public static final String LARGER_INGRESS_HINT =
+      "create a larger ingress network while no service publishes ports: skep network rm ingress;"
+          + " skep network create --ingress --subnet 10.1.0.0/16 ingress";
 
-  /** Networks that every engine has; services may name them like those of the cluster. */
+  /**
+   * Names of the predefined networks that every engine has. Services can refer to them like cluster
+   * networks.
+   */
   public static final Set<String> PREDEFINED = Set.of("host", "bridge", "none");
 
-  /** A network that has no addresses yet. */
-  public Network(Meta meta, Spec spec) {
+  /** Creates a network that has no allocated addresses. */
+  public Network(Metadata meta, Spec spec) {
     this(meta, spec, null);
   }
 
-  /** Whether plain containers may come to it, on any node. */
-  public boolean isOpen() {
+  /** Returns whether standalone containers on any node can attach to this network. */
+  public boolean allowsStandaloneContainers() {
     return spec.attachable && !meta.name().equals(INGRESS);
   }
 
-  /** The blocks of addresses that belong to it: its own, or those that the user chose. */
-  public List<Cidr> blocks() {
+  /**
+   * Returns the network's allocated subnets, or the user-specified subnets if allocation has not
+   * happened yet.
+   */
+  public List<Cidr> cidrs() {
     return status == null
-        ? spec.subnets.stream().flatMap(text -> Cidr.read(text).stream()).toList()
+        ? spec.subnets.stream().flatMap(text -> Cidr.tryParse(text).stream()).toList()
         : status.subnets.stream().map(Subnet::range).toList();
   }
 
   /**
-   * What the user wants of a network.
+   * The desired configuration of a network.
    *
-   * @param driver {@code overlay}
-   * @param attachable whether plain containers may join
-   * @param internal whether it has no way out
-   * @param ipv6 whether it carries IPv6
-   * @param options of the driver; those that a network of the cluster may have are {@link
-   *     OverlayOptions}
-   * @param subnets CIDRs the user chose; empty lets the system choose
-   * @param gateways addresses the user chose, each in one of the subnets; a subnet without one has
-   *     its first address
-   * @param ranges CIDRs within the subnets; of a subnet that has one, only these are given away
+   * @param driver the network driver, which is {@code overlay}
+   * @param attachable whether standalone containers can attach to the network
+   * @param internal whether external access is disabled
+   * @param ipv6 whether IPv6 is enabled
+   * @param options the driver options; see {@link OverlayOptions} for the supported ones
+   * @param subnets the user-specified subnets in CIDR notation, or empty to allocate one
+   *     automatically
+   * @param gateways the user-specified gateway addresses, each in one of the subnets; a subnet
+   *     without a gateway uses its first usable address
+   * @param ranges CIDR ranges within the subnets; if a subnet has a range, addresses are allocated
+   *     only from that range
    */
   public record Spec(
       String driver,
@@ -81,8 +95,11 @@ public record Network(Meta meta, Spec spec, @Nullable Status status)
       ranges = Immutable.list(ranges);
     }
 
-    /** A block that the user chose, with the gateway and the range that were asked for in it. */
-    public Subnet chosen(Cidr block) {
+    /**
+     * Returns the subnet for a user-specified CIDR block, with the gateway and allocation range
+     * that were specified for it.
+     */
+    public Subnet subnetFor(Cidr block) {
       Ipv4 gateway =
           gateways.stream()
               .map(Ipv4::parse)
@@ -94,7 +111,7 @@ public record Network(Meta meta, Spec spec, @Nullable Status status)
       return new Subnet(block, gateway, pool);
     }
 
-    /** The system chooses gateways, and gives away whole subnets. */
+    /** Creates a network spec with default gateways and no address range restrictions. */
     public Spec(
         String driver,
         boolean attachable,
@@ -107,116 +124,122 @@ public record Network(Meta meta, Spec spec, @Nullable Status status)
   }
 
   /**
-   * What the system gave a network.
+   * The resources allocated to a network.
    *
-   * @param vni the number by which VXLAN tells it from others (RFC 7348)
-   * @param subnets where its addresses come from
-   * @param balancers by the order of the nodes' ids
+   * @param vni the VXLAN network identifier (RFC 7348)
+   * @param subnets the subnets from which addresses are allocated
+   * @param loadBalancers the per-node load balancer allocations, sorted by node ID
    */
   @Withers
-  public record Status(int vni, List<Subnet> subnets, List<Balancer> balancers)
+  public record Status(int vni, List<Subnet> subnets, List<LoadBalancer> loadBalancers)
       implements NetworkStatusBuilder.With {
     public Status {
       subnets = Immutable.list(subnets);
-      balancers =
-          Immutable.list(balancers).stream().sorted(Comparator.comparing(Balancer::node)).toList();
+      loadBalancers =
+          Immutable.list(loadBalancers).stream()
+              .sorted(Comparator.comparing(LoadBalancer::node))
+              .toList();
     }
 
-    /** Whether an address may belong to a task, a service or a balancer. */
-    public boolean gives(Ipv4 address) {
-      return subnets.stream().anyMatch(subnet -> subnet.gives(address));
+    /** Returns whether an address can be allocated to a task, service, or load balancer. */
+    public boolean isAllocatable(Ipv4 address) {
+      return subnets.stream().anyMatch(subnet -> subnet.isAllocatable(address));
     }
 
-    /** The address of a node's balancer; empty when it has none. */
-    public Optional<Ipv4> balancer(Id node) {
-      return of(node).map(Balancer::address);
+    /** Returns the address of a node's load balancer, or empty if it has none. */
+    public Optional<Ipv4> loadBalancerAddress(Id node) {
+      return findLoadBalancer(node).map(LoadBalancer::address);
     }
 
-    /** What a node has of the network's addresses; empty when it has none. */
-    public Optional<Balancer> of(Id node) {
-      return balancers.stream().filter(balancer -> balancer.node().equals(node)).findFirst();
+    /** Returns the addresses allocated to a node on this network, or empty if it has none. */
+    public Optional<LoadBalancer> findLoadBalancer(Id node) {
+      return loadBalancers.stream().filter(entry -> entry.node().equals(node)).findFirst();
     }
 
-    /** Whether both have the same number and subnets. */
-    public boolean isSamePlace(Status other) {
+    /** Returns whether this status has the same VNI and subnets as the other. */
+    public boolean hasSameVniAndSubnets(Status other) {
       return vni == other.vni && subnets.equals(other.subnets);
     }
 
-    /** How many addresses tasks, services and nodes can have between them. */
+    /** Returns the total number of addresses available to tasks, services, and nodes. */
     public long capacity() {
       return subnets.stream().mapToLong(Subnet::capacity).sum();
     }
   }
 
   /**
-   * A block of addresses of a network.
+   * A subnet of a network.
    *
-   * @param range the whole block; its first and its last address belong to nobody
-   * @param gateway the way out, the same address on every node
-   * @param pool the part from which addresses are given away; null when it is the whole block
+   * @param range the subnet's CIDR block; its first and last addresses are never allocated
+   * @param gateway the gateway address, which is the same on every node
+   * @param pool the range from which addresses are allocated, or null for the entire subnet
    */
   public record Subnet(Cidr range, Ipv4 gateway, @Nullable Cidr pool) {
-    /** A subnet of a whole block, with the first address as the gateway. */
+    /**
+     * Creates a subnet that allocates from the entire block and uses the first usable address as
+     * its gateway.
+     */
     public static Subnet of(Cidr range) {
       return new Subnet(range, range.first().plus(1), null);
     }
 
-    /** Where addresses are given away from. */
-    public Cidr given() {
+    /** Returns the range from which addresses are allocated. */
+    public Cidr allocationRange() {
       return pool == null ? range : pool;
     }
 
-    /** Whether an address may belong to a task, a service or a balancer. */
-    public boolean gives(Ipv4 address) {
-      return given().contains(address)
+    /** Returns whether an address can be allocated to a task, service, or load balancer. */
+    public boolean isAllocatable(Ipv4 address) {
+      return allocationRange().contains(address)
           && !address.equals(range.first())
           && !address.equals(range.last())
           && !address.equals(gateway);
     }
 
-    /** Whether each address of a block can be given away. */
-    public boolean gives(Cidr block) {
-      return given().contains(block)
+    /** Returns whether every address in the block can be allocated. */
+    public boolean isAllocatable(Cidr block) {
+      return allocationRange().contains(block)
           && !block.contains(range.first())
           && !block.contains(range.last())
           && !block.contains(gateway);
     }
 
-    /** How many addresses the subnet can give away. */
+    /** Returns the number of allocatable addresses in this subnet. */
     public long capacity() {
-      Cidr given = given();
+      Cidr allocationRange = allocationRange();
       long reserved =
           java.util.stream.Stream.of(range.first(), range.last(), gateway)
               .distinct()
-              .filter(given::contains)
+              .filter(allocationRange::contains)
               .count();
-      return Math.max(0, given.size() - reserved);
+      return Math.max(0, allocationRange.size() - reserved);
     }
   }
 
   /**
-   * What a node has of the network.
+   * The addresses allocated to one node on a network.
    *
-   * @param node the node
-   * @param address of its balancer
-   * @param plain addresses for plain containers on the node, which its engine gives away; null
-   *     where none may join, or while no block is free
+   * @param node the node ID
+   * @param address the address of the node's load balancer
+   * @param standaloneBlock the block from which the node's engine assigns addresses to standalone
+   *     containers; null if the network is not attachable or no block is free
    */
-  public record Balancer(Id node, Ipv4 address, @Nullable Cidr plain) {
-    /** The prefix of a block for plain containers. */
-    public static final int PLAIN_PREFIX = 29;
+  public record LoadBalancer(Id node, Ipv4 address, @Nullable Cidr standaloneBlock) {
+    /** Prefix length of a node's address block for standalone containers. */
+    public static final int STANDALONE_PREFIX_LENGTH = 29;
 
-    /** How many addresses a node has for plain containers. */
-    public static final int PLAIN_SIZE = 1 << Integer.SIZE - PLAIN_PREFIX;
+    /** Number of addresses in a node's block for standalone containers. */
+    public static final int STANDALONE_BLOCK_SIZE = 1 << Integer.SIZE - STANDALONE_PREFIX_LENGTH;
 
     /**
-     * How many nodes of a network can have such a block: they take half of the addresses at most,
-     * so that the services have the rest.
+     * Returns the maximum number of nodes that can be allocated an address block for standalone
+     * containers. These blocks use at most half of the network's addresses, which leaves the rest
+     * for services.
      *
-     * @param capacity how many addresses the network can give
+     * @param capacity the number of allocatable addresses in the network
      */
-    public static long plainBlocks(long capacity) {
-      return capacity / (2 * PLAIN_SIZE);
+    public static long maxStandaloneBlocks(long capacity) {
+      return capacity / (2 * STANDALONE_BLOCK_SIZE);
     }
   }
 }

@@ -13,17 +13,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * A host that is a member of the cluster.
  *
- * @param meta the name is the host's name; labels are the node labels that constraints read
- * @param role what the node shall be
- * @param availability whether it takes tasks
- * @param description what the agent told about its host
- * @param manager how other managers reach this one; null for workers
- * @param status what the managers see of it
- * @param standby how other managers would reach a worker if it were promoted; null for managers
+ * @param meta the metadata; the name is the hostname, and the labels are the node labels that
+ *     placement constraints match
+ * @param role the desired role
+ * @param availability whether the node accepts tasks
+ * @param description the host description reported by the agent
+ * @param manager the addresses at which other managers reach this manager, or null for a worker
+ * @param status the status observed by the managers
+ * @param standby the addresses that a worker would use as a manager if it were promoted, or null
+ *     for a manager
  */
 @Withers
 public record Node(
-    Meta meta,
+    Metadata meta,
     Role role,
     Availability availability,
     Description description,
@@ -32,89 +34,97 @@ public record Node(
     @Nullable Manager standby)
     implements Resource, NodeBuilder.With {
   /**
-   * The address for traffic of other nodes' containers; empty while the node was never heard of.
+   * Returns the address that receives container traffic from other nodes, or an empty string if the
+   * node has never connected.
    */
   public String dataPathAddress() {
     return description.dataPathAddress.isEmpty() ? status.address : description.dataPathAddress;
   }
 
-  /** Whether new tasks may be placed here: ready, active, and not held back for flapping. */
+  /**
+   * Returns whether new tasks can be scheduled on this node. The node must be ready and active, and
+   * must not be temporarily excluded from scheduling because it is flapping.
+   */
   public boolean acceptsTasks() {
     return status.state() == State.READY
         && status.heldUntil() == null
         && availability == Availability.ACTIVE;
   }
 
-  /** Whether tasks that are here must be replaced elsewhere: down or drained. */
-  public boolean losesTasks() {
+  /** Returns whether this node's tasks must be rescheduled because the node is down or drained. */
+  public boolean evictsTasks() {
     return status.state() == State.DOWN || availability == Availability.DRAIN;
   }
 
-  /** What a node may do in the cluster. */
+  /** The role of a node in the cluster. */
   public enum Role {
     WORKER,
     MANAGER
   }
 
-  /** Whether a node takes tasks. */
+  /** The scheduling availability of a node. */
   public enum Availability {
-    /** Takes new tasks. */
+    /** The node accepts new tasks. */
     ACTIVE,
-    /** Keeps what it runs, takes nothing new. */
+    /** The node keeps its existing tasks but does not accept new ones. */
     PAUSE,
-    /** Loses its tasks to other nodes. */
+    /** The node's tasks are moved to other nodes. */
     DRAIN
   }
 
-  /** What the managers believe of a node. */
+  /** The state of a node, as observed by the managers. */
   public enum State {
-    /** The present leader has not heard of the node. */
+    /** The node has not contacted the current leader yet. */
     UNKNOWN,
-    /** The node's lease ended. */
+    /** The node's heartbeat lease has expired. */
     DOWN,
-    /** Heard of within its lease. */
+    /** The node has sent a heartbeat within the lease period. */
     READY,
-    /** Told to find another manager. */
+    /** The node was instructed to connect to another manager. */
     DISCONNECTED
   }
 
   /**
-   * What the managers see.
+   * The status of a node, as observed by the managers.
    *
-   * @param state see {@link State}
-   * @param message why, for users; empty when there is nothing to say
-   * @param address the address from which the node's session comes; empty when never seen
-   * @param heldUntil until when a node that is ready takes no new tasks, because it was lost too
-   *     often lately; null when it takes some
-   * @param lost commit times at which it went down lately, oldest first, at most {@link
-   *     #MOST_LOST}; the commit fills them in
+   * @param state the node's state
+   * @param message a human-readable reason for the state, or empty if there is none
+   * @param address the source address of the node's session, or empty if it has never connected
+   * @param heldUntil the time until which a ready node receives no new tasks because it recently
+   *     went down too often, or null if it is not on hold
+   * @param downTimes the commit times at which the node recently went down, oldest first and at
+   *     most {@link #MAX_DOWN_TIMES}; they are assigned at commit
    */
   @Withers
   public record Status(
-      State state, String message, String address, @Nullable Instant heldUntil, List<Instant> lost)
+      State state,
+      String message,
+      String address,
+      @Nullable Instant heldUntil,
+      List<Instant> downTimes)
       implements NodeStatusBuilder.With {
     /**
-     * Most times that are remembered: a node that was lost so often is held back for the longest
-     * time.
+     * Maximum number of outages recorded per node. A node that reaches this number is excluded from
+     * scheduling for the maximum duration.
      */
-    public static final int MOST_LOST = 6;
+    public static final int MAX_DOWN_TIMES = 6;
 
     public Status {
-      lost = Immutable.list(lost);
+      downTimes = Immutable.list(downTimes);
     }
 
-    /** A status of a node that is not held back. */
+    /** Creates a node status without a temporary scheduling exclusion. */
     public Status(State state, String message, String address) {
       this(state, message, address, null, List.of());
     }
 
-    /** The status of a node that has just been admitted. */
+    /** Returns the status of a newly admitted node. */
     public static Status unknown() {
       return new Status(State.UNKNOWN, "", "");
     }
 
-    /** Whether both say the same of the node, apart from when it was lost. */
-    public boolean saysTheSameAs(Status other) {
+    /** Returns whether this status equals the other, ignoring the outage history. */
+    public boolean equalsIgnoringHistory(Status other) {
       return state == other.state
           && message.equals(other.message)
           && address.equals(other.address)
@@ -122,62 +132,66 @@ public record Node(
     }
 
     /**
-     * This status as it follows an earlier one at a commit: it remembers when the node went down.
+     * Returns this status with the outage history of the previous status. If the node has just gone
+     * down, the given commit time is appended.
      */
-    public Status following(Status before, Instant when) {
-      List<Instant> times = new ArrayList<>(before.lost);
-      if (state == State.DOWN && before.state != State.DOWN) {
-        times.add(when);
+    public Status withHistoryFrom(Status previous, Instant commitTime) {
+      List<Instant> times = new ArrayList<>(previous.downTimes);
+      if (state == State.DOWN && previous.state != State.DOWN) {
+        times.add(commitTime);
       }
-      int surplus = Math.max(0, times.size() - MOST_LOST);
-      return withLost(times.subList(surplus, times.size()));
+      int excess = Math.max(0, times.size() - MAX_DOWN_TIMES);
+      return withDownTimes(times.subList(excess, times.size()));
     }
 
-    /** When a node that is down went down; null when that is not known. */
+    /**
+     * Returns the time at which the node went down, or null if the node is not down or the time is
+     * unknown.
+     */
     public @Nullable Instant downSince() {
-      return state == State.DOWN && !lost.isEmpty() ? lost.getLast() : null;
+      return state == State.DOWN && !downTimes.isEmpty() ? downTimes.getLast() : null;
     }
   }
 
   /**
-   * How a manager is reached.
+   * The addresses and reachability of a manager.
    *
-   * @param apiAddress host:port of the API and the sessions
-   * @param raftAddress host:port of the store's replication
-   * @param reached whether the leader's log reaches it: it acknowledged entries lately. Null as
-   *     long as no leader has found out
+   * @param apiAddress the host:port address for the API and agent sessions
+   * @param raftAddress the host:port address for Raft replication
+   * @param reachable whether the manager has recently acknowledged Raft log entries from the
+   *     leader, or null if no leader has determined this yet
    */
   @Withers
-  public record Manager(String apiAddress, String raftAddress, @Nullable Boolean reached)
+  public record Manager(String apiAddress, String raftAddress, @Nullable Boolean reachable)
       implements NodeManagerBuilder.With {
-    /** A manager of which it is not known whether it is reached. */
+    /** Creates a manager whose reachability is unknown. */
     public Manager(String apiAddress, String raftAddress) {
       this(apiAddress, raftAddress, null);
     }
 
-    /** Whether both have the same addresses. */
-    public boolean isAt(Manager other) {
+    /** Returns whether this manager has the same addresses as the other. */
+    public boolean hasSameAddresses(Manager other) {
       return apiAddress.equals(other.apiAddress) && raftAddress.equals(other.raftAddress);
     }
   }
 
   /**
-   * What an agent tells about its host.
+   * A host description, as reported by the agent.
    *
-   * @param hostname as the engine or the kernel gives it
-   * @param os for example {@code linux}
-   * @param architecture for example {@code x86_64}
-   * @param nanoCpus billionths of a CPU
-   * @param memoryBytes main memory
-   * @param genericResources named amounts, for example {@code gpu=2}
-   * @param engineVersion of the container engine
-   * @param engineLabels labels of the engine's configuration
-   * @param plugins {@code type/name}, as the engine lists them
-   * @param runtime {@code docker}, or {@code simulated} where no containers run
-   * @param skepVersion of the agent
-   * @param dataPathAddress where the node takes what containers of other nodes send, if its user
-   *     chose that; empty for the address of its session
-   * @param takenPorts those that services publish on every node, and that another program has here
+   * @param hostname the hostname reported by the engine or the kernel
+   * @param os the operating system, for example {@code linux}
+   * @param architecture the CPU architecture, for example {@code x86_64}
+   * @param nanoCpus the CPU capacity, in billionths of a CPU
+   * @param memoryBytes the total memory, in bytes
+   * @param genericResources the quantities of user-defined resources, for example {@code gpu=2}
+   * @param engineVersion the container engine's version
+   * @param engineLabels the labels from the engine's configuration
+   * @param plugins the engine's plugins, as {@code type/name}
+   * @param runtime {@code docker}, or {@code simulated} if the node does not run real containers
+   * @param skepVersion the agent's version
+   * @param dataPathAddress the user-configured address for container traffic from other nodes, or
+   *     empty to use the session's source address
+   * @param conflictingPorts the routing mesh ports that another process on this host already uses
    */
   @Withers
   public record Description(
@@ -193,29 +207,29 @@ public record Node(
       String runtime,
       String skepVersion,
       String dataPathAddress,
-      List<Port> takenPorts)
+      List<Port> conflictingPorts)
       implements NodeDescriptionBuilder.With {
     public Description {
       genericResources = Immutable.map(genericResources);
       engineLabels = Immutable.map(engineLabels);
       plugins = Immutable.list(plugins);
-      dataPathAddress = Immutable.text(dataPathAddress);
-      takenPorts = Immutable.list(takenPorts);
+      dataPathAddress = Immutable.string(dataPathAddress);
+      conflictingPorts = Immutable.list(conflictingPorts);
     }
 
-    /** The description of a node that has not reported yet. */
+    /** Returns a placeholder description for a node that has not yet reported its host details. */
     public static Description unknown(String hostname) {
       return new Description(
           hostname, "", "", 0, 0, Map.of(), "", Map.of(), List.of(), "", "", "", List.of());
     }
   }
 
-  /** A port of a host. */
+  /** A port on a host. */
   public record Port(Protocol protocol, int number) {
-    /** The port as Docker writes it, for example {@code 80/tcp}. */
+    /** Returns the port in Docker's format, for example {@code 80/tcp}. */
     @Override
     public String toString() {
-      return number + "/" + protocol.word();
+      return number + "/" + protocol.wireName();
     }
   }
 }

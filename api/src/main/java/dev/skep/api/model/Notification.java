@@ -7,35 +7,36 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Somebody outside who is told of events, by HTTP.
+ * A webhook that delivers cluster events to an external HTTP endpoint.
  *
- * @param meta its name and labels
- * @param spec what is sent, and where
- * @param sent the number of the last event that was delivered or need not be; it is moved now and
- *     then, so that a new leader may repeat some
- * @param problem why nothing is delivered; empty while all is well
+ * @param meta the metadata, including the name and labels
+ * @param spec the event filter, destination, and request format
+ * @param lastSentEvent the number of the last event that was delivered or skipped; it is updated
+ *     only periodically, so a new leader may redeliver some events
+ * @param problem the reason why delivery is failing, or empty if it is healthy
  */
 @Withers
-public record Notification(Meta meta, Spec spec, long sent, String problem)
+public record Notification(Metadata meta, Spec spec, long lastSentEvent, String problem)
     implements Resource, NotificationBuilder.With {
   public Notification {
-    problem = Immutable.text(problem);
+    problem = Immutable.string(problem);
   }
 
   /**
-   * What users ask for. Lists that are empty exclude nothing. In names and reasons {@code *} stands
-   * for any characters. URL, headers and body are texts with {@link dev.skep.api.value.Blanks
-   * blanks}.
+   * The configuration of a notification. An empty filter list matches everything. In names and
+   * reasons, {@code *} matches any sequence of characters. The URL, headers, and body are {@link
+   * dev.skep.api.value.WebhookTemplate templates}.
    *
-   * @param url of HTTP or HTTPS
-   * @param kinds of the objects that events are about
-   * @param names of the objects
-   * @param reasons of the events
-   * @param body JSON with blanks in its strings
-   * @param headers besides those that are always sent
-   * @param signingKey the secret under which messages are signed; empty if they are not
-   * @param ca certificates in PEM form (RFC 7468) of the authorities that may vouch for the
-   *     receiver; empty for those that each manager knows
+   * @param url the HTTP or HTTPS URL of the receiver
+   * @param kinds the object kinds to match
+   * @param names the object name patterns to match
+   * @param reasons the event reason patterns to match
+   * @param body the JSON request body, whose strings may contain placeholders
+   * @param headers the headers to send in addition to the standard ones
+   * @param signingKey the name of the secret used to sign requests, or empty if requests are not
+   *     signed
+   * @param ca the PEM-encoded (RFC 7468) CA certificates used to verify the receiver, or empty to
+   *     use each manager's default trust store
    */
   @Withers
   public record Spec(
@@ -53,12 +54,12 @@ public record Notification(Meta meta, Spec spec, long sent, String problem)
       names = Immutable.list(names);
       reasons = Immutable.list(reasons);
       headers = Immutable.map(headers);
-      signingKey = Immutable.text(signingKey);
-      ca = Immutable.text(ca);
+      signingKey = Immutable.string(signingKey);
+      ca = Immutable.string(ca);
     }
 
-    /** Whether it is to be told of an event. */
-    public boolean wants(Event event) {
+    /** Returns whether an event matches this notification's filters. */
+    public boolean accepts(Event event) {
       return (kinds.isEmpty() || kinds.contains(event.kind()))
           && matches(names, event.name())
           && matches(reasons, event.reason());
@@ -68,7 +69,10 @@ public record Notification(Meta meta, Spec spec, long sent, String problem)
       return patterns.isEmpty() || patterns.stream().anyMatch(pattern -> matches(pattern, text));
     }
 
-    /** Takes time in proportion to the text, whatever the pattern. */
+    /**
+     * Matches a wildcard pattern without backtracking, so the cost is linear in the length of the
+     * string.
+     */
     private static boolean matches(String pattern, String text) {
       String[] parts = pattern.split("\\*", -1);
       String last = parts[parts.length - 1];

@@ -6,33 +6,36 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A secret or a config: a stable name with content-addressed versions; service revisions name the
- * version.
+ * A secret or config: a stable name with content-addressed versions. Each service revision refers
+ * to a specific version.
  */
 public sealed interface Payload extends Resource permits Secret, Config {
-  /** Oldest first; the last one is current. */
+  /** Returns the versions, oldest first. The last one is current. */
   List<PayloadVersion> versions();
 
-  /** The language of the placeholders in it; empty when files say so themselves. */
+  /**
+   * Returns the template language of the content, or an empty string if each file reference
+   * specifies its own.
+   */
   String templateDriver();
 
-  /** A new one with its first version. */
-  static Payload of(Kind kind, Meta meta, PayloadVersion version, String templateDriver) {
+  /** Creates a secret or config with a single version. */
+  static Payload of(Kind kind, Metadata meta, PayloadVersion version, String templateDriver) {
     return kind == Kind.SECRET
         ? new Secret(meta, List.of(version), templateDriver)
         : new Config(meta, List.of(version), templateDriver);
   }
 
-  /** The version with a digest, empty when there is none. */
+  /** Returns the version with the given digest, or empty if there is none. */
   default Optional<PayloadVersion> version(String digest) {
     return versions().stream().filter(version -> version.digest().equals(digest)).findFirst();
   }
 
-  /** A copy with other versions. */
-  default Payload having(List<PayloadVersion> changed) {
+  /** Returns a copy with the given versions. */
+  default Payload replaceVersions(List<PayloadVersion> newVersions) {
     return switch (this) {
-      case Secret secret -> secret.withVersions(changed);
-      case Config config -> config.withVersions(changed);
+      case Secret secret -> secret.withVersions(newVersions);
+      case Config config -> config.withVersions(newVersions);
     };
   }
 }

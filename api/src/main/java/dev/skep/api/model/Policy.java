@@ -6,36 +6,43 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * A rule that services keep: a JSON Schema over a service in the terms of a Compose file.
+ * An admission policy for services, expressed as a JSON Schema over the service's Compose
+ * representation.
  *
- * @param meta its name and labels
- * @param schema as JSON; one that was checked before it came here
- * @param message for people whose service breaks it: why there is the rule, and the way out
- * @param enforce what follows when a service breaks it
- * @param appliesTo labels that a service must have to be held to it; without any all services are
+ * @param meta the metadata, including the name and labels
+ * @param schema the schema as JSON, which has already been validated
+ * @param message the message shown to users whose service violates the policy, explaining the rule
+ *     and how to comply
+ * @param enforce the action to take when a service violates the policy
+ * @param appliesTo the labels that a service must have for the policy to apply; empty matches all
+ *     services
  */
 @Withers
 public record Policy(
-    Meta meta, String schema, String message, Enforcement enforce, Map<String, String> appliesTo)
+    Metadata meta,
+    String schema,
+    String message,
+    Enforcement enforce,
+    Map<String, String> appliesTo)
     implements Resource, PolicyBuilder.With {
   public Policy {
     appliesTo = Immutable.map(appliesTo);
   }
 
-  /** Whether a service is held to it. */
+  /** Returns whether this policy applies to the given service. */
   public boolean appliesTo(ServiceSpec spec) {
     return spec.labels().entrySet().containsAll(appliesTo.entrySet());
   }
 
-  /** What follows when a service breaks a policy. */
+  /** The action to take when a service violates a policy. */
   public enum Enforcement {
-    /** A change that breaks it is not made. */
+    /** The change is rejected. */
     REFUSE,
-    /** The change is made, and whoever asked for it is told. */
+    /** The change is applied, and the client receives a warning. */
     WARN;
 
-    /** The word of manifests. */
-    public String word() {
+    /** Returns the lowercase name used in manifests. */
+    public String wireName() {
       return name().toLowerCase(Locale.ROOT);
     }
   }

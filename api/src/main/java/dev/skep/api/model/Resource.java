@@ -10,7 +10,9 @@ import dev.skep.api.value.RegistryLogin;
 import java.util.List;
 import java.util.Set;
 
-/** Anything the store keeps. The type names below are part of the stored format. */
+/**
+ * An object in the cluster store. The type names in the annotation are part of the storage format.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
 @JsonSubTypes({
   @Type(value = Cluster.class, name = "cluster"),
@@ -40,18 +42,18 @@ public sealed interface Resource
         Blob,
         ApplySet,
         Notification {
-  /** The kinds that may have {@link #contents}. */
-  Set<Kind> WITH_CONTENTS = Set.of(Kind.SECRET, Kind.CONFIG, Kind.SERVICE, Kind.CLUSTER);
+  /** The resource kinds for which {@link #contents} can be non-empty. */
+  Set<Kind> KINDS_WITH_CONTENTS = Set.of(Kind.SECRET, Kind.CONFIG, Kind.SERVICE, Kind.CLUSTER);
 
-  /** Identity, name, labels, version and times. */
-  Meta meta();
+  /** Returns the resource's ID, name, labels, version, and timestamps. */
+  Metadata meta();
 
-  /** The resource's identity. */
+  /** Returns the resource ID. */
   default Id id() {
     return meta().id();
   }
 
-  /** The kind of the resource. */
+  /** Returns the resource kind. */
   default Kind kind() {
     return switch (this) {
       case Cluster ignored -> Kind.CLUSTER;
@@ -70,7 +72,10 @@ public sealed interface Resource
     };
   }
 
-  /** The staged contents that it refers to, which must stay as long. */
+  /**
+   * Returns the secret and config versions that this resource refers to. Their blobs must be
+   * retained while the resource refers to them.
+   */
   default List<PayloadVersion> contents() {
     return switch (this) {
       case Payload payload -> payload.versions();
@@ -80,22 +85,22 @@ public sealed interface Resource
     };
   }
 
-  /** A copy with other meta data. */
-  default Resource with(Meta changed) {
+  /** Returns a copy with the given metadata. */
+  default Resource with(Metadata newMeta) {
     return switch (this) {
-      case Cluster cluster -> cluster.withMeta(changed);
-      case Node node -> node.withMeta(changed);
-      case Service service -> service.withMeta(changed);
-      case ServiceRevision revision -> revision.withMeta(changed);
-      case Task task -> task.withMeta(changed);
-      case Network network -> network.withMeta(changed);
-      case Secret secret -> secret.withMeta(changed);
-      case Config config -> config.withMeta(changed);
-      case Policy policy -> policy.withMeta(changed);
-      case Stack stack -> stack.withMeta(changed);
-      case Blob blob -> blob.withMeta(changed);
-      case ApplySet set -> set.withMeta(changed);
-      case Notification notification -> notification.withMeta(changed);
+      case Cluster cluster -> cluster.withMeta(newMeta);
+      case Node node -> node.withMeta(newMeta);
+      case Service service -> service.withMeta(newMeta);
+      case ServiceRevision revision -> revision.withMeta(newMeta);
+      case Task task -> task.withMeta(newMeta);
+      case Network network -> network.withMeta(newMeta);
+      case Secret secret -> secret.withMeta(newMeta);
+      case Config config -> config.withMeta(newMeta);
+      case Policy policy -> policy.withMeta(newMeta);
+      case Stack stack -> stack.withMeta(newMeta);
+      case Blob blob -> blob.withMeta(newMeta);
+      case ApplySet set -> set.withMeta(newMeta);
+      case Notification notification -> notification.withMeta(newMeta);
     };
   }
 }

@@ -6,18 +6,19 @@ import dev.skep.api.value.PayloadVersion;
 import java.util.List;
 
 /**
- * A secret: a stable name with content-addressed versions; service revisions name the version.
+ * A secret resource: a stable name with content-addressed versions. Each service revision refers to
+ * a specific version.
  *
- * @param meta name and labels
- * @param versions oldest first; the last one is current
- * @param templateDriver the language of the placeholders in it, which then holds of each file that
- *     a service makes of it; empty when files say so themselves
+ * @param meta the metadata, including the name and labels
+ * @param versions the versions, oldest first; the last one is current
+ * @param templateDriver the template language applied to every file created from this secret, or
+ *     empty if each file reference specifies its own
  */
 @Withers
-public record Secret(Meta meta, List<PayloadVersion> versions, String templateDriver)
+public record Secret(Metadata meta, List<PayloadVersion> versions, String templateDriver)
     implements Payload, SecretBuilder.With {
   public Secret {
     versions = Immutable.list(versions);
-    templateDriver = Immutable.text(templateDriver);
+    templateDriver = Immutable.string(templateDriver);
   }
 }

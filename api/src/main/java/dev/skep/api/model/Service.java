@@ -9,37 +9,41 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A named set of equal tasks.
+ * A named set of identical tasks.
  *
- * <p>A <em>rollout</em> is one request for tasks: it begins with the revision that asks for other
- * tasks, or for another attempt at the same ones, and goes on in the revisions after it that change
- * something else, such as the number of replicas.
+ * <p>A <em>rollout</em> starts with a revision that changes the task template or retries the same
+ * template. It continues through later revisions that change only other settings, such as the
+ * number of replicas.
  *
- * @param meta name and labels as in the current revision's spec
- * @param revision the current {@link ServiceRevision}
- * @param previousRevision the one before, for a rollback; null when there is none
- * @param number counts the revisions of this service, from 1
- * @param rollout revision of the state in which the present rollout began: what was given up before
- *     is no attempt at it, also if it ran the same. 0 for one that is to begin; the commit fills it
- *     in
- * @param removing since when the service is being removed; null for a living one. A service that is
- *     being removed has lost its name and its ports; it is deleted when its last task is gone.
- * @param update how far the roll-out of the current revision has come; null while there was nothing
- *     to roll out. Reports write it, so it does not touch the version
- * @param endpoint what the system chose for reaching it; null while there was nothing to choose. It
- *     does not touch the version
- * @param changes the last changes of the spec, the oldest first; at most {@link
- *     SpecChange#MOST_KEPT}, and none for a service that was never changed. Commits write it
- * @param logins with which nodes fetch its images, the newest last; of no consequence to its tasks
+ * @param meta the metadata, whose name and labels match the current revision's spec
+ * @param revision the ID of the current {@link ServiceRevision}
+ * @param previousRevision the ID of the previous revision, used for rollback, or null if there is
+ *     none
+ * @param number the current revision number, starting at 1
+ * @param rollout the cluster revision at which the current rollout started. Tasks abandoned before
+ *     that revision do not count as attempts of this rollout, even if they ran the same spec. A
+ *     value of 0 starts a new rollout and is replaced at commit.
+ * @param removingSince the time at which removal started, or null if the service is not being
+ *     removed. A service that is being removed has released its name and ports, and it is deleted
+ *     after its last task.
+ * @param update the rollout status of the current revision, or null if no rollout has been needed;
+ *     it is written by status updates and does not change the version
+ * @param endpoint the allocated virtual IPs and ports, or null if none have been needed; updating
+ *     it does not change the version
+ * @param changes the most recent spec changes, oldest first and at most {@link
+ *     SpecChange#MAX_HISTORY}; they are recorded at commit, and the list is empty if the service
+ *     has never changed
+ * @param logins the registry credentials that nodes use to pull the service's images, newest last;
+ *     changing them does not replace tasks
  */
 @Withers
 public record Service(
-    Meta meta,
+    Metadata meta,
     Id revision,
     @Nullable Id previousRevision,
     long number,
     long rollout,
-    @Nullable Instant removing,
+    @Nullable Instant removingSince,
     @Nullable UpdateStatus update,
     @Nullable ServiceEndpoint endpoint,
     List<SpecChange> changes,
@@ -50,51 +54,59 @@ public record Service(
     logins = Immutable.list(logins);
   }
 
-  /** A new service. */
-  public static Service created(Meta meta, Id revision) {
+  /** Creates a service at its first revision. */
+  public static Service create(Metadata meta, Id revision) {
     return new Service(meta, revision, null, 1, 0, null, null, null, List.of(), List.of());
   }
 
-  /** A copy that remembers one more change; an old one is forgotten when there are too many. */
-  public Service remembering(SpecChange change) {
-    return withChanges(SpecChange.remember(changes, change));
-  }
-
-  /** What the system chose for reaching it. */
-  public ServiceEndpoint chosen() {
-    return endpoint == null ? ServiceEndpoint.NONE : endpoint;
-  }
-
-  /** The service after its spec became that of another revision, which asks for other tasks. */
-  public Service revised(ServiceRevision next) {
-    return become(next, 0, null);
+  /**
+   * Returns a copy with the change added to the history. An older entry is dropped if the history
+   * is full.
+   */
+  public Service recordChange(SpecChange change) {
+    return withChanges(SpecChange.append(changes, change));
   }
 
   /**
-   * The service after its spec became that of another revision, which asks for no other tasks: the
-   * rollout goes on, or stays paused.
+   * Returns the allocated virtual IPs and ports, or {@link ServiceEndpoint#NONE} if there are none.
    */
-  public Service adjusted(ServiceRevision next) {
-    return become(next, rollout, update);
+  public ServiceEndpoint allocatedEndpoint() {
+    return endpoint == null ? ServiceEndpoint.NONE : endpoint;
   }
 
-  private Service become(ServiceRevision next, long begunBy, @Nullable UpdateStatus status) {
+  /** Returns a copy that uses the given revision and starts a new rollout. */
+  public Service startRollout(ServiceRevision next) {
+    return switchToRevision(next, 0, null);
+  }
+
+  /**
+   * Returns a copy that uses the given revision without replacing tasks. The state of the current
+   * rollout is not affected.
+   */
+  public Service updateInPlace(ServiceRevision next) {
+    return switchToRevision(next, rollout, update);
+  }
+
+  private Service switchToRevision(
+      ServiceRevision next, long rolloutRevision, @Nullable UpdateStatus status) {
     ServiceSpec spec = next.spec();
     return withMeta(meta.withName(spec.name()).withLabels(spec.labels()))
         .withRevision(next.id())
         .withPreviousRevision(revision)
         .withNumber(next.number())
-        .withRollout(begunBy)
+        .withRollout(rolloutRevision)
         .withUpdate(status);
   }
 
-  /** The service while it is being removed; the time is replaced by the commit's. */
-  public Service asRemoving() {
-    return withRemoving(Instant.EPOCH);
+  /**
+   * Returns a copy that is marked as being removed. The timestamp is replaced with the commit time.
+   */
+  public Service markRemoving() {
+    return withRemovingSince(Instant.EPOCH);
   }
 
-  /** Whether the service is being removed. */
+  /** Returns whether the service is being removed. */
   public boolean isRemoving() {
-    return removing != null;
+    return removingSince != null;
   }
 }

@@ -7,13 +7,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How a service is reached, as far as the system chose it.
+ * The virtual IP addresses and published ports that were allocated to a service.
  *
- * @param addresses virtual addresses, one for each network of the service, in the order of the spec
- * @param ports ports of the mesh for which the spec names no number, with the number chosen
+ * @param addresses the virtual IP addresses, one per network, in the order of the spec
+ * @param ports the routing mesh ports that have no published port number in the spec, each with its
+ *     allocated number
  */
 public record ServiceEndpoint(List<VirtualAddress> addresses, List<PublishedPort> ports) {
-  /** The endpoint of a service for which nothing had to be chosen. */
+  /** The endpoint of a service that has no allocations. */
   public static final ServiceEndpoint NONE = new ServiceEndpoint(List.of(), List.of());
 
   public ServiceEndpoint {
@@ -21,45 +22,44 @@ public record ServiceEndpoint(List<VirtualAddress> addresses, List<PublishedPort
     ports = Immutable.list(ports);
   }
 
-  /** The address on a network; empty when it has none there. */
-  public Optional<Ipv4> on(String network) {
+  /** Returns the virtual IP address on the given network, or empty if there is none. */
+  public Optional<Ipv4> findAddress(String network) {
     return addresses.stream()
-        .filter(virtual -> virtual.network().equals(network))
+        .filter(vip -> vip.network().equals(network))
         .map(VirtualAddress::address)
         .findFirst();
   }
 
-  /** The part of it that a spec asks for. */
-  public ServiceEndpoint within(ServiceSpec spec) {
-    List<String> networks = spec.virtuallyAddressedNetworks();
-    List<PublishedPort> open = spec.endpoint().unnumbered();
+  /** Returns a copy that keeps only the allocations that the given spec still needs. */
+  public ServiceEndpoint retainFor(ServiceSpec spec) {
+    List<String> networks = spec.vipNetworks();
+    List<PublishedPort> dynamicPorts = spec.endpoint().dynamicPorts();
     return new ServiceEndpoint(
-        addresses.stream().filter(virtual -> networks.contains(virtual.network())).toList(),
+        addresses.stream().filter(vip -> networks.contains(vip.network())).toList(),
         ports.stream()
-            .filter(port -> open.contains(port.unnumbered()))
-            .filter(port -> !spec.endpoint().names(port.protocol(), port.published()))
+            .filter(port -> dynamicPorts.contains(port.withoutPublishedPort()))
+            .filter(port -> !spec.endpoint().publishesExplicitly(port.protocol(), port.published()))
             .toList());
   }
 
-  /** Whether the endpoint has all that a spec asks for, and no more. */
-  public boolean serves(ServiceSpec spec) {
-    return addresses.stream()
-            .map(VirtualAddress::network)
-            .toList()
-            .equals(spec.virtuallyAddressedNetworks())
-        && addresses.stream().allMatch(virtual -> virtual.suits(spec))
-        && spec.endpoint().isNumberedBy(ports);
+  /** Returns whether this endpoint has exactly the allocations that the given spec needs. */
+  public boolean satisfies(ServiceSpec spec) {
+    return addresses.stream().map(VirtualAddress::network).toList().equals(spec.vipNetworks())
+        && addresses.stream().allMatch(vip -> vip.matchesStaticAddress(spec))
+        && spec.endpoint().isSatisfiedBy(ports);
   }
 
   /**
-   * An address that stands for all tasks of a service.
+   * A virtual IP address that load-balances across a service's tasks.
    *
-   * @param network the network's name
-   * @param address on it
+   * @param network the network name
+   * @param address the address on that network
    */
   public record VirtualAddress(String network, Ipv4 address) {
-    private boolean suits(ServiceSpec spec) {
-      return spec.chosenAddress(network).filter(chosen -> !chosen.equals(address)).isEmpty();
+    private boolean matchesStaticAddress(ServiceSpec spec) {
+      return spec.staticVip(network)
+          .filter(staticAddress -> !staticAddress.equals(address))
+          .isEmpty();
     }
   }
 }

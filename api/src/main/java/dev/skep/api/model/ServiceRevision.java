@@ -5,46 +5,47 @@ import dev.skep.api.Withers;
 import java.util.Map;
 
 /**
- * One immutable version of a service's spec, kept while a task, a rollback or a stack refers to it.
+ * An immutable version of a service's spec. It is retained while a task, a rollback target, or a
+ * stack refers to it.
  *
- * @param meta without a name
- * @param service the service it belongs to
- * @param number from 1, in the order of the changes
- * @param spec what the user wants
- * @param cause why there is this revision
+ * @param meta the metadata, with an empty name
+ * @param service the ID of the service
+ * @param number the revision number, which starts at 1 and increases with each change
+ * @param spec the service spec
+ * @param cause the reason why this revision was created
  */
 @Withers
-public record ServiceRevision(Meta meta, Id service, long number, ServiceSpec spec, Cause cause)
+public record ServiceRevision(Metadata meta, Id service, long number, ServiceSpec spec, Cause cause)
     implements Resource, ServiceRevisionBuilder.With {
 
   /**
-   * Why a spec changed.
+   * The reason for a spec change.
    *
-   * @param failure whether the cluster went back by itself because an update had failed
-   * @param text what had failed, or who asked for the change and how, for example {@code anna:
-   *     service scale}; empty when that is not known
+   * @param failure whether this is an automatic rollback after a failed update
+   * @param message a description of the failure, or the user and operation that requested the
+   *     change, for example {@code anna: service scale}; empty if unknown
    */
-  public record Cause(boolean failure, String text) {
-    /** It is not known why the spec changed. */
+  public record Cause(boolean failure, String message) {
+    /** The cause of a change whose reason is unknown. */
     public static final Cause UNKNOWN = new Cause(false, "");
 
     /**
-     * Somebody asked for the change.
+     * Returns the cause for a change that a user requested.
      *
-     * @param verb in the words of the command line, for example {@code scale}
+     * @param operation the operation's CLI name, for example {@code scale}
      */
-    public static Cause request(String by, String verb) {
-      return new Cause(false, by + ": " + verb);
+    public static Cause request(String user, String operation) {
+      return new Cause(false, user + ": " + operation);
     }
 
-    /** An update failed, and the cluster goes back. */
-    public static Cause failure(String what) {
-      return new Cause(true, what);
+    /** Returns the cause for an automatic rollback after a failed update. */
+    public static Cause failure(String description) {
+      return new Cause(true, description);
     }
   }
 
-  /** A new revision of which nobody says why it is there. */
+  /** Creates a revision with an unknown cause. */
   public static ServiceRevision of(Id id, Id service, long number, ServiceSpec spec) {
-    return new ServiceRevision(Meta.of(id, "", Map.of()), service, number, spec, Cause.UNKNOWN);
+    return new ServiceRevision(Metadata.of(id, "", Map.of()), service, number, spec, Cause.UNKNOWN);
   }
 }

@@ -23,16 +23,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the user wants of a service.
+ * The desired state of a service.
  *
- * @param name see {@link NameRules}
- * @param labels of the service, not of its containers
- * @param task what each task runs
- * @param mode how many tasks, and where
- * @param update how a change is rolled out
- * @param rollback how a rollback is rolled out
- * @param endpoint how it is reached
- * @param dependencies what its tasks wait for before they start; it does not restart tasks
+ * @param name the service name; see {@link NameRules}
+ * @param labels the labels of the service itself, not of its containers
+ * @param task the task template
+ * @param mode the service mode, which determines the number and distribution of tasks
+ * @param update the policy for rolling updates
+ * @param rollback the policy for rollbacks
+ * @param endpoint the resolution mode and published ports
+ * @param dependencies the services that this service's tasks wait for before they start; changing
+ *     them does not restart tasks
  */
 @Withers
 public record ServiceSpec(
@@ -51,20 +52,22 @@ public record ServiceSpec(
   }
 
   /**
-   * How tasks are replaced while an update of the service stands there; null while there is none.
+   * Returns the rollback policy during a rollback, and the update policy otherwise.
+   *
+   * @param status the service's update status, or null if there is none
    */
   public UpdatePolicy policyFor(@Nullable UpdateStatus status) {
     return status != null && status.isRollback() ? rollback : update;
   }
 
-  /** The number of replicas wanted, empty for modes that do not count replicas. */
+  /** Returns the desired number of replicas, or empty if the service is not in replicated mode. */
   public OptionalLong replicas() {
     return mode instanceof Mode.Replicated replicated
         ? OptionalLong.of(replicated.replicas())
         : OptionalLong.empty();
   }
 
-  /** Whether its tasks run to completion. */
+  /** Returns whether the service is a job, whose tasks run to completion. */
   public boolean isJob() {
     return switch (mode) {
       case Mode.Replicated _, Mode.Global _ -> false;
@@ -72,12 +75,15 @@ public record ServiceSpec(
     };
   }
 
-  /** The state that tasks shall reach: running, or of a job complete. */
-  public TaskState goal() {
+  /** Returns the state that tasks must reach: complete for a job, and running otherwise. */
+  public TaskState targetState() {
     return isJob() ? TaskState.COMPLETE : TaskState.RUNNING;
   }
 
-  /** The restart policy that counts: what completed its job is not run again. */
+  /**
+   * Returns the effective restart policy. A job's tasks are not restarted after they complete
+   * successfully.
+   */
   public RestartPolicy restart() {
     RestartPolicy policy = task.restart();
     return isJob() && policy.condition() == RestartPolicy.Condition.ANY
@@ -90,32 +96,34 @@ public record ServiceSpec(
   }
 
   /**
-   * Whether a task made for the other spec serves this one as well: what runs and the ports of its
-   * own host are equal, and so is whether it is on the network of the mesh. Everything else of a
-   * service changes around its tasks: replicas, labels, update settings, which ports of the mesh it
-   * has, and constraints, which move only the tasks whose nodes do not satisfy them (in swarm, too,
-   * a task stays that fits the new ones). This alone decides whether a change replaces tasks.
+   * Returns whether a task created from the other spec also satisfies this spec. This method alone
+   * determines whether a change replaces tasks.
+   *
+   * <p>The specs must have the same task template and host ports, and either both or neither must
+   * use the routing mesh. All other settings change in place: replicas, labels, update settings,
+   * the specific routing mesh ports, and placement constraints. As in Swarm, changing constraints
+   * moves only the tasks whose nodes no longer satisfy them.
    */
-  public boolean runsLike(ServiceSpec other) {
+  public boolean hasSameTaskConfig(ServiceSpec other) {
     return this == other
         || (task.container().equals(other.task.container())
             && task.withoutConstraints().equals(other.task.withoutConstraints())
             && (endpoint.equals(other.endpoint)
                 || (endpoint.hostPorts().equals(other.endpoint.hostPorts())
-                    && endpoint.usesMesh() == other.endpoint.usesMesh())));
+                    && endpoint.usesRoutingMesh() == other.endpoint.usesRoutingMesh())));
   }
 
   /**
-   * The networks on which each task has an address of its own: those of the cluster that it is
-   * attached to, and that of the mesh when ports are published there.
+   * Returns the networks on which each task has its own address. These are the attached cluster
+   * networks, plus the ingress network if the service publishes ports through the routing mesh.
    */
   public List<String> addressedNetworks() {
-    boolean mesh = endpoint.usesMesh();
+    boolean mesh = endpoint.usesRoutingMesh();
     if (task.networks().isEmpty()) {
       return mesh ? List.of(Network.INGRESS) : List.of();
     }
     Set<String> names = new LinkedHashSet<>();
-    task.networks().forEach(attached -> names.add(attached.network()));
+    task.networks().forEach(attachment -> names.add(attachment.network()));
     names.removeAll(Network.PREDEFINED);
     if (mesh) {
       names.add(Network.INGRESS);
@@ -123,26 +131,29 @@ public record ServiceSpec(
     return List.copyOf(names);
   }
 
-  /** The virtual address that the user chose on a network; empty if the system chooses. */
-  public Optional<Ipv4> chosenAddress(String network) {
+  /**
+   * Returns the user-specified virtual IP address on a network, or empty if the address is
+   * allocated automatically.
+   */
+  public Optional<Ipv4> staticVip(String network) {
     return task.networks().stream()
-        .filter(attached -> attached.network().equals(network))
-        .flatMap(attached -> Stream.ofNullable(attached.address()))
+        .filter(attachment -> attachment.network().equals(network))
+        .flatMap(attachment -> Stream.ofNullable(attachment.address()))
         .findFirst();
   }
 
-  /** The networks on which the service has a virtual address. */
-  public List<String> virtuallyAddressedNetworks() {
-    return endpoint.mode() == Endpoint.Resolution.VIP ? addressedNetworks() : List.of();
+  /** Returns the networks on which the service has a virtual IP address. */
+  public List<String> vipNetworks() {
+    return endpoint.mode() == Endpoint.ResolutionMode.VIP ? addressedNetworks() : List.of();
   }
 
-  /** A copy with other ports. */
-  public ServiceSpec withPorts(List<PublishedPort> changed) {
-    Endpoint published = new Endpoint(endpoint.mode(), changed);
+  /** Returns a copy with the given published ports. */
+  public ServiceSpec withPorts(List<PublishedPort> newPorts) {
+    Endpoint published = new Endpoint(endpoint.mode(), newPorts);
     return withEndpoint(published);
   }
 
-  /** How many tasks a service has, and where. */
+  /** The service mode, which determines the number and distribution of tasks. */
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "mode")
   @JsonSubTypes({
     @Type(value = Mode.Replicated.class, name = "replicated"),
@@ -151,39 +162,43 @@ public record ServiceSpec(
     @Type(value = Mode.GlobalJob.class, name = "global-job")
   })
   public sealed interface Mode {
-    /** A number of equal tasks. */
+    /** Runs a fixed number of identical tasks. */
     record Replicated(long replicas) implements Mode {}
 
-    /** One task on each node that qualifies. */
+    /** Runs one task on each eligible node. */
     record Global() implements Mode {}
 
     /**
-     * Tasks that run to completion, a number of them in all.
+     * Runs tasks until a fixed number of them have completed.
      *
-     * @param maxConcurrent how many may run at once; 0 only if nothing is to be completed
-     * @param totalCompletions how many are to be completed
+     * @param maxConcurrent the maximum number of concurrent tasks; 0 is valid only if no
+     *     completions are required
+     * @param totalCompletions the required number of completed tasks
      */
     record ReplicatedJob(long maxConcurrent, long totalCompletions) implements Mode {
-      /** What a request asks for: there, 0 at once sets no limit, as on swarm's command line. */
-      public static ReplicatedJob requested(long maxConcurrent, long totalCompletions) {
+      /**
+       * Creates a replicated job mode from the values in an API request. As in the docker CLI, a
+       * concurrency of 0 means no limit.
+       */
+      public static ReplicatedJob fromRequest(long maxConcurrent, long totalCompletions) {
         return new ReplicatedJob(
             maxConcurrent == 0 ? totalCompletions : maxConcurrent, totalCompletions);
       }
     }
 
-    /** One task that runs to completion on each node that qualifies. */
+    /** Runs one task to completion on each eligible node. */
     record GlobalJob() implements Mode {}
   }
 
   /**
-   * How a change is rolled out.
+   * The settings for a rolling update or rollback.
    *
-   * @param parallelism slots changed at once; 0 means all
-   * @param delay between slots
-   * @param onFailure what a failed update leads to
-   * @param monitor how long a new task is watched after it runs
-   * @param maxFailureRatio share of failed tasks that is tolerated, 0 to 1
-   * @param order whether the old task stops before the new one starts
+   * @param parallelism the number of slots updated concurrently; 0 means all
+   * @param delay the delay between slot updates
+   * @param onFailure the action to take when the update fails
+   * @param monitor how long a new task is monitored for failure after it starts running
+   * @param maxFailureRatio the tolerated fraction of failed tasks, from 0 to 1
+   * @param order whether the old task stops before or after the new task starts
    */
   public record UpdatePolicy(
       int parallelism,
@@ -192,20 +207,23 @@ public record ServiceSpec(
       Duration monitor,
       double maxFailureRatio,
       Order order) {
-    /** Swarm's defaults: one at a time, pause on failure, watched for 5 s, stop first. */
+    /**
+     * Returns Swarm's defaults: update one slot at a time, pause on failure, monitor for 5 seconds,
+     * and stop the old task first.
+     */
     public static UpdatePolicy defaults() {
       return new UpdatePolicy(
           1, Duration.ZERO, FailureAction.PAUSE, Duration.ofSeconds(5), 0, Order.STOP_FIRST);
     }
 
-    /** What a failed update leads to. */
+    /** The action to take when an update fails. */
     public enum FailureAction {
       PAUSE,
       CONTINUE,
       ROLLBACK
     }
 
-    /** Which of the two tasks of a slot goes first. */
+    /** The order in which a slot's old task is stopped and its new task is started. */
     public enum Order {
       STOP_FIRST,
       START_FIRST
@@ -213,15 +231,17 @@ public record ServiceSpec(
   }
 
   /**
-   * A service that another one wants to find before its tasks start.
+   * A dependency on another service, which must be satisfied before this service's tasks start.
    *
-   * @param service the name in the cluster
-   * @param condition what must be true of it
-   * @param required whether it matters if there is no such service, or if it has failed for good
-   * @param restart whether an apply that replaces its tasks replaces those of the one that depends
+   * @param service the other service's full name in the cluster
+   * @param condition the condition that the other service must meet
+   * @param required whether tasks keep waiting if the other service does not exist or has failed
+   *     permanently
+   * @param restart whether an apply that replaces the other service's tasks also replaces this
+   *     service's tasks
    */
   public record Dependency(String service, Condition condition, boolean required, boolean restart) {
-    /** What must be true of a service. */
+    /** The condition that a dependency must meet. */
     public enum Condition {
       SERVICE_STARTED,
       SERVICE_HEALTHY,
@@ -230,17 +250,20 @@ public record ServiceSpec(
   }
 
   /**
-   * How a service is reached.
+   * Specifies how clients reach a service.
    *
-   * @param mode by a virtual address, or by the tasks' addresses in DNS
-   * @param ports published ports
+   * @param mode whether the service name resolves to a virtual IP address or to the task addresses
+   * @param ports the published ports
    */
-  public record Endpoint(Resolution mode, List<PublishedPort> ports) {
+  public record Endpoint(ResolutionMode mode, List<PublishedPort> ports) {
     public Endpoint {
       ports = Immutable.list(ports);
     }
 
-    /** The ports that open on the host of each task, in order; its container has them. */
+    /**
+     * Returns the ports that are published in host mode, sorted. They are part of each task's
+     * container configuration.
+     */
     List<PublishedPort> hostPorts() {
       return ports.stream()
           .filter(port -> port.mode() == PublishedPort.PublishMode.HOST)
@@ -251,8 +274,8 @@ public record ServiceSpec(
           .toList();
     }
 
-    /** Whether a port is published on every node. */
-    boolean usesMesh() {
+    /** Returns whether any port is published through the routing mesh. */
+    boolean usesRoutingMesh() {
       for (PublishedPort port : ports) {
         if (port.mode() == PublishedPort.PublishMode.INGRESS) {
           return true;
@@ -261,47 +284,64 @@ public record ServiceSpec(
       return false;
     }
 
-    /** The ports of the mesh for which the system has to choose a number, in order. */
-    public List<PublishedPort> unnumbered() {
-      return ports.stream().filter(PublishedPort::isUnnumbered).toList();
+    /**
+     * Returns the routing mesh ports that need an automatically allocated port number, in spec
+     * order.
+     */
+    public List<PublishedPort> dynamicPorts() {
+      return ports.stream().filter(PublishedPort::isDynamic).toList();
     }
 
     /**
-     * Whether these are numbers for exactly the ports that have none, and none of them is taken.
+     * Returns whether the given port allocations match this endpoint's dynamic ports exactly and do
+     * not conflict with any user-specified port.
      */
-    boolean isNumberedBy(List<PublishedPort> chosen) {
-      return chosen.stream().map(PublishedPort::unnumbered).toList().equals(unnumbered())
-          && chosen.stream().noneMatch(port -> names(port.protocol(), port.published()));
+    boolean isSatisfiedBy(List<PublishedPort> allocated) {
+      return allocated.stream()
+              .map(PublishedPort::withoutPublishedPort)
+              .toList()
+              .equals(dynamicPorts())
+          && allocated.stream()
+              .noneMatch(port -> publishesExplicitly(port.protocol(), port.published()));
     }
 
-    /** Whether the user gave a port of the mesh, or of the hosts, this number. */
-    public boolean names(Protocol protocol, int published) {
+    /**
+     * Returns whether the user explicitly published the given port number, in either ingress or
+     * host mode.
+     */
+    public boolean publishesExplicitly(Protocol protocol, int published) {
       return ports.stream()
           .anyMatch(port -> port.protocol() == protocol && port.published() == published);
     }
 
-    /** All ports, those that the system chose with their numbers. */
-    public List<PublishedPort> numbered(List<PublishedPort> chosen) {
-      List<PublishedPort> left = new ArrayList<>(chosen);
+    /**
+     * Returns all ports, with the allocated numbers filled in for the ports that do not specify
+     * one.
+     */
+    public List<PublishedPort> resolvePorts(List<PublishedPort> allocated) {
+      List<PublishedPort> remaining = new ArrayList<>(allocated);
       return ports.stream()
           .map(port -> {
-            int found = port.isUnnumbered() ? indexOf(left, port) : -1;
-            return found < 0 ? port : left.remove(found);
+            int found = port.isDynamic() ? indexOf(remaining, port) : -1;
+            return found < 0 ? port : remaining.remove(found);
           })
           .toList();
     }
 
-    private static int indexOf(List<PublishedPort> chosen, PublishedPort wanted) {
-      return chosen.stream().map(PublishedPort::unnumbered).toList().indexOf(wanted);
+    private static int indexOf(List<PublishedPort> allocated, PublishedPort desired) {
+      return allocated.stream().map(PublishedPort::withoutPublishedPort).toList().indexOf(desired);
     }
 
-    /** No published ports, a virtual address. */
+    /** Returns an endpoint in VIP mode with no published ports. */
     public static Endpoint none() {
-      return new Endpoint(Resolution.VIP, List.of());
+      return new Endpoint(ResolutionMode.VIP, List.of());
     }
 
-    /** How the service's name resolves. */
-    public enum Resolution {
+    /**
+     * Determines whether the service name resolves to a virtual IP address or to the task addresses
+     * (DNS round-robin).
+     */
+    public enum ResolutionMode {
       VIP,
       DNSRR
     }
@@ -310,25 +350,29 @@ public record ServiceSpec(
   /**
    * A published port.
    *
-   * @param protocol transport
-   * @param target port inside the container
-   * @param published port outside; 0 lets the system choose
-   * @param mode through the mesh on every node, or on the task's own host
+   * @param protocol the transport protocol
+   * @param target the port inside the container
+   * @param published the externally reachable port, or 0 to allocate one automatically
+   * @param mode whether the port is published on every node through the routing mesh, or only on
+   *     the task's host
    */
   @Withers
   public record PublishedPort(Protocol protocol, int target, int published, PublishMode mode)
       implements ServiceSpecPublishedPortBuilder.With {
-    /** Whether the port opens on every node and the system has to choose its number. */
-    public boolean isUnnumbered() {
+    /**
+     * Returns whether this is a routing mesh port that needs an automatically allocated port
+     * number.
+     */
+    public boolean isDynamic() {
       return published == 0 && mode == PublishMode.INGRESS;
     }
 
-    /** A copy without its published number. */
-    PublishedPort unnumbered() {
+    /** Returns a copy with the published port number cleared. */
+    PublishedPort withoutPublishedPort() {
       return withPublished(0);
     }
 
-    /** Where a published port opens. */
+    /** Determines whether a port is published on every node or only on the task's host. */
     public enum PublishMode {
       INGRESS,
       HOST

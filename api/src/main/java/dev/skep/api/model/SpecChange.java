@@ -4,54 +4,60 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One change of a service's spec. The last few are kept on the service, so that whoever made one is
- * told what became of it, however late they ask and whatever happened since.
+ * A record of one change to a service's spec. The service retains its most recent changes so that a
+ * client can query the outcome of its own change even after later changes.
  *
- * @param revision number of the {@link ServiceRevision} that it made
- * @param commit revision of the state that has it first
- * @param tasks whether it asked for other tasks, or for another attempt at the same ones
- * @param count whether it asked for another number of tasks
- * @param cause why there was a change
- * @param afterEnd whether the service ran all that it was asked for by then, so that this took
- *     nothing from whoever had asked
- * @param paused why the rollout before it stood still by then; empty if it did not
+ * @param revision the number of the {@link ServiceRevision} that the change created
+ * @param commit the first cluster revision that contains the change
+ * @param replacesTasks whether the change replaces tasks, either with a new template or to retry
+ *     the same one
+ * @param changesCount whether the change alters the number of tasks
+ * @param cause the reason for the change
+ * @param afterConvergence whether the service had converged before this change, so that no earlier
+ *     change was interrupted
+ * @param pauseReason the reason why the previous rollout was paused at the time of this change, or
+ *     empty if it was not paused
  */
 public record SpecChange(
     long revision,
     long commit,
-    boolean tasks,
-    boolean count,
+    boolean replacesTasks,
+    boolean changesCount,
     ServiceRevision.Cause cause,
-    boolean afterEnd,
-    String paused) {
-  /** Changes that a service remembers; many more than happen between two looks of one who waits. */
-  public static final int MOST_KEPT = 10;
+    boolean afterConvergence,
+    String pauseReason) {
+  /**
+   * Maximum number of spec changes retained per service. The limit is well above the number of
+   * changes that can occur between two polls by a client.
+   */
+  public static final int MAX_HISTORY = 10;
 
-  /** Whether this change takes back something that the earlier one asked for. */
-  boolean undoes(SpecChange earlier) {
-    return (tasks && earlier.tasks) || (count && earlier.count);
+  /** Returns whether this spec change overrides any part of the given earlier change. */
+  boolean supersedes(SpecChange earlier) {
+    return (replacesTasks && earlier.replacesTasks) || (changesCount && earlier.changesCount);
   }
 
   /**
-   * Adds a change to those that are remembered, the oldest first. When there are too many, one goes
-   * whose like came again since: a service that is scaled all the time still knows its last
-   * rollout.
+   * Appends a spec change to the history, which is ordered oldest first. If the history is full,
+   * the oldest entry that has a newer entry of the same kind is dropped. This ensures that frequent
+   * scaling does not evict the service's last rollout.
    */
-  static List<SpecChange> remember(List<SpecChange> known, SpecChange next) {
-    List<SpecChange> all = new ArrayList<>(known);
+  static List<SpecChange> append(List<SpecChange> history, SpecChange next) {
+    List<SpecChange> all = new ArrayList<>(history);
     all.add(next);
-    // There are fewer kinds of changes than are kept.
-    if (all.size() > MOST_KEPT) {
+    // The history has more entries than there are kinds of change, so a duplicate kind always
+    // exists.
+    if (all.size() > MAX_HISTORY) {
       all.remove(
           all.stream()
-              .filter(old -> all.stream().skip(all.indexOf(old) + 1L).anyMatch(old::isLike))
+              .filter(old -> all.stream().skip(all.indexOf(old) + 1L).anyMatch(old::isSameKind))
               .findFirst()
               .orElseThrow());
     }
     return all;
   }
 
-  private boolean isLike(SpecChange other) {
-    return tasks == other.tasks && count == other.count;
+  private boolean isSameKind(SpecChange other) {
+    return replacesTasks == other.replacesTasks && changesCount == other.changesCount;
   }
 }

@@ -12,31 +12,34 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An applied manifest and what came out of it. What belongs to a stack also carries the label
- * {@link #NAMESPACE_LABEL}, as Docker's stacks do.
+ * A stack: an applied manifest and the resources created from it. As in Docker, the stack's
+ * resources also have the {@link #NAMESPACE_LABEL} label.
  *
- * @param meta the stack's name
- * @param manifest what was applied last, resolved, as JSON
- * @param revisions the latest changes, oldest first, bounded by {@link #MAX_REVISIONS} and their
- *     encoded size
- * @param removing since when the stack is being removed; null for a living one. It keeps its name
- *     until its services are gone, so that its networks, secrets and configs can go after them;
- *     applying it again makes it a living one
- * @param pruned what the files no longer have; it goes when nothing needs it any more, and may be
- *     gone already
+ * @param meta the metadata, including the stack's name
+ * @param manifest the most recently applied manifest, resolved and in JSON format
+ * @param revisions the most recent revisions, oldest first, limited by {@link #MAX_REVISIONS} and
+ *     by their encoded size
+ * @param removingSince the time at which removal started, or null if the stack is not being
+ *     removed. The stack keeps its name until its services are deleted, so that its networks,
+ *     secrets, and configs can be deleted afterward. Applying the stack again cancels the removal.
+ * @param pruned the resources that are no longer in the files; each is deleted once it is unused,
+ *     and may already have been deleted
  */
 @Withers
 public record Stack(
-    Meta meta,
+    Metadata meta,
     String manifest,
     List<Revision> revisions,
-    @Nullable Instant removing,
-    List<Pruned> pruned)
+    @Nullable Instant removingSince,
+    List<PrunedResource> pruned)
     implements Resource, StackBuilder.With {
-  /** The label by which Docker's tools find what belongs to a stack. */
+  /** The label that Docker's tools use to identify a stack's resources. */
   public static final String NAMESPACE_LABEL = "com.docker.stack.namespace";
 
-  /** Changes that are remembered; older ones are forgotten so that a stack stays bounded. */
+  /**
+   * Maximum number of retained revisions. Older revisions are dropped to limit the size of the
+   * stack resource.
+   */
   public static final int MAX_REVISIONS = 10;
 
   public Stack {
@@ -44,64 +47,73 @@ public record Stack(
     pruned = Immutable.list(pruned);
   }
 
-  /** A stack that has not lost anything. */
-  public static Stack of(Meta meta, String manifest, List<Revision> revisions) {
+  /** Creates a stack that is not being removed and has no pruned resources. */
+  public static Stack of(Metadata meta, String manifest, List<Revision> revisions) {
     return new Stack(meta, manifest, revisions, null, List.of());
   }
 
-  /** The stack while it is being removed; the time is replaced by the commit's. */
-  public Stack asRemoving() {
-    return withRemoving(Instant.EPOCH);
+  /**
+   * Returns a copy that is marked as being removed. The timestamp is replaced with the commit time.
+   */
+  public Stack markRemoving() {
+    return withRemovingSince(Instant.EPOCH);
   }
 
-  /** Whether the stack is being removed. */
+  /** Returns whether the stack is being removed. */
   public boolean isRemoving() {
-    return removing != null;
+    return removingSince != null;
   }
 
-  /** Whether a resource carries the stack's label. */
+  /** Returns whether a resource has this stack's namespace label. */
   public boolean owns(Resource resource) {
     return meta.name().equals(resource.meta().labels().get(NAMESPACE_LABEL));
   }
 
-  /** What the stack is now; empty before its first apply. */
+  /** Returns the latest revision, or empty if the stack has not been applied yet. */
   public Optional<Revision> current() {
     return revisions.isEmpty() ? Optional.empty() : Optional.of(revisions.getLast());
   }
 
-  /** The revision of a number, empty if it is not kept any more or never was. */
+  /**
+   * Returns the revision with the given number, or empty if it does not exist or is no longer
+   * retained.
+   */
   public Optional<Revision> revision(long number) {
     return revisions.stream().filter(revision -> revision.number() == number).findFirst();
   }
 
-  /** The text of a revision: the last one's is the stack's own. */
+  /**
+   * Returns the manifest of a revision. The latest revision's manifest is stored on the stack
+   * itself.
+   */
   public String manifestOf(Revision revision) {
     return current().filter(revision::equals).isPresent() ? manifest : revision.manifest();
   }
 
   /**
-   * One state that a stack was brought to: all that is needed to bring it there again.
+   * A revision of a stack, with everything needed to roll back to it.
    *
-   * @param number from 1
-   * @param appliedAt when, by the clock of the manager that admitted it
-   * @param services name of each service and its revision
-   * @param networks of the stack's own
-   * @param secrets of the stack's own
-   * @param configs of the stack's own
-   * @param by who asked for it; empty when not known
-   * @param files the names of the files that were applied; empty when not known
-   * @param summary what it changed, for people
-   * @param manifest the text; empty for the last revision, whose text is the stack's own
+   * @param number the revision number, starting at 1
+   * @param appliedAt the time of the apply, according to the clock of the manager that admitted it
+   * @param services the service revision IDs, by service name
+   * @param networks the networks that the stack owns
+   * @param secrets the secrets that the stack owns
+   * @param configs the configs that the stack owns
+   * @param appliedBy the caller that applied the revision, or empty if unknown
+   * @param files the names of the applied files, or empty if unknown
+   * @param summary a human-readable summary of the changes
+   * @param manifest the manifest; empty for the latest revision, whose manifest is stored on the
+   *     stack itself
    */
   @Withers
   public record Revision(
       long number,
       Instant appliedAt,
       Map<String, Id> services,
-      List<NetworkPart> networks,
-      List<PayloadPart> secrets,
-      List<PayloadPart> configs,
-      String by,
+      List<NetworkEntry> networks,
+      List<PayloadEntry> secrets,
+      List<PayloadEntry> configs,
+      String appliedBy,
       List<String> files,
       String summary,
       String manifest)
@@ -111,25 +123,28 @@ public record Stack(
       networks = Immutable.list(networks);
       secrets = Immutable.list(secrets);
       configs = Immutable.list(configs);
-      by = Immutable.text(by);
+      appliedBy = Immutable.string(appliedBy);
       files = Immutable.list(files);
-      summary = Immutable.text(summary);
-      manifest = Immutable.text(manifest);
+      summary = Immutable.string(summary);
+      manifest = Immutable.string(manifest);
     }
 
-    /** A revision of services alone. */
+    /** Creates a revision that contains only services. */
     public static Revision of(long number, Instant appliedAt, Map<String, Id> services) {
       return new Revision(
           number, appliedAt, services, List.of(), List.of(), List.of(), "", List.of(), "", "");
     }
 
-    /** The secrets and the configs. */
-    public Stream<PayloadPart> payloads() {
+    /** Returns the revision's secrets and configs. */
+    public Stream<PayloadEntry> payloads() {
       return Stream.concat(secrets.stream(), configs.stream());
     }
 
-    /** Whether both bring a stack to the same state, whoever asked for it and when. */
-    public boolean isSameAs(Revision other) {
+    /**
+     * Returns whether both revisions describe the same resources, regardless of who applied them
+     * and when.
+     */
+    public boolean hasSameResources(Revision other) {
       return services.equals(other.services)
           && networks.equals(other.networks)
           && secrets.equals(other.secrets)
@@ -137,32 +152,33 @@ public record Stack(
     }
   }
 
-  /** A network, secret or config that belonged to a stack. */
-  public record Pruned(Kind kind, Id id) {}
+  /** A reference to a network, secret, or config that was removed from a stack's files. */
+  public record PrunedResource(Kind kind, Id id) {}
 
   /**
-   * A network of a stack.
+   * A network in a stack revision.
    *
-   * @param name of the network
-   * @param labels of the network
-   * @param spec of the network, so that it can be made again
+   * @param name the network name
+   * @param labels the network's labels
+   * @param spec the network spec, which allows the network to be recreated
    */
-  public record NetworkPart(String name, Map<String, String> labels, Network.Spec spec) {
-    public NetworkPart {
+  public record NetworkEntry(String name, Map<String, String> labels, Network.Spec spec) {
+    public NetworkEntry {
       labels = Immutable.map(labels);
     }
   }
 
   /**
-   * A secret or a config of a stack. Its content is kept as long as a revision names it.
+   * A secret or config in a stack revision. Its content is retained as long as a revision refers to
+   * it.
    *
-   * @param name of the secret or config
-   * @param labels of the secret or config
-   * @param object its id
-   * @param digest of the version that was current
+   * @param name the name of the secret or config
+   * @param labels the labels of the secret or config
+   * @param object the ID of the secret or config
+   * @param digest the digest of the version that was current in this revision
    */
-  public record PayloadPart(String name, Map<String, String> labels, Id object, String digest) {
-    public PayloadPart {
+  public record PayloadEntry(String name, Map<String, String> labels, Id object, String digest) {
+    public PayloadEntry {
       labels = Immutable.map(labels);
     }
   }

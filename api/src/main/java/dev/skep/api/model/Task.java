@@ -9,7 +9,7 @@ import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
-import dev.skep.api.value.TaskWords;
+import dev.skep.api.value.TaskStatusMessages;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -18,30 +18,33 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of a service's container in one slot. A task that ended is never restarted: a new task
- * takes its slot.
+ * One run of a service's container in one slot. A terminated task is never restarted. Instead, a
+ * new task takes over its slot.
  *
- * @param meta without a name; {@link #name} gives swarm's
- * @param service the service it belongs to
- * @param revision the service revision whose spec it runs
- * @param slot from 1 for replicated services, from 0 for replicated jobs; 0 where the slot is a
- *     node
- * @param node where it runs; null until it is scheduled, and once more when it completed a job on a
- *     node that left the cluster
- * @param desired what it shall reach, see {@link TaskState}
- * @param status what was reported of it
- * @param slotNode the node that is its slot, and the only one where it may run, for services with a
- *     task on each node; null for numbered slots. The node may have left the cluster
- * @param addresses its own on each of {@link ServiceSpec#addressedNetworks}, in that order; empty
- *     while it has none. They stay here when it has ended, but then they are no longer its own
- * @param rollsOut whether it brings another spec to its slot: what was there ran something else, or
- *     was to bring this and never came to it. By these tasks an update is judged
- * @param givenUpIn revision of the state in which something else was wanted of it than to run, for
- *     example because it had failed; 0 until then. The commit fills it in
+ * @param meta the metadata, with an empty name; {@link #name} returns the Swarm task name
+ * @param service the ID of the task's service
+ * @param revision the ID of the service revision whose spec the task runs
+ * @param slot the slot number, starting at 1 for replicated services and at 0 for replicated jobs;
+ *     0 for global services and jobs
+ * @param node the ID of the assigned node; null until the task is scheduled, and also for a
+ *     completed job task whose node has left the cluster
+ * @param desired the desired state; see {@link TaskState}
+ * @param status the most recently reported status
+ * @param slotNode for a task of a global service or job, the node that acts as its slot and is the
+ *     only node it can run on; null for numbered slots. The node may have left the cluster.
+ * @param addresses the task's addresses, in the order of {@link ServiceSpec#addressedNetworks};
+ *     empty until they are allocated. They remain listed after the task terminates, but are then no
+ *     longer reserved for it.
+ * @param partOfRollout whether the task introduces a new spec to its slot, because its predecessor
+ *     ran a different spec or failed to start the new one. These tasks determine whether an update
+ *     succeeds.
+ * @param abandonedInRevision the cluster revision at which the task was no longer meant to run, for
+ *     example because it had failed; 0 until then. It is assigned at commit.
+ * @param eviction why the task was evicted from its node, or null if it was not evicted
  */
 @Withers
 public record Task(
-    Meta meta,
+    Metadata meta,
     Id service,
     Id revision,
     int slot,
@@ -50,27 +53,36 @@ public record Task(
     Status status,
     @Nullable Id slotNode,
     List<Ipv4> addresses,
-    // Most tasks need not say no.
-    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean rollsOut,
-    @JsonInclude(JsonInclude.Include.NON_DEFAULT) long givenUpIn)
+    // This is false for most tasks, so omit the default to save space.
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean partOfRollout,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) long abandonedInRevision,
+    @Nullable EvictionCause eviction)
     implements Resource, TaskBuilder.With {
+  /** The reasons for which a controller moves a task off a node that is still available. */
+  public enum EvictionCause {
+    /** The node no longer satisfies the task's constraints or reservations. */
+    CONSTRAINTS_NOT_MET,
+    /** The task did not start in time. */
+    START_DEADLINE_EXCEEDED
+  }
+
   public Task {
     addresses = Immutable.list(addresses);
   }
 
   /**
-   * A task in a numbered slot that waits to be scheduled. Where its service needs addresses, the
-   * commit makes it a new one that waits for them first.
+   * Creates a pending task in a numbered slot. If the service needs IP addresses, the task is
+   * committed in the NEW state and stays there until they are allocated.
    */
   public static Task pending(Id id, Id service, Id revision, int slot, TaskState desired) {
     return pending(id, service, revision, SlotKey.numbered(slot), desired);
   }
 
-  /** A task that waits to be scheduled, or for its node to take it. */
+  /** Creates a pending task in the given slot, which is either a slot number or a node. */
   public static Task pending(Id id, Id service, Id revision, SlotKey slot, TaskState desired) {
     Status status = Status.of(TaskState.PENDING, "pending task scheduling");
     return new Task(
-        Meta.of(id, "", Map.of()),
+        Metadata.of(id, "", Map.of()),
         service,
         revision,
         slot.number(),
@@ -80,51 +92,65 @@ public record Task(
         slot.node(),
         List.of(),
         false,
-        0);
+        0,
+        null);
   }
 
-  /** An equal task that shares these objects with others, to save memory. */
-  public Task sharing(Id itsService, Id itsRevision, @Nullable Id itsNode) {
-    @Nullable Id itsSlot = slotNode != null && slotNode.equals(itsNode) ? itsNode : slotNode;
-    return with().service(itsService).revision(itsRevision).node(itsNode).slotNode(itsSlot).build();
+  /** Returns an equal task that reuses the given ID instances, to save memory. */
+  public Task withSharedIds(Id sharedService, Id sharedRevision, @Nullable Id sharedNode) {
+    @Nullable Id sharedSlotNode =
+        slotNode != null && slotNode.equals(sharedNode) ? sharedNode : slotNode;
+    return with()
+        .service(sharedService)
+        .revision(sharedRevision)
+        .node(sharedNode)
+        .slotNode(sharedSlotNode)
+        .build();
   }
 
   /**
-   * Whether its addresses are its own: until it has ended, as far as the managers were told, or was
-   * given up before it had a node. On a node that is down it may still run, so it keeps them.
+   * Returns whether the task's addresses are still reserved for it. They are released when the task
+   * is reported as terminated, or when it is abandoned before being scheduled. A task on a down
+   * node keeps its addresses because it may still be running.
    */
   public boolean holdsAddresses() {
-    return !addresses.isEmpty() && !state().terminal() && (node != null || isWanted());
+    return !addresses.isEmpty() && !state().isTerminal() && (node != null || shouldRun());
   }
 
-  /** Whether the task waits for addresses. */
+  /** Returns whether the task is waiting for address allocation. */
   public boolean isNew() {
-    return state() == TaskState.NEW && isWanted();
+    return state() == TaskState.NEW && shouldRun();
   }
 
-  /** The observed state. */
+  /** Returns the observed state. */
   public TaskState state() {
     return status.state();
   }
 
-  /** The slot of the task within its service. */
+  /** Returns the key of the task's slot within its service. */
   public SlotKey slotKey() {
     return new SlotKey(slot, slotNode);
   }
 
-  /** Whether the managers still want this task to run, now or soon. */
-  public boolean isWanted() {
+  /**
+   * Returns whether the task's desired state indicates that it should be running or is about to be
+   * started.
+   */
+  public boolean shouldRun() {
     return !desired.isAfter(TaskState.RUNNING)
         || (desired == TaskState.COMPLETE && state() != TaskState.COMPLETE);
   }
 
-  /** Whether the task has completed its job and counts as a completion. */
+  /** Returns whether the task completed successfully and counts toward its job's completions. */
   public boolean isCompletion() {
     return desired == TaskState.COMPLETE && state() == TaskState.COMPLETE;
   }
 
-  /** Whether the task ran, or failed before it could; not when it was given up before. */
-  public boolean wasTried() {
+  /**
+   * Returns whether an attempt was made to start the task, whether successful or not. Returns false
+   * if the task was abandoned before any attempt.
+   */
+  public boolean wasAttempted() {
     return status.runningSince() != null
         || switch (state()) {
           case COMPLETE, FAILED, REJECTED -> true;
@@ -133,36 +159,40 @@ public record Task(
   }
 
   /**
-   * Whether the task occupies resources and ports of its node: it is assigned and has not ended.
+   * Returns whether the task holds resources and ports on its node, which is the case from
+   * assignment until termination.
    */
   public boolean occupiesNode() {
-    return node != null && !state().terminal();
+    return node != null && !state().isTerminal();
   }
 
-  /** Swarm's task name, which is also the container's: {@code service.slot.id}. */
+  /** Returns the Swarm task name, {@code service.slot.id}, which is also the container name. */
   public String name(String serviceName) {
     return shortName(serviceName) + "." + id();
   }
 
-  /** The name without the id, as {@code service ps} prints it; slot 0 shows the node instead. */
+  /**
+   * Returns the task name without the ID, as {@code service ps} prints it. For slot 0, the node ID
+   * replaces the slot number.
+   */
   public String shortName(String serviceName) {
-    @Nullable Id place = slotNode == null && slot == 0 ? node : slotNode;
-    return serviceName + "." + (place == null ? String.valueOf(slot) : place.toString());
+    @Nullable Id nodeSlot = slotNode == null && slot == 0 ? node : slotNode;
+    return serviceName + "." + (nodeSlot == null ? String.valueOf(slot) : nodeSlot.toString());
   }
 
   /**
-   * What was reported of a task.
+   * The reported status of a task.
    *
-   * @param state observed state
-   * @param at commit time of the report
-   * @param message what happened, in swarm's words, for example {@code started}
-   * @param error why it failed; empty when it did not
-   * @param container the engine's view; null before there is a container
-   * @param ports host ports that the engine chose or confirmed
-   * @param runningSince commit time of the report that it runs; null while it never did. The commit
-   *     fills it in
-   * @param misconfigured whether it ended because its node's engine refuses what its spec asks for,
-   *     so that another task like it would end the same there; not for troubles that may pass
+   * @param state the observed state
+   * @param at the commit time of the report
+   * @param message the status message in Swarm's wording, for example {@code started}
+   * @param error the error message, or empty if the task did not fail
+   * @param container the container status, or null if no container exists yet
+   * @param ports the host ports that the engine allocated or confirmed
+   * @param runningSince the commit time at which the task was first reported as running, or null if
+   *     it has never run; it is assigned at commit
+   * @param misconfigured whether the task terminated because the engine rejected its spec, so that
+   *     an identical task would fail in the same way on that node; false for transient errors
    */
   @Withers
   public record Status(
@@ -176,25 +206,27 @@ public record Task(
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean misconfigured)
       implements TaskStatusBuilder.With {
     /**
-     * Bound of {@code message} and {@code error}, so that a chatty engine cannot fill the store.
+     * Maximum length of {@code message} and {@code error}, so that verbose engine errors cannot
+     * fill the store.
      */
-    public static final int MAX_TEXT = 1024;
+    public static final int MAX_MESSAGE_LENGTH = 1024;
 
     public Status {
-      message = TaskWords.shared(bounded(message));
-      error = bounded(error);
-      // Read from a message, equal times are different objects; a million of them count.
+      message = TaskStatusMessages.intern(truncate(message));
+      error = truncate(error);
+      // Deserialization creates separate objects for equal instants. Sharing one saves memory in
+      // large clusters.
       runningSince = at.equals(runningSince) ? at : runningSince;
       ports = Immutable.list(ports);
     }
 
-    /** A plain state with a message. */
+    /** Creates a status that has only a state and a message. */
     public static Status of(TaskState state, String message) {
       return new Status(state, Instant.EPOCH, message, "", null, List.of(), null, false);
     }
 
-    /** Whether both say the same of the task, apart from times. */
-    public boolean saysTheSameAs(Status other) {
+    /** Returns whether this status equals the other, ignoring timestamps. */
+    public boolean equalsIgnoringTimestamps(Status other) {
       return state == other.state
           && message.equals(other.message)
           && error.equals(other.error)
@@ -203,36 +235,46 @@ public record Task(
           && misconfigured == other.misconfigured;
     }
 
-    /** This status as it follows an earlier one: a task that has run once has run since then. */
-    public Status following(Status before, Instant when) {
-      boolean same = state == before.state;
+    /**
+     * Returns a copy of this status with timestamps derived from the previous status and the commit
+     * time. The state timestamp changes only if the state changed, and the time at which the task
+     * first ran is preserved.
+     */
+    public Status withTimestampsFrom(Status previous, Instant commitTime) {
+      boolean sameState = state == previous.state;
       @Nullable Instant since =
-          before.runningSince == null && state == TaskState.RUNNING ? when : before.runningSince;
-      return withAt(same ? before.at : when).withRunningSince(since);
+          previous.runningSince == null && state == TaskState.RUNNING
+              ? commitTime
+              : previous.runningSince;
+      return withAt(sameState ? previous.at : commitTime).withRunningSince(since);
     }
 
-    private static String bounded(@Nullable String text) {
-      String present = Immutable.text(text);
-      return present.length() <= MAX_TEXT ? present : present.substring(0, MAX_TEXT - 1) + "…";
+    private static String truncate(@Nullable String text) {
+      String value = Immutable.string(text);
+      return value.length() <= MAX_MESSAGE_LENGTH
+          ? value
+          : value.substring(0, MAX_MESSAGE_LENGTH - 1) + "…";
     }
   }
 
   /**
-   * The engine's container of a task.
+   * The status of a task's container.
    *
-   * @param id the engine's id
-   * @param pid in the host; 0 when it does not run
-   * @param exitCode of the last run; 0 while it runs
-   * @param ranFor how long it ran by the clock of its host; null before it ended, or when unknown.
-   *     Reports may come late, so the times of their commits do not tell it
+   * @param id the engine's container ID
+   * @param pid the process ID on the host, or 0 if the container is not running
+   * @param exitCode the exit code of the last run, or 0 while the container is running
+   * @param runDuration how long the container ran according to its host's clock, or null if it has
+   *     not exited or the duration is unknown. Commit times cannot provide this value because
+   *     reports may arrive late.
    */
-  public record ContainerStatus(ContainerId id, int pid, int exitCode, @Nullable Duration ranFor) {
-    /** The container with an id as the engine prints it. */
+  public record ContainerStatus(
+      ContainerId id, int pid, int exitCode, @Nullable Duration runDuration) {
+    /** Creates a status from a container ID in the engine's string format. */
     public ContainerStatus(String id, int pid, int exitCode) {
       this(ContainerId.of(id), pid, exitCode, null);
     }
   }
 
-  /** A port of the host that leads to the task. */
+  /** A host port that forwards to the task. */
   public record HostPort(Protocol protocol, int published, int target) {}
 }

@@ -12,15 +12,17 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What each task of a service runs.
+ * The template for a service's tasks.
  *
- * @param container the container
- * @param resources what it needs and what it may use
- * @param restart what happens when it ends
- * @param placement where it may run
- * @param networks overlay networks to attach to; empty means the engine's default bridge
- * @param forceUpdate a counter; changing it rolls the tasks although nothing else changed
- * @param isolation what becomes of a task whose node hears of no manager
+ * @param container the container spec
+ * @param resources the resource reservations and limits
+ * @param restart the restart policy
+ * @param placement the placement rules
+ * @param networks the overlay networks to attach to; empty means the engine's default bridge
+ *     network
+ * @param forceUpdate a counter that can be incremented to replace the tasks without any other
+ *     change
+ * @param isolation the policy for a task whose node loses contact with all managers
  */
 @Withers
 public record TaskSpec(
@@ -30,14 +32,14 @@ public record TaskSpec(
     Placement placement,
     List<NetworkAttachment> networks,
     long forceUpdate,
-    Isolation isolation)
+    IsolationPolicy isolation)
     implements TaskSpecBuilder.With {
   public TaskSpec {
     networks = Immutable.list(networks);
-    isolation = Objects.requireNonNullElse(isolation, Isolation.keep());
+    isolation = Objects.requireNonNullElse(isolation, IsolationPolicy.keep());
   }
 
-  /** A copy without placement constraints. */
+  /** Returns a copy without placement constraints. */
   TaskSpec withoutConstraints() {
     return placement.constraints().isEmpty()
         ? this
@@ -45,82 +47,82 @@ public record TaskSpec(
   }
 
   /**
-   * What a task needs and what it may use.
+   * The resource limits and reservations of a task.
    *
-   * @param limits enforced by the kernel; zero is unlimited
-   * @param reservations set aside by the scheduler; zero needs nothing
+   * @param limits the limits that the kernel enforces; zero means unlimited
+   * @param reservations the resources that the scheduler reserves; zero means no reservation
    */
   public record Resources(Amount limits, Amount reservations) {
-    /** No limits and no reservations. */
+    /** Returns an instance with no limits and no reservations. */
     public static Resources none() {
       return new Resources(Amount.zero(), Amount.zero());
     }
   }
 
   /**
-   * Amounts of resources.
+   * A set of resource quantities.
    *
-   * @param nanoCpus billionths of a CPU
-   * @param memoryBytes bytes of memory
-   * @param pids number of processes; only as a limit
-   * @param generic named amounts; only as a reservation
+   * @param nanoCpus the CPU quantity, in billionths of a CPU
+   * @param memoryBytes the memory quantity, in bytes
+   * @param pids the number of processes (limits only)
+   * @param generic the quantities of user-defined resources, by name (reservations only)
    */
   public record Amount(long nanoCpus, long memoryBytes, long pids, Map<String, Long> generic) {
     public Amount {
       generic = Immutable.map(generic);
     }
 
-    /** No resources. */
+    /** Returns a resource amount in which all quantities are zero. */
     public static Amount zero() {
       return new Amount(0, 0, 0, Map.of());
     }
   }
 
   /**
-   * What happens when a task ends.
+   * Determines whether and when a terminated task is replaced.
    *
-   * @param condition when a replacement is made
-   * @param delay before the replacement starts
-   * @param maxAttempts replacements at most; 0 is unlimited
-   * @param window over which attempts are counted; zero counts all
+   * @param condition the condition under which the task is replaced
+   * @param delay the delay before the replacement starts
+   * @param maxAttempts the maximum number of restart attempts; 0 means unlimited
+   * @param window the period over which attempts are counted; zero counts all attempts
    */
   public record RestartPolicy(
       Condition condition, Duration delay, int maxAttempts, Duration window) {
-    /** Swarm's defaults: always, after 5 s, without a limit. */
+    /** Returns Swarm's defaults: always restart after 5 seconds, with no limit on attempts. */
     public static RestartPolicy defaults() {
       return new RestartPolicy(Condition.ANY, Duration.ofSeconds(5), 0, Duration.ZERO);
     }
 
     /**
-     * Why the limit of attempts can never be reached, with the way out; empty when it can. Attempts
-     * begin a delay apart, so a window that is shorter than all of their delays never holds as many
-     * as there may be.
+     * Returns a warning with a suggested fix if the attempt limit can never be reached, or empty
+     * otherwise. Attempts are separated by the delay, so a window that is shorter than the sum of
+     * the delays never contains the maximum number of attempts.
      */
-    public Optional<String> doubt() {
+    public Optional<String> findWarning() {
       if (condition == Condition.NONE || maxAttempts <= 0 || !window.isPositive()) {
         return Optional.empty();
       }
-      Duration delays = delay.multipliedBy(maxAttempts);
-      return window.compareTo(delays) > 0
+      Duration totalDelay = delay.multipliedBy(maxAttempts);
+      return window.compareTo(totalDelay) > 0
           ? Optional.empty()
           : Optional.of(
-              "tasks restart for ever: there are never "
+              "tasks will restart forever: with a delay of "
+                  + formatSeconds(delay)
+                  + ", the limit of "
                   + maxAttempts
                   + (maxAttempts == 1 ? " attempt" : " attempts")
-                  + " within a window of "
-                  + words(window)
-                  + ", since each waits "
-                  + words(delay)
-                  + "; leave out the window, or make it longer than "
-                  + words(delays)
-                  + " and the time that the attempts run");
+                  + " is never reached within a window of "
+                  + formatSeconds(window)
+                  + "; remove the window, or make it longer than "
+                  + formatSeconds(totalDelay)
+                  + " plus the run time of the attempts");
     }
 
-    private static String words(Duration duration) {
+    private static String formatSeconds(Duration duration) {
       return BigDecimal.valueOf(duration.toMillis(), 3).stripTrailingZeros().toPlainString() + " s";
     }
 
-    /** When a replacement is made. */
+    /** The condition under which a terminated task is replaced. */
     public enum Condition {
       NONE,
       ON_FAILURE,
@@ -129,13 +131,14 @@ public record TaskSpec(
   }
 
   /**
-   * Where a task may run.
+   * The rules that determine which nodes a task can run on.
    *
-   * @param constraints as written, for example {@code node.labels.disk == ssd}
-   * @param spread labels over which tasks are divided evenly, outermost first, for example {@code
-   *     node.labels.zone}
-   * @param maxReplicasPerNode 0 is unlimited
-   * @param platforms {@code os/architecture} that the image supports; empty is any
+   * @param constraints the placement constraints, for example {@code node.labels.disk == ssd}
+   * @param spread the labels across which tasks are spread evenly, outermost first, for example
+   *     {@code node.labels.zone}
+   * @param maxReplicasPerNode the maximum number of tasks per node; 0 means unlimited
+   * @param platforms the platforms that the image supports, as {@code os/architecture}; empty means
+   *     any platform
    */
   @Withers
   public record Placement(
@@ -147,25 +150,26 @@ public record TaskSpec(
       platforms = Immutable.list(platforms);
     }
 
-    /** Anywhere. */
-    public static Placement anywhere() {
+    /** Returns a placement that allows any node. */
+    public static Placement unconstrained() {
       return new Placement(List.of(), List.of(), 0, List.of());
     }
   }
 
   /**
-   * A network that tasks attach to.
+   * A network that a service's tasks attach to.
    *
-   * @param network the network's name
-   * @param aliases further names of the service on it
-   * @param address the service's virtual address on it, where the user chose it; otherwise null
+   * @param network the network name
+   * @param aliases additional DNS names of the service on this network
+   * @param address the user-specified virtual IP address on this network, or null to allocate one
+   *     automatically
    */
   public record NetworkAttachment(String network, List<String> aliases, @Nullable Ipv4 address) {
     public NetworkAttachment {
       aliases = Immutable.list(aliases);
     }
 
-    /** The system chooses the address. */
+    /** Creates an attachment whose virtual IP address is allocated automatically. */
     public NetworkAttachment(String network, List<String> aliases) {
       this(network, aliases, null);
     }

@@ -9,17 +9,18 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the latest change of a service's spec has come; swarm's states and texts.
+ * The progress of a service's latest update or rollback. The states and messages match Swarm's.
  *
- * @param state where it stands
- * @param revision the revision that is rolled out
- * @param startedAt tasks of the revision that were created since then belong to it; a commit never
- *     lets it be later than itself
- * @param completedAt when nothing was left to do; null before
- * @param message swarm's words, for example {@code update completed}
- * @param slots slots that had to change when it began; the failure ratio is a part of these
- * @param failed tasks of it that failed before they had run for the policy's monitoring time, as
- *     far as they count; at most {@link #MOST_FAILED}
+ * @param state the state of the update
+ * @param revision the ID of the revision being rolled out
+ * @param startedAt the start time, which is never later than the commit time; tasks of the revision
+ *     that were created since then belong to this update
+ * @param completedAt the completion time, or null if the update has not completed
+ * @param message the status message in Swarm's wording, for example {@code update completed}
+ * @param slots the number of slots that needed updating at the start, which is the denominator of
+ *     the failure ratio
+ * @param failed the IDs of the tasks that count as failed because they failed within the policy's
+ *     monitoring period; at most {@link #MAX_FAILED_TASKS}
  */
 @Withers
 public record UpdateStatus(
@@ -31,14 +32,17 @@ public record UpdateStatus(
     int slots,
     List<Id> failed)
     implements UpdateStatusBuilder.With {
-  /** Most failures that are counted. More are too many whatever the policy says. */
-  public static final int MOST_FAILED = 1_000;
+  /**
+   * Maximum number of failed tasks that are tracked. An update with more failures is considered
+   * failed regardless of its policy.
+   */
+  public static final int MAX_FAILED_TASKS = 1_000;
 
   public UpdateStatus {
     failed = Immutable.list(failed);
   }
 
-  /** Where an update or a rollback stands. */
+  /** The state of an update or rollback. */
   public enum State {
     UPDATING,
     PAUSED,
@@ -47,45 +51,46 @@ public record UpdateStatus(
     ROLLBACK_PAUSED,
     ROLLBACK_COMPLETED;
 
-    /** Swarm's word, for example {@code rollback_started}. */
-    public String word() {
+    /** Returns the name that Swarm uses, for example {@code rollback_started}. */
+    public String wireName() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /** An update begins. */
+  /** Creates the status of an update that has just started. */
   public static UpdateStatus updating(Id revision, Instant now, int slots) {
     return new UpdateStatus(
         State.UPDATING, revision, now, null, "update in progress", slots, List.of());
   }
 
   /**
-   * A rollback begins.
+   * Creates the status of a rollback that has just started.
    *
-   * @param message why, in swarm's words
+   * @param message the reason for the rollback, in Swarm's wording
    */
   public static UpdateStatus rollingBack(Id revision, Instant now, String message) {
     return new UpdateStatus(State.ROLLBACK_STARTED, revision, now, null, message, 0, List.of());
   }
 
-  /** Whether slots are still being changed. */
-  public boolean isUnderWay() {
+  /** Returns whether slots are still being updated. */
+  public boolean isInProgress() {
     return state == State.UPDATING || state == State.ROLLBACK_STARTED;
   }
 
   /**
-   * Whether the update stopped because of failures and waits for somebody who asks for tasks again.
+   * Returns whether the update is paused because of failures. It stays paused until a user starts
+   * another rollout.
    */
   public boolean isPaused() {
     return state == State.PAUSED || state == State.ROLLBACK_PAUSED;
   }
 
-  /** Whether nothing was left to do. */
+  /** Returns whether the update or rollback has completed. */
   public boolean isCompleted() {
     return state == State.COMPLETED || state == State.ROLLBACK_COMPLETED;
   }
 
-  /** Whether the update goes back to an earlier spec, so that the rollback policy counts. */
+  /** Returns whether this is a rollback, in which case the rollback policy applies. */
   public boolean isRollback() {
     return switch (state) {
       case UPDATING, PAUSED, COMPLETED -> false;
@@ -94,34 +99,34 @@ public record UpdateStatus(
   }
 
   /**
-   * A copy that began no later than the commit: the clock of whoever asked may be ahead of the
-   * leader's, and the update's tasks must not seem to be older than it.
+   * Returns a copy whose start time is no later than the commit time. The requester's clock may be
+   * ahead of the leader's, and the update's tasks must not appear to predate the update.
    */
-  public UpdateStatus begunBy(Instant commit) {
+  public UpdateStatus clampStartTime(Instant commit) {
     return startedAt.isAfter(commit) ? withStartedAt(commit) : this;
   }
 
   /**
-   * Stopped because of a failure.
+   * Returns a copy that is paused because a task failed.
    *
-   * @param task the one that failed last
-   * @param error what it died of, to follow swarm's words; the task may be forgotten when somebody
-   *     asks. Empty when that is not known
+   * @param task the ID of the most recently failed task
+   * @param error the task's error, or empty if unknown. It is appended to Swarm's message because
+   *     the task may be deleted before a user checks the status.
    */
   public UpdateStatus paused(Id task, String error) {
-    boolean back = isRollback();
-    return withState(back ? State.ROLLBACK_PAUSED : State.PAUSED)
+    boolean rollback = isRollback();
+    return withState(rollback ? State.ROLLBACK_PAUSED : State.PAUSED)
         .withMessage(
             "%s paused due to failure or early termination of task %s%s"
-                .formatted(back ? "rollback" : "update", task, error));
+                .formatted(rollback ? "rollback" : "update", task, error));
   }
 
-  /** A copy of an update that has nothing left to do. */
+  /** Returns a copy that is marked as completed. */
   public UpdateStatus completed(Instant now) {
-    boolean back = isRollback();
-    return withState(back ? State.ROLLBACK_COMPLETED : State.COMPLETED)
+    boolean rollback = isRollback();
+    return withState(rollback ? State.ROLLBACK_COMPLETED : State.COMPLETED)
         .withCompletedAt(now)
-        .withMessage(back ? "rollback completed" : "update completed")
+        .withMessage(rollback ? "rollback completed" : "update completed")
         .withFailed(List.of());
   }
 }

@@ -1,12 +1,12 @@
 /**
- * The resource model: what a cluster consists of. Each kind is a record with a {@link
- * dev.skep.api.model.Meta}, what the user wants (a spec) and what the system found (a status).
+ * The cluster's resource model. Each resource kind is a record with {@link
+ * dev.skep.api.model.Metadata}, a spec (the desired state), and a status (the observed state).
  *
- * <p>What always holds: records are immutable, collections in them are unmodifiable copies, and a
- * missing collection reads as an empty one. A component that may be absent is marked {@code
- * Nullable}; everything else is present. Names, defaults, states and limits are swarm's
- * (docs/swarm-semantics.md). All times in resources are commit times, put there when a transaction
- * is applied, so there is one clock.
+ * <p>Records are immutable, their collections are unmodifiable copies, and a missing collection is
+ * read as empty. Optional components are annotated with {@code Nullable}, and all others are
+ * non-null. Names, defaults, states, and limits follow Swarm (docs/internals/swarm-semantics.md).
+ * All timestamps in resources are commit times, assigned when a transaction is applied, so they
+ * come from a single clock.
  */
 @NullMarked
 package dev.skep.api.model;

@@ -4,15 +4,18 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Where in a Compose file the components of a service's spec stand. What is not listed stands under
- * its own name in Compose's spelling, so a new component of the model needs no line here unless
- * Compose calls it otherwise.
+ * Maps the components of a service spec to their paths in a Compose file. A component that is not
+ * listed maps to its own name in snake case, so a new component needs an entry only if Compose
+ * names it differently.
  */
 public final class ComposePaths {
   private static final String CONTAINER = "task.container.";
   private static final String ENGINE = CONTAINER + "engine.";
 
-  /** From the path in the model to the one in a file; empty for what a file does not nest. */
+  /**
+   * Maps model paths to Compose paths. An empty value means that Compose does not have this nesting
+   * level.
+   */
   private static final Map<String, String> RENAMED =
       Map.ofEntries(
           Map.entry("labels", "deploy.labels"),
@@ -73,8 +76,11 @@ public final class ComposePaths {
           Map.entry(ENGINE + "tuning.memorySwappiness", "mem_swappiness"),
           Map.entry(ENGINE + "tuning.blockIoWeight", "blkio_config.weight"));
 
-  /** Components that are maps of the user's own names, which must stay as they are. */
-  private static final Set<String> OWN_NAMES =
+  /**
+   * Service spec fields that are maps with user-defined keys. These keys must not be converted to
+   * snake case.
+   */
+  private static final Set<String> USER_KEYED_MAPS =
       Set.of(
           "labels",
           "sysctls",
@@ -88,29 +94,32 @@ public final class ComposePaths {
   private ComposePaths() {}
 
   /**
-   * The path of a component.
+   * Returns the Compose file path of a service spec field.
    *
-   * @param parent the path of what holds it, in the file
-   * @param model the path of the component, in the model
+   * @param parent the Compose path of the enclosing field
+   * @param modelPath the field's path in the model
    */
-  public static String of(String parent, String model) {
-    String renamed = RENAMED.get(model);
+  public static String of(String parent, String modelPath) {
+    String renamed = RENAMED.get(modelPath);
     if (renamed != null) {
       return renamed;
     }
-    int dot = model.lastIndexOf('.');
-    String name = model.substring(dot + 1);
+    int dot = modelPath.lastIndexOf('.');
+    String name = modelPath.substring(dot + 1);
     return join(parent, snakeCase(name));
   }
 
-  /** Whether the keys below a component are the user's. */
-  public static boolean hasOwnNames(String model) {
-    return OWN_NAMES.contains(model.substring(model.lastIndexOf('.') + 1));
+  /** Returns whether the service spec field is a map with user-defined keys. */
+  public static boolean hasUserDefinedKeys(String modelPath) {
+    return USER_KEYED_MAPS.contains(modelPath.substring(modelPath.lastIndexOf('.') + 1));
   }
 
-  /** Whether a zero there means that nothing was said, as it does where all is optional. */
-  public static boolean isUnsaid(String model, Object value) {
-    return model.startsWith(ENGINE)
+  /**
+   * Returns whether the value is the default of an engine option, which means that the user did not
+   * set it.
+   */
+  public static boolean isUnset(String modelPath, Object value) {
+    return modelPath.startsWith(ENGINE)
         && (value.equals(0) || value.equals(false) || value.equals("MISSING"));
   }
 

@@ -4,12 +4,12 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * A placement constraint in its parts, for example {@code node.labels.disk == ssd}. The grammar is
- * swarm's.
+ * A parsed placement constraint, such as {@code node.labels.disk == ssd}. The grammar is the same
+ * as Swarm's.
  *
- * @param key what is looked at
- * @param equal whether it must be equal, or else must differ
- * @param value what it is compared with
+ * @param key the node attribute to compare
+ * @param equal true for the {@code ==} operator, false for {@code !=}
+ * @param value the value to compare the attribute with
  */
 public record ConstraintSyntax(String key, boolean equal, String value) {
   private static final Pattern KEY =
@@ -17,27 +17,27 @@ public record ConstraintSyntax(String key, boolean equal, String value) {
   private static final Pattern VALUE =
       Pattern.compile("[a-z0-9:\\-_\\s.*()?+\\[\\]\\\\^$|/]+", Pattern.CASE_INSENSITIVE);
 
-  /** Reads a constraint as written; empty if it is none. */
-  public static Optional<ConstraintSyntax> read(String text) {
-    Violations found = new Violations();
-    check(found, "", text);
-    return found.found().isEmpty() ? split(text) : Optional.empty();
+  /** Parses a constraint. Returns empty if it is invalid. */
+  public static Optional<ConstraintSyntax> parse(String text) {
+    Violations violations = new Violations();
+    check(violations, "", text);
+    return violations.toList().isEmpty() ? split(text) : Optional.empty();
   }
 
-  static void check(Violations found, String path, String text) {
+  static void check(Violations violations, String path, String text) {
     Optional<ConstraintSyntax> parts = split(text);
     if (parts.isEmpty()) {
-      found.add(path, Rule.CONSTRAINT, text);
+      violations.add(path, Rule.CONSTRAINT, text);
       return;
     }
     String key = parts.get().key();
     String value = parts.get().value();
     if (!KEY.matcher(key).matches()) {
-      found.add(path, Rule.CONSTRAINT_KEY, key);
+      violations.add(path, Rule.CONSTRAINT_KEY, key);
     } else if (value.isEmpty()) {
-      found.add(path, Rule.CONSTRAINT_WITHOUT_VALUE, text);
+      violations.add(path, Rule.CONSTRAINT_WITHOUT_VALUE, text);
     } else if (!VALUE.matcher(value).matches()) {
-      found.add(path, Rule.CONSTRAINT_VALUE, value);
+      violations.add(path, Rule.CONSTRAINT_VALUE, value);
     }
   }
 

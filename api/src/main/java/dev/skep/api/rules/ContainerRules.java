@@ -11,49 +11,50 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What swarm asks of a container. */
-record ContainerRules(ContainerSpec container, Violations found) {
+/** Validates a container spec against Swarm's rules. */
+record ContainerRules(ContainerSpec container, Violations violations) {
   private static final String PATH = "task.container.";
   private static final Duration MIN_HEALTH_DURATION = Duration.ofMillis(1);
 
   void check() {
-    mounts();
+    checkMounts();
     if (container.healthCheck() != null) {
-      healthCheck(container.healthCheck());
+      checkHealthCheck(container.healthCheck());
     }
-    files("secret", container.secrets());
-    files("config", container.configs());
+    checkFiles("secret", container.secrets());
+    checkFiles("config", container.configs());
   }
 
-  private void mounts() {
-    Violations.Distinct targets = found.new Distinct();
+  private void checkMounts() {
+    Violations.DuplicateDetector targets = violations.new DuplicateDetector();
     for (int i = 0; i < container.mounts().size(); i++) {
       String target = container.mounts().get(i).target();
       String path = PATH + "mounts[" + i + "].target";
-      targets.add(target, path, Rule.SAME_MOUNT, target);
-      // What a placeholder becomes is the node's to judge.
-      boolean known = !target.startsWith(Placeholder.OPEN);
-      if (known && !target.startsWith("/") && container.mounts().get(i).type() != Type.NPIPE) {
-        found.add(path, isDrive(target) ? Rule.DRIVE_AS_TARGET : Rule.MOUNT_TARGET, target);
+      targets.add(target, path, Rule.DUPLICATE_MOUNT, target);
+      // A target that starts with a placeholder can be validated only on the node, after expansion.
+      boolean literal = !target.startsWith(Placeholder.OPEN);
+      if (literal && !target.startsWith("/") && container.mounts().get(i).type() != Type.NPIPE) {
+        violations.add(
+            path, startsWithDriveLetter(target) ? Rule.DRIVE_AS_TARGET : Rule.MOUNT_TARGET, target);
       }
     }
   }
 
-  private static boolean isDrive(String path) {
+  private static boolean startsWithDriveLetter(String path) {
     return path.length() > 1 && path.charAt(1) == ':' && Character.isLetter(path.charAt(0));
   }
 
-  private void healthCheck(HealthCheck check) {
-    healthDuration("Interval", "interval", check.interval());
-    healthDuration("Timeout", "timeout", check.timeout());
-    healthDuration("StartPeriod", "startPeriod", check.startPeriod());
-    found.unless(check.retries() >= 0, PATH + "healthCheck.retries", Rule.HEALTH_RETRIES);
-    healthDuration("StartInterval", "startInterval", check.startInterval());
+  private void checkHealthCheck(HealthCheck check) {
+    checkHealthDuration("Interval", "interval", check.interval());
+    checkHealthDuration("Timeout", "timeout", check.timeout());
+    checkHealthDuration("StartPeriod", "startPeriod", check.startPeriod());
+    violations.require(check.retries() >= 0, PATH + "healthCheck.retries", Rule.HEALTH_RETRIES);
+    checkHealthDuration("StartInterval", "startInterval", check.startInterval());
   }
 
-  private void healthDuration(String key, String name, @Nullable Duration duration) {
+  private void checkHealthDuration(String key, String name, @Nullable Duration duration) {
     String path = PATH + "healthCheck." + name;
-    found.unless(
+    violations.require(
         duration == null || duration.isZero() || duration.compareTo(MIN_HEALTH_DURATION) >= 0,
         path,
         Rule.HEALTH_DURATION,
@@ -61,13 +62,13 @@ record ContainerRules(ContainerSpec container, Violations found) {
         ComposePaths.of("", path));
   }
 
-  private void files(String kind, List<FileReference> files) {
+  private void checkFiles(String kind, List<FileReference> references) {
     Map<String, String> names = new HashMap<>();
-    for (FileReference file : files) {
+    for (FileReference file : references) {
       @Nullable String other = names.putIfAbsent(file.target(), file.name());
       if (other != null) {
         String path = PATH + kind + "s[" + file.target() + "].target";
-        found.add(path, Rule.SAME_FILE, kind, other, file.name(), file.target());
+        violations.add(path, Rule.DUPLICATE_FILE_TARGET, kind, other, file.name(), file.target());
       }
     }
   }

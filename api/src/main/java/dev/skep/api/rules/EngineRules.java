@@ -1,6 +1,6 @@
 package dev.skep.api.rules;
 
-import dev.skep.api.engine.EngineWords;
+import dev.skep.api.engine.EngineOptionValidator;
 import dev.skep.api.engine.LogOptions;
 import dev.skep.api.engine.Placeholder;
 import dev.skep.api.engine.VolumeOptions;
@@ -18,15 +18,15 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * What every node's engine refuses in a task, whatever else there is on the node: better said to
- * whoever asks for it than found out by one task after the other. What only some engines or nodes
- * refuse is theirs to say.
+ * Detects task settings that the Docker Engine would reject on every node. Reporting them at
+ * admission avoids a series of failing tasks. Settings that are invalid only on some nodes are
+ * reported by those nodes instead.
  */
 final class EngineRules {
-  /** The engine's least limit of memory. */
+  /** Smallest memory limit that the engine accepts, in bytes. */
   private static final long MIN_MEMORY_BYTES = 6L << 20;
 
-  /** The kernel's least share of a CPU is 1 ms in each 100 ms. */
+  /** Smallest CPU limit. The kernel's minimum quota is 1 ms per 100 ms period. */
   private static final long MIN_NANO_CPUS = 10_000_000;
 
   private static final long MIN_CFS_MICROS = 1_000;
@@ -38,202 +38,227 @@ final class EngineRules {
   private final ServiceSpec service;
   private final ContainerSpec container;
   private final EngineOptions engine;
-  private final Violations found;
+  private final Violations violations;
 
-  EngineRules(ServiceSpec service, Violations found) {
+  EngineRules(ServiceSpec service, Violations violations) {
     this.service = service;
-    this.found = found;
+    this.violations = violations;
     container = service.task().container();
     engine = container.engine();
   }
 
   void check() {
-    value("user", EngineWords.user(container.user()));
-    value("hostname", EngineWords.hostname(container.hostname()));
-    value("workingDir", EngineWords.workingDirectory(container.workingDir()));
-    value("stopSignal", EngineWords.stopSignal(container.stopSignal()));
-    container.env().forEach(variable -> value(pathOf(variable), EngineWords.variable(variable)));
-    container.capabilitiesAdd().forEach(name -> capability("capabilitiesAdd", name));
-    container.capabilitiesDrop().forEach(name -> capability("capabilitiesDrop", name));
-    each("engine.securityOptions", engine.securityOptions(), EngineWords::securityOption);
-    each("engine.deviceRules", engine.deviceRules(), EngineWords::deviceRule);
-    container.ulimits().forEach(this::ulimit);
-    container.secrets().forEach(file -> owner("secrets", file));
-    container.configs().forEach(file -> owner("configs", file));
+    report("user", EngineOptionValidator.validateUser(container.user()));
+    report("hostname", EngineOptionValidator.validateHostname(container.hostname()));
+    report("workingDir", EngineOptionValidator.validateWorkingDirectory(container.workingDir()));
+    report("stopSignal", EngineOptionValidator.validateStopSignal(container.stopSignal()));
+    container
+        .env()
+        .forEach(variable ->
+            report(envPath(variable), EngineOptionValidator.validateEnvVariable(variable)));
+    container.capabilitiesAdd().forEach(name -> checkCapability("capabilitiesAdd", name));
+    container.capabilitiesDrop().forEach(name -> checkCapability("capabilitiesDrop", name));
+    checkEach(
+        "engine.securityOptions",
+        engine.securityOptions(),
+        EngineOptionValidator::validateSecurityOption);
+    checkEach(
+        "engine.deviceRules", engine.deviceRules(), EngineOptionValidator::validateDeviceRule);
+    container.ulimits().forEach(this::checkUlimit);
+    container.secrets().forEach(file -> checkOwner("secrets", file));
+    container.configs().forEach(file -> checkOwner("configs", file));
     for (int i = 0; i < container.mounts().size(); i++) {
-      mount("mounts[" + i + "]", container.mounts().get(i));
+      checkMount("mounts[" + i + "]", container.mounts().get(i));
     }
-    hostNamespaces();
+    checkHostNamespaces();
     if (container.log() != null) {
-      log(container.log());
+      checkLogDriver(container.log());
     }
-    limits(service.task().resources().limits());
-    tuning(service.task().resources().limits(), engine.tuning());
-    placeholders();
+    checkLimits(service.task().resources().limits());
+    checkTuning(service.task().resources().limits(), engine.tuning());
+    checkPlaceholders();
   }
 
-  private void value(String path, Optional<String> problem) {
-    part(path, "", problem);
+  private void report(String path, Optional<String> error) {
+    reportWithPrefix(path, "", error);
   }
 
-  /** Requests have no lines, so they are told of which part something is said. */
-  private void part(String path, String part, Optional<String> problem) {
-    problem.ifPresent(text -> found.add(PATH + path, Rule.ENGINE, text, part));
+  /**
+   * Records a violation with a prefix that names the affected item, because errors in API requests
+   * cannot be located by line number.
+   */
+  private void reportWithPrefix(String path, String prefix, Optional<String> error) {
+    error.ifPresent(text -> violations.add(PATH + path, Rule.ENGINE, text, prefix));
   }
 
-  private void each(String path, List<String> values, Function<String, Optional<String>> rule) {
+  private void checkEach(
+      String path, List<String> values, Function<String, Optional<String>> rule) {
     for (int i = 0; i < values.size(); i++) {
-      value(path + "[" + i + "]", rule.apply(values.get(i)));
+      report(path + "[" + i + "]", rule.apply(values.get(i)));
     }
   }
 
-  private void capability(String path, String name) {
-    value(path + "[" + name + "]", EngineWords.capability(name));
+  private void checkCapability(String path, String name) {
+    report(path + "[" + name + "]", EngineOptionValidator.validateCapability(name));
   }
 
-  private static String pathOf(String variable) {
+  private static String envPath(String variable) {
     return "env[" + variable.split("=", 2)[0] + "]";
   }
 
-  private void ulimit(Ulimit limit) {
+  private void checkUlimit(Ulimit limit) {
     String path = "ulimits[" + limit.name() + "]";
-    String part = "ulimit " + limit.name() + ": ";
-    part(path, part, EngineWords.ulimit(limit.name()));
-    part(path + ".soft", part, EngineWords.ulimit(limit.soft(), limit.hard()));
+    String prefix = "ulimit " + limit.name() + ": ";
+    reportWithPrefix(path, prefix, EngineOptionValidator.validateUlimit(limit.name()));
+    reportWithPrefix(
+        path + ".soft", prefix, EngineOptionValidator.validateUlimit(limit.soft(), limit.hard()));
   }
 
-  private void owner(String files, FileReference file) {
+  private void checkOwner(String files, FileReference file) {
     String path = files + "[" + file.target() + "]";
-    part(path + ".uid", file.name() + ": ", EngineWords.fileOwner(file.uid()));
-    part(path + ".gid", file.name() + ": ", EngineWords.fileOwner(file.gid()));
+    reportWithPrefix(
+        path + ".uid", file.name() + ": ", EngineOptionValidator.validateFileOwner(file.uid()));
+    reportWithPrefix(
+        path + ".gid", file.name() + ": ", EngineOptionValidator.validateFileOwner(file.gid()));
   }
 
-  private void mount(String path, Mount mount) {
+  private void checkMount(String path, Mount mount) {
     if (mount.target().equals("/")) {
-      value(
-          path + ".target", Optional.of("nothing can be mounted at '/', the container's own root"));
+      report(path + ".target", Optional.of("cannot mount at '/', the container's root directory"));
     }
-    String part = "mount " + mount.target() + ": ";
+    String prefix = "mount " + mount.target() + ": ";
     if (mount.type() == Mount.Type.BIND) {
-      part(path + ".propagation", part, EngineWords.propagation(mount.propagation()));
+      reportWithPrefix(
+          path + ".propagation",
+          prefix,
+          EngineOptionValidator.validatePropagation(mount.propagation()));
     } else if (mount.type() == Mount.Type.VOLUME) {
       Map<String, String> options = mount.volumeOptions();
       options.keySet().stream()
           .sorted()
           .forEach(name ->
-              part(
+              reportWithPrefix(
                   path + ".volumeOptions[" + name + "]",
-                  part,
-                  VolumeOptions.problem(mount.volumeDriver(), name)));
-      part(path + ".volumeOptions", part, VolumeOptions.missing(mount.volumeDriver(), options));
+                  prefix,
+                  VolumeOptions.validateOptionName(mount.volumeDriver(), name)));
+      reportWithPrefix(
+          path + ".volumeOptions",
+          prefix,
+          VolumeOptions.checkRequiredOptions(mount.volumeDriver(), options));
     }
   }
 
-  private void hostNamespaces() {
+  private void checkHostNamespaces() {
     boolean hostNetwork =
-        service.task().networks().stream().anyMatch(attached -> attached.network().equals(HOST));
+        service.task().networks().stream()
+            .anyMatch(attachment -> attachment.network().equals(HOST));
     boolean hostIpc = engine.namespaces().ipc().equals(HOST);
-    // Another runtime may give a container a kernel of its own.
+    // A different runtime may give the container its own kernel, so check sysctls only for the
+    // default runtime.
     if (engine.runtime().isEmpty()) {
       container.sysctls().keySet().stream()
           .sorted()
           .forEach(name ->
-              value("sysctls[" + name + "]", EngineWords.sysctl(name, hostNetwork, hostIpc)));
+              report(
+                  "sysctls[" + name + "]",
+                  EngineOptionValidator.validateSysctl(name, hostNetwork, hostIpc)));
     }
-    boolean named = !container.hostname().isEmpty() || !engine.domainName().isEmpty();
-    if (named && engine.namespaces().uts().equals(HOST)) {
-      value(
+    boolean hasName = !container.hostname().isEmpty() || !engine.domainName().isEmpty();
+    if (hasName && engine.namespaces().uts().equals(HOST)) {
+      report(
           "engine.namespaces.uts",
           Optional.of(
-              "with the host's UTS namespace a container has the host's name; remove 'hostname' and"
-                  + " 'domainname', or 'uts'"));
+              "a container in the host's UTS namespace uses the host's hostname; remove either"
+                  + " 'hostname' and 'domainname', or 'uts'"));
     }
   }
 
-  private void log(ContainerSpec.LogDriver log) {
-    value("log.name", LogOptions.driver(log.name()));
+  private void checkLogDriver(ContainerSpec.LogDriver log) {
+    report("log.name", LogOptions.validateDriver(log.name()));
     log.options().entrySet().stream()
         .sorted(Map.Entry.comparingByKey())
         .forEach(option ->
-            value(
+            report(
                 "log.options[" + option.getKey() + "]",
-                LogOptions.problem(log.name(), option.getKey(), option.getValue())));
+                LogOptions.validateOption(log.name(), option.getKey(), option.getValue())));
   }
 
-  private void limits(Amount limits) {
+  private void checkLimits(Amount limits) {
     String path = "task.resources.limits.";
-    found.unless(
+    violations.require(
         limits.memoryBytes() <= 0 || limits.memoryBytes() >= MIN_MEMORY_BYTES,
         path + "memoryBytes",
-        Rule.LIMIT_OF_MEMORY);
-    found.unless(
+        Rule.MIN_MEMORY_LIMIT);
+    violations.require(
         limits.nanoCpus() <= 0 || limits.nanoCpus() >= MIN_NANO_CPUS,
         path + "nanoCpus",
-        Rule.LIMIT_OF_CPUS);
+        Rule.MIN_CPU_LIMIT);
   }
 
-  private void tuning(Amount limits, Tuning tuning) {
+  private void checkTuning(Amount limits, Tuning tuning) {
     long quota = tuning.cpuQuota();
     long period = tuning.cpuPeriod();
-    tuned(
+    requireTuning(
         limits.nanoCpus() <= 0 || quota <= 0 && period <= 0,
         quota > 0 ? "cpuQuota" : "cpuPeriod",
-        "a limit of CPUs excludes 'cpu_quota' and 'cpu_period', which say the same; keep one");
-    tuned(
+        "a CPU limit cannot be combined with 'cpu_quota' or 'cpu_period'; use one or the other");
+    requireTuning(
         quota <= 0 || quota >= MIN_CFS_MICROS,
         "cpuQuota",
-        "'cpu_quota' is at least 1000, which is 1ms");
-    tuned(
+        "'cpu_quota' must be at least 1000 (1ms)");
+    requireTuning(
         period <= 0 || period >= MIN_CFS_MICROS && period <= MAX_CFS_PERIOD_MICROS,
         "cpuPeriod",
-        "'cpu_period' is from 1000 to 1000000, which is 1s");
-    tuned(
+        "'cpu_period' must be between 1000 (1ms) and 1000000 (1s)");
+    requireTuning(
         Math.abs((long) tuning.oomScoreAdj()) <= MAX_OOM_SCORE,
         "oomScoreAdj",
-        "'oom_score_adj' is from -1000 to 1000");
-    tuned(
+        "'oom_score_adj' must be between -1000 and 1000");
+    requireTuning(
         tuning.blockIoWeight() == 0
             || tuning.blockIoWeight() >= 10 && tuning.blockIoWeight() <= 1_000,
         "blockIoWeight",
-        "'weight' is from 10 to 1000");
-    tuned(
+        "'weight' must be between 10 and 1000");
+    requireTuning(
         tuning.memorySwapBytes() <= 0 || limits.memoryBytes() > 0,
         "memorySwapBytes",
-        "'memswap_limit' counts memory and swap together and needs a limit of memory; set"
+        "'memswap_limit' covers memory plus swap and requires a memory limit; set"
             + " deploy.resources.limits.memory");
-    tuned(
+    requireTuning(
         tuning.memorySwapBytes() <= 0 || tuning.memorySwapBytes() >= limits.memoryBytes(),
         "memorySwapBytes",
-        "'memswap_limit' counts memory and swap together, so it is at least the limit of memory");
+        "'memswap_limit' covers memory plus swap and must not be less than the memory limit");
   }
 
-  private void tuned(boolean good, String name, String problem) {
-    value("engine.tuning." + name, good ? Optional.empty() : Optional.of(problem));
+  private void requireTuning(boolean valid, String name, String error) {
+    report("engine.tuning." + name, valid ? Optional.empty() : Optional.of(error));
   }
 
-  private void placeholders() {
+  private void checkPlaceholders() {
     for (String variable : container.env()) {
       int equals = variable.indexOf('=');
-      placeholder(pathOf(variable), equals < 0 ? "" : variable.substring(equals + 1));
+      checkPlaceholder(envPath(variable), equals < 0 ? "" : variable.substring(equals + 1));
     }
-    placeholder("hostname", container.hostname());
+    checkPlaceholder("hostname", container.hostname());
     for (int i = 0; i < container.mounts().size(); i++) {
       Mount mount = container.mounts().get(i);
       String path = "mounts[" + i + "].";
-      placeholder(path + "source", mount.source());
-      placeholder(path + "target", mount.target());
+      checkPlaceholder(path + "source", mount.source());
+      checkPlaceholder(path + "target", mount.target());
       mount
           .volumeLabels()
-          .forEach((name, value) -> placeholder(path + "volumeLabels[" + name + "]", value));
+          .forEach((name, entryValue) ->
+              checkPlaceholder(path + "volumeLabels[" + name + "]", entryValue));
       mount
           .volumeOptions()
-          .forEach((name, value) -> placeholder(path + "volumeOptions[" + name + "]", value));
+          .forEach((name, entryValue) ->
+              checkPlaceholder(path + "volumeOptions[" + name + "]", entryValue));
     }
   }
 
-  private void placeholder(String path, String text) {
+  private void checkPlaceholder(String path, String text) {
     if (text.contains(Placeholder.OPEN)) {
-      value(path, Placeholder.problem(text, service.labels()::containsKey));
+      report(path, Placeholder.validate(text, service.labels()::containsKey));
     }
   }
 }

@@ -1,6 +1,6 @@
 package dev.skep.api.rules;
 
-import dev.skep.api.model.Isolation;
+import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
@@ -8,48 +8,51 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a service must be so that its tasks can be stopped, or fenced, where no manager is heard.
+ * Validates the settings that stop or fence a service's tasks when their node loses contact with
+ * the managers.
  */
 final class IsolationRules {
   private static final String PATH = "task.isolation.";
-  private static final Duration LONGEST_STOP_AFTER = Duration.ofDays(1);
+  private static final Duration MAX_STOP_AFTER = Duration.ofDays(1);
 
   private IsolationRules() {}
 
-  static void check(ServiceSpec spec, Violations found) {
-    Isolation isolation = spec.task().isolation();
-    if (!isolation.asks()) {
+  static void check(ServiceSpec spec, Violations violations) {
+    IsolationPolicy isolation = spec.task().isolation();
+    if (!isolation.requiresLease()) {
       return;
     }
-    found.unless(
+    violations.require(
         !spec.isJob(),
         PATH + (isolation.lease() == null ? "stopAfter" : "singleton"),
         Rule.ISOLATED_JOB);
-    length(found, "stopAfter", "disconnect_after", isolation.stopAfter(), LONGEST_STOP_AFTER);
+    checkDuration(
+        violations, "stopAfter", "disconnect_after", isolation.stopAfter(), MAX_STOP_AFTER);
     if (isolation.lease() != null && !spec.isJob()) {
-      singleton(spec, isolation.lease(), isolation.stopAfter(), found);
+      checkSingleton(spec, isolation.lease(), isolation.stopAfter(), violations);
     }
   }
 
-  private static void singleton(
-      ServiceSpec spec, Duration lease, @Nullable Duration stopAfter, Violations found) {
-    found.unless(
+  private static void checkSingleton(
+      ServiceSpec spec, Duration lease, @Nullable Duration stopAfter, Violations violations) {
+    violations.require(
         spec.mode() instanceof Mode.Replicated(long replicas) && replicas <= 1,
         PATH + "singleton",
         Rule.SINGLETON_REPLICAS);
-    found.unless(spec.update().order() == Order.STOP_FIRST, "update.order", Rule.SINGLETON_ORDER);
-    found.unless(
+    violations.require(
+        spec.update().order() == Order.STOP_FIRST, "update.order", Rule.SINGLETON_ORDER);
+    violations.require(
         spec.rollback().order() == Order.STOP_FIRST, "rollback.order", Rule.SINGLETON_ORDER);
-    length(found, "lease", "singleton_lease", lease, Isolation.LONGEST);
+    checkDuration(violations, "lease", "singleton_lease", lease, IsolationPolicy.MAX_LEASE);
     Duration grace = spec.task().container().effectiveStopGracePeriod();
-    found.unless(
+    violations.require(
         grace.compareTo(lease) < 0,
         PATH + "lease",
         Rule.SINGLETON_GRACE,
         lease.toSeconds(),
         grace.toSeconds());
     if (stopAfter != null) {
-      found.unless(
+      violations.require(
           stopAfter.compareTo(lease) < 0,
           PATH + "stopAfter",
           Rule.SINGLETON_DISCONNECT,
@@ -58,15 +61,15 @@ final class IsolationRules {
     }
   }
 
-  private static void length(
-      Violations found, String name, String key, @Nullable Duration length, Duration longest) {
-    found.unless(
-        length == null
-            || length.compareTo(Isolation.SHORTEST) >= 0 && length.compareTo(longest) <= 0,
+  private static void checkDuration(
+      Violations violations, String name, String key, @Nullable Duration duration, Duration max) {
+    violations.require(
+        duration == null
+            || duration.compareTo(IsolationPolicy.MIN_LEASE) >= 0 && duration.compareTo(max) <= 0,
         PATH + name,
         Rule.ISOLATION_TIME,
         key,
-        Isolation.SHORTEST.toSeconds(),
-        longest.toSeconds());
+        IsolationPolicy.MIN_LEASE.toSeconds(),
+        max.toSeconds());
   }
 }

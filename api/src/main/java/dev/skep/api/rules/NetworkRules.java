@@ -7,59 +7,71 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What networks and their addresses must be in themselves, whatever other networks there are. */
+/** Validates a network spec or address pool on its own, without regard to other networks. */
 public final class NetworkRules {
-  /** The driver of networks that span the cluster. */
+  /** Name of the driver for cluster-wide networks. */
   public static final String OVERLAY = "overlay";
 
-  /** A smaller block has no room for a service with a task and a balancer. */
-  public static final int LONGEST_PREFIX = 29;
+  /**
+   * Maximum subnet prefix length. A smaller subnet does not have enough addresses for a service
+   * with one task and a load balancer.
+   */
+  public static final int MAX_PREFIX_LENGTH = 29;
 
   private NetworkRules() {}
 
-  /** All that is wrong with a network that is to be made. */
+  /** Returns all violations in the spec of a new network. */
   public static List<Violation> check(Network.Spec spec) {
-    Violations found = new Violations();
-    // Options of other drivers are the drivers' own.
+    Violations violations = new Violations();
+    // Options of other drivers are validated by those drivers.
     if (spec.driver().equals(OVERLAY)) {
       spec.options().entrySet().stream()
           .sorted(Map.Entry.comparingByKey())
-          .forEach(option -> option(found, option.getKey(), option.getValue()));
+          .forEach(option -> checkOption(violations, option.getKey(), option.getValue()));
     }
-    found.unless(
-        spec.subnets().size() <= 1, "subnets", Rule.ONE_SUBNET, String.join(", ", spec.subnets()));
+    violations.require(
+        spec.subnets().size() <= 1,
+        "subnets",
+        Rule.MULTIPLE_SUBNETS,
+        String.join(", ", spec.subnets()));
     for (int i = 0; i < spec.subnets().size(); i++) {
       String text = spec.subnets().get(i);
-      Optional<Cidr> block = Cidr.read(text);
+      Optional<Cidr> block = Cidr.tryParse(text);
       if (block.isEmpty()) {
-        found.add("subnets[" + i + "]", Rule.SUBNET, text);
-      } else if (block.get().prefix() > LONGEST_PREFIX) {
-        found.add("subnets[" + i + "]", Rule.SMALL_SUBNET, text, LONGEST_PREFIX);
+        violations.add("subnets[" + i + "]", Rule.SUBNET, text);
+      } else if (block.get().prefix() > MAX_PREFIX_LENGTH) {
+        violations.add("subnets[" + i + "]", Rule.SUBNET_TOO_SMALL, text, MAX_PREFIX_LENGTH);
       }
     }
-    return found.found();
+    return violations.toList();
   }
 
-  private static void option(Violations found, String name, String value) {
-    OverlayOptions.problem(name, value)
-        .ifPresent(problem -> found.add("options[" + name + "]", Rule.NETWORK_OPTION, problem));
+  private static void checkOption(Violations violations, String name, String value) {
+    OverlayOptions.validateOption(name, value)
+        .ifPresent(
+            problem -> violations.add("options[" + name + "]", Rule.NETWORK_OPTION, problem));
   }
 
   /**
-   * What is wrong with the addresses from which networks get their subnets.
+   * Returns all violations in the cluster's address pool settings.
    *
-   * @param pool all of them
-   * @param size the prefix length of a subnet
+   * @param pool the address pool in CIDR notation
+   * @param size the prefix length of the subnets allocated from the pool
    */
   public static List<Violation> checkPool(String pool, int size) {
-    Violations found = new Violations();
-    Optional<Cidr> block = Cidr.read(pool);
+    Violations violations = new Violations();
+    Optional<Cidr> block = Cidr.tryParse(pool);
     if (block.isEmpty()) {
-      found.add("addressPool", Rule.ADDRESS_POOL, pool);
-    } else if (size < block.get().prefix() || size > LONGEST_PREFIX) {
-      found.add(
-          "subnetSize", Rule.SUBNET_SIZE, block.get(), block.get().prefix(), LONGEST_PREFIX, size);
+      violations.add("addressPool", Rule.ADDRESS_POOL, pool);
+    } else if (size < block.get().prefix() || size > MAX_PREFIX_LENGTH) {
+      violations.add(
+          "subnetSize",
+          Rule.SUBNET_SIZE,
+          block.get(),
+          block.get().prefix(),
+          MAX_PREFIX_LENGTH,
+          size);
     }
-    return found.found();
+    return violations.toList();
   }
 }

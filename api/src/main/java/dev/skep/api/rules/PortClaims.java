@@ -11,38 +11,42 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Who publishes which port. A port of the mesh belongs to one service in the cluster and to no host
- * port either; host ports of several services may be equal, the scheduler keeps them apart.
+ * Tracks published ports by service and detects conflicts. A routing mesh port is exclusive to one
+ * service and also conflicts with host-mode ports. Several services can publish the same host-mode
+ * port, because the scheduler places their tasks on different nodes.
  *
- * <p>Asking about a service costs no more than its ports.
+ * <p>The cost of checking a service is proportional to its number of ports.
  *
- * @param <K> tells services apart
+ * @param <K> the type of key that identifies a service
  */
 public final class PortClaims<K> {
   /**
    * A port that a service publishes.
    *
-   * @param number its place among the service's ports
+   * @param index the port's index in the service's port list
    */
-  public record Claim<K>(K service, ServiceSpec spec, int number) {
-    /** The port itself. */
+  public record Claim<K>(K service, ServiceSpec spec, int index) {
+    /** Returns the claimed port. */
     public PublishedPort port() {
-      return spec.endpoint().ports().get(number);
+      return spec.endpoint().ports().get(index);
     }
 
-    /** The port as people write it, for example {@code 80/tcp}. */
-    public String words() {
-      return PortClaims.words(port());
+    /** Formats the port for display, for example {@code 80/tcp}. */
+    public String format() {
+      return PortClaims.format(port());
     }
   }
 
-  /** A port that two services publish and only one of them can have. */
-  public record Clash<K>(Claim<K> claim, Claim<K> other) {}
+  /** A conflict between two services that publish the same port. */
+  public record Conflict<K>(Claim<K> claim, Claim<K> other) {}
 
   private final Map<K, List<Claim<K>>> byService = new HashMap<>();
   private final Map<PublishedPort, List<Claim<K>>> byPort = new HashMap<>();
 
-  /** Adds a service; ports that the system chooses never clash. */
+  /**
+   * Records a service's published ports. Automatically allocated ports are skipped because they
+   * never conflict.
+   */
   public void add(K service, ServiceSpec spec) {
     List<PublishedPort> ports = spec.endpoint().ports();
     for (int i = 0; i < ports.size(); i++) {
@@ -50,34 +54,37 @@ public final class PortClaims<K> {
         Claim<K> claim = new Claim<>(service, spec, i);
         byService.computeIfAbsent(service, _ -> new ArrayList<>()).add(claim);
         byPort
-            .computeIfAbsent(outside(claim.port(), claim.port().mode()), _ -> new ArrayList<>())
+            .computeIfAbsent(portKey(claim.port(), claim.port().mode()), _ -> new ArrayList<>())
             .add(claim);
       }
     }
   }
 
-  static String words(PublishedPort port) {
+  static String format(PublishedPort port) {
     return port.published() + "/" + port.protocol().name().toLowerCase(Locale.ROOT);
   }
 
-  /** A port as it looks from outside. */
-  private static PublishedPort outside(PublishedPort port, PublishMode mode) {
+  /** Returns a lookup key for the port that ignores its target port. */
+  private static PublishedPort portKey(PublishedPort port, PublishMode mode) {
     return new PublishedPort(port.protocol(), 0, port.published(), mode);
   }
 
-  /** What a service publishes and others do too: of those that were added, the first for each. */
-  public Stream<Clash<K>> clashes(K service) {
+  /**
+   * Returns the conflicts between a service's ports and those of other services. For each port and
+   * publish mode, only the first conflicting service is reported.
+   */
+  public Stream<Conflict<K>> findConflicts(K service) {
     return byService.getOrDefault(service, List.of()).stream()
         .flatMap(claim ->
             Stream.of(PublishMode.values())
                 .filter(mode -> mode == PublishMode.INGRESS || claim.port().mode() != mode)
-                .flatMap(mode -> others(claim, mode)));
+                .flatMap(mode -> firstConflict(claim, mode)));
   }
 
-  private Stream<Clash<K>> others(Claim<K> claim, PublishMode mode) {
-    return byPort.getOrDefault(outside(claim.port(), mode), List.of()).stream()
+  private Stream<Conflict<K>> firstConflict(Claim<K> claim, PublishMode mode) {
+    return byPort.getOrDefault(portKey(claim.port(), mode), List.of()).stream()
         .filter(other -> !other.service().equals(claim.service()))
         .limit(1)
-        .map(other -> new Clash<>(claim, other));
+        .map(other -> new Conflict<>(claim, other));
   }
 }

@@ -14,144 +14,154 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.List;
 
-/** What a service must be in itself, whatever else there is. */
+/** Validates a service spec on its own, without regard to other cluster objects. */
 public final class ServiceRules {
-  /** Far beyond what a cluster runs, and a slot number still fits easily. */
+  /**
+   * Maximum number of replicas. It is far above any realistic cluster size and keeps slot numbers
+   * well within the range of an int.
+   */
   public static final long MAX_REPLICAS = 1_000_000;
 
   private static final long MIN_NANO_CPUS = 1_000_000;
   private static final long MIN_MEMORY_BYTES = 4L << 20;
 
   private final ServiceSpec spec;
-  private final Violations found = new Violations();
+  private final Violations violations = new Violations();
 
   private ServiceRules(ServiceSpec spec) {
     this.spec = spec;
   }
 
-  /** All that is wrong with a service, in the order in which swarm looks. */
+  /** Returns all violations in a service spec, in the order in which Swarm checks them. */
   public static List<Violation> check(ServiceSpec spec) {
     ServiceRules rules = new ServiceRules(spec);
-    rules.all();
-    return rules.found.found();
+    rules.checkAll();
+    return rules.violations.toList();
   }
 
-  /** What is wrong with the number of a service's tasks. */
+  /** Returns the violations related to a service's number of tasks. */
   public static List<Violation> checkCount(ServiceSpec spec) {
     ServiceRules rules = new ServiceRules(spec);
-    rules.count();
-    return rules.found.found();
+    rules.checkTaskCount();
+    return rules.violations.toList();
   }
 
-  private void all() {
+  private void checkAll() {
     TaskSpec task = spec.task();
-    NameRules.problemOfObjectName(spec.name())
-        .ifPresent(problem -> found.add("name", nameRule(spec.name()), problem));
-    found.unless(!task.container().image().isBlank(), "task.container.image", Rule.IMAGE);
-    amount("task.resources.limits", task.resources().limits(), "0.01", "6m");
-    amount("task.resources.reservations", task.resources().reservations(), "0.001", "4m");
-    notNegative("task.restart", "delay", task.restart().delay());
-    notNegative("task.restart", "window", task.restart().window());
-    policy("update", spec.update());
-    policy("rollback", spec.rollback());
+    NameRules.validateObjectName(spec.name())
+        .ifPresent(problem -> violations.add("name", nameRule(spec.name()), problem));
+    violations.require(
+        !task.container().image().isBlank(), "task.container.image", Rule.IMAGE_REQUIRED);
+    checkAmount("task.resources.limits", task.resources().limits(), "0.01", "6m");
+    checkAmount("task.resources.reservations", task.resources().reservations(), "0.001", "4m");
+    checkNotNegative("task.restart", "delay", task.restart().delay());
+    checkNotNegative("task.restart", "window", task.restart().window());
+    checkPolicy("update", spec.update());
+    checkPolicy("rollback", spec.rollback());
     List<String> constraints = task.placement().constraints();
     for (int i = 0; i < constraints.size(); i++) {
-      ConstraintSyntax.check(found, "task.placement.constraints[" + i + "]", constraints.get(i));
+      ConstraintSyntax.check(
+          violations, "task.placement.constraints[" + i + "]", constraints.get(i));
     }
-    new ContainerRules(task.container(), found).check();
-    found.unless(
+    new ContainerRules(task.container(), violations).check();
+    violations.require(
         !spec.isJob() || spec.update().equals(UpdatePolicy.defaults()),
         "update",
-        Rule.UPDATE_OF_JOB);
-    new EngineRules(spec, found).check();
-    ports(spec.endpoint());
-    found.unless(
-        task.networks().stream().noneMatch(each -> each.network().equals(Network.INGRESS)),
+        Rule.JOB_UPDATE_CONFIG);
+    new EngineRules(spec, violations).check();
+    checkPorts(spec.endpoint());
+    violations.require(
+        task.networks().stream()
+            .noneMatch(attachment -> attachment.network().equals(Network.INGRESS)),
         "task.networks",
-        Rule.MESH);
-    count();
+        Rule.INGRESS_ATTACHMENT);
+    checkTaskCount();
   }
 
   private static Rule nameRule(String name) {
     if (name.isEmpty()) {
-      return Rule.NO_NAME;
+      return Rule.NAME_REQUIRED;
     }
-    return name.length() > NameRules.MAX_OBJECT_NAME ? Rule.LONG_NAME : Rule.NAME;
+    return name.length() > NameRules.MAX_OBJECT_NAME_LENGTH
+        ? Rule.NAME_TOO_LONG
+        : Rule.INVALID_NAME;
   }
 
   /**
-   * An amount of resources.
+   * Checks resource quantities against Swarm's minimums.
    *
-   * @param cpus the least of them, as files write it; of a limit the engines ask more than swarm
-   * @param memory the least of it
+   * @param minCpus the minimum CPU value to show in manifest errors; for limits, the engine's
+   *     minimum is higher than Swarm's
+   * @param minMemory the minimum memory value to show in manifest errors
    */
-  private void amount(String path, Amount amount, String cpus, String memory) {
-    found.unless(
-        amount.nanoCpus() == 0 || amount.nanoCpus() >= MIN_NANO_CPUS,
+  private void checkAmount(String path, Amount quantities, String minCpus, String minMemory) {
+    violations.require(
+        quantities.nanoCpus() == 0 || quantities.nanoCpus() >= MIN_NANO_CPUS,
         path + ".nanoCpus",
-        Rule.LEAST_CPUS,
-        BigDecimal.valueOf(amount.nanoCpus(), 9).stripTrailingZeros().toPlainString(),
-        cpus);
-    found.unless(
-        amount.memoryBytes() == 0 || amount.memoryBytes() >= MIN_MEMORY_BYTES,
+        Rule.MIN_CPUS,
+        BigDecimal.valueOf(quantities.nanoCpus(), 9).stripTrailingZeros().toPlainString(),
+        minCpus);
+    violations.require(
+        quantities.memoryBytes() == 0 || quantities.memoryBytes() >= MIN_MEMORY_BYTES,
         path + ".memoryBytes",
-        Rule.LEAST_MEMORY,
-        amount.memoryBytes(),
-        memory);
+        Rule.MIN_MEMORY,
+        quantities.memoryBytes(),
+        minMemory);
   }
 
-  private void policy(String which, UpdatePolicy policy) {
-    notNegative(which, "delay", policy.delay());
-    notNegative(which, "monitor", policy.monitor());
-    found.unless(
-        policy.maxFailureRatio() >= 0 && policy.maxFailureRatio() <= 1,
-        which + ".maxFailureRatio",
+  private void checkPolicy(String path, UpdatePolicy updatePolicy) {
+    checkNotNegative(path, "delay", updatePolicy.delay());
+    checkNotNegative(path, "monitor", updatePolicy.monitor());
+    violations.require(
+        updatePolicy.maxFailureRatio() >= 0 && updatePolicy.maxFailureRatio() <= 1,
+        path + ".maxFailureRatio",
         Rule.FAILURE_RATIO,
-        which);
+        path);
   }
 
-  private void notNegative(String path, String name, Duration duration) {
+  private void checkNotNegative(String path, String name, Duration duration) {
     String flag = path.substring(path.lastIndexOf('.') + 1) + "-" + name;
-    found.unless(!duration.isNegative(), path + "." + name, Rule.NOT_NEGATIVE, flag, name);
+    violations.require(!duration.isNegative(), path + "." + name, Rule.NOT_NEGATIVE, flag, name);
   }
 
-  private void ports(Endpoint endpoint) {
-    Violations.Distinct published = found.new Distinct();
+  private void checkPorts(Endpoint endpoint) {
+    Violations.DuplicateDetector published = violations.new DuplicateDetector();
     for (int i = 0; i < endpoint.ports().size(); i++) {
       PublishedPort port = endpoint.ports().get(i);
-      found.unless(
-          port.mode() == PublishMode.HOST || endpoint.mode() == Endpoint.Resolution.VIP,
+      violations.require(
+          port.mode() == PublishMode.HOST || endpoint.mode() == Endpoint.ResolutionMode.VIP,
           "endpoint.mode",
-          Rule.PORT_WITHOUT_ADDRESS);
+          Rule.INGRESS_PORT_WITH_DNSRR);
       if (port.published() != 0) {
-        // What is inside the container does not matter for the port outside.
+        // The target port is irrelevant when checking for duplicate published ports.
         published.add(
             new PublishedPort(port.protocol(), 0, port.published(), port.mode()),
             "endpoint.ports[" + i + "].published",
-            Rule.SAME_PORT,
-            PortClaims.words(port));
+            Rule.DUPLICATE_PORT,
+            PortClaims.format(port));
       }
     }
   }
 
-  private void count() {
+  private void checkTaskCount() {
     switch (spec.mode()) {
       case Mode.Replicated(long replicas) -> {
-        found.unless(replicas >= 0, "mode.replicas", Rule.REPLICAS);
-        atMost(replicas, "replicas");
+        violations.require(replicas >= 0, "mode.replicas", Rule.REPLICAS);
+        checkTaskLimit(replicas, "replicas");
       }
-      case Mode.ReplicatedJob(long atOnce, long completions) -> {
-        found.unless(atOnce >= 0, "mode.replicas", Rule.CONCURRENT_TASKS);
-        found.unless(completions >= 0, "mode.replicas", Rule.COMPLETIONS);
-        found.unless(atOnce != 0 || completions <= 0, "mode.replicas", Rule.IDLE_JOB);
-        atMost(completions, "completions");
+      case Mode.ReplicatedJob(long maxConcurrent, long completions) -> {
+        violations.require(maxConcurrent >= 0, "mode.replicas", Rule.CONCURRENT_TASKS);
+        violations.require(completions >= 0, "mode.replicas", Rule.COMPLETIONS);
+        violations.require(
+            maxConcurrent != 0 || completions <= 0, "mode.replicas", Rule.ZERO_CONCURRENCY);
+        checkTaskLimit(completions, "completions");
       }
       case Mode.Global _, Mode.GlobalJob _ -> {}
     }
-    IsolationRules.check(spec, found);
+    IsolationRules.check(spec, violations);
   }
 
-  private void atMost(long tasks, String what) {
-    found.unless(tasks <= MAX_REPLICAS, "mode.replicas", Rule.MOST_TASKS, tasks, what);
+  private void checkTaskLimit(long tasks, String unit) {
+    violations.require(tasks <= MAX_REPLICAS, "mode.replicas", Rule.MAX_TASKS, tasks, unit);
   }
 }

@@ -3,30 +3,32 @@ package dev.skep.api.rules;
 import java.util.List;
 
 /**
- * A part of an object that breaks a rule.
+ * A violation of a validation rule by one field of an object.
  *
- * @param path of the part in the model, for example {@code task.container.mounts[1].target}; what a
- *     list or map holds goes by its number or by its name
- * @param rule which one it breaks
- * @param values that the sentences of the rule name, in order
- * @param earlier the path of what it collides with; empty if it is wrong by itself
+ * @param path the field's path in the model, for example {@code task.container.mounts[1].target};
+ *     list and map entries are identified by index or by name
+ * @param rule the violated rule
+ * @param values the format arguments for the rule's messages
+ * @param conflictingPath the path of the earlier field that this one conflicts with, or empty if
+ *     the violation is not a conflict
  */
-public record Violation(String path, Rule rule, List<Object> values, String earlier) {
+public record Violation(String path, Rule rule, List<Object> values, String conflictingPath) {
   public Violation {
     values = List.copyOf(values);
   }
 
-  /** What is wrong and the way out, for whoever sees the place in the file. */
-  public String inFiles() {
-    return rule.inFiles(values.toArray());
+  /** Returns the error message for a manifest, where the file location provides the context. */
+  public String manifestMessage() {
+    return rule.manifestMessage(values.toArray());
   }
 
   /**
-   * What is wrong, for whoever sent a request; in swarm's words where swarm has the rule.
+   * Returns the error message for an API request, in Swarm's wording if Swarm has the same rule.
    *
-   * @param object to name where swarm's words do not matter, for example {@code service web}
+   * @param subject the prefix for messages that do not come from Swarm, for example {@code service
+   *     web}
    */
-  public String inRequests(String object) {
-    return rule.inRequests(object, values.toArray());
+  public String requestMessage(String subject) {
+    return rule.requestMessage(subject, values.toArray());
   }
 }

@@ -5,32 +5,32 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Collects what rules find, in their order. */
+/** Collects rule violations in the order in which they are found. */
 final class Violations {
-  private final List<Violation> found = new ArrayList<>();
+  private final List<Violation> violations = new ArrayList<>();
 
-  List<Violation> found() {
-    return List.copyOf(found);
+  List<Violation> toList() {
+    return List.copyOf(violations);
   }
 
   void add(String path, Rule rule, Object... values) {
-    found.add(new Violation(path, rule, List.of(values), ""));
+    violations.add(new Violation(path, rule, List.of(values), ""));
   }
 
-  void unless(boolean good, String path, Rule rule, Object... values) {
-    if (!good) {
+  void require(boolean condition, String path, Rule rule, Object... values) {
+    if (!condition) {
       add(path, rule, values);
     }
   }
 
-  /** Things of which no two may be equal. */
-  final class Distinct {
+  /** Reports a violation when the same key is added twice. */
+  final class DuplicateDetector {
     private final Map<Object, String> paths = new HashMap<>();
 
-    void add(Object thing, String path, Rule rule, Object... values) {
-      String earlier = paths.putIfAbsent(thing, path);
-      if (earlier != null) {
-        found.add(new Violation(path, rule, List.of(values), earlier));
+    void add(Object key, String path, Rule rule, Object... values) {
+      String firstPath = paths.putIfAbsent(key, path);
+      if (firstPath != null) {
+        violations.add(new Violation(path, rule, List.of(values), firstPath));
       }
     }
   }

@@ -1,10 +1,10 @@
 /**
- * What a service, a network, a secret or a config must be in itself, decided once for everybody who
- * takes one: admission says it to requests in swarm's words, manifests say it with the place in the
- * file.
+ * Validation rules for individual services, networks, secrets, and configs. The rules are shared:
+ * admission reports violations in Swarm's wording, and the manifest parser reports them with their
+ * location in the file.
  *
- * <p>What always holds: rules are pure functions on the model. What depends on other objects of the
- * cluster is admission's; what only a Compose file can get wrong is the manifests'.
+ * <p>All rules are pure functions of the model. Checks that depend on other cluster objects belong
+ * to admission, and checks that apply only to Compose files belong to the manifest parser.
  */
 @NullMarked
 package dev.skep.api.rules;

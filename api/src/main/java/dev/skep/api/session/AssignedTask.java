@@ -13,19 +13,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Everything a node needs to know of one task.
+ * A task assignment, with everything that a node needs to run the task.
  *
- * @param id the task
- * @param service its service
- * @param serviceName for names and labels of the container
- * @param serviceLabels for placeholders
- * @param slot from 1; 0 for global services
- * @param node the node it is assigned to
- * @param desired what it shall reach
- * @param spec what it runs
- * @param hostPorts ports to open on this host
- * @param addresses its own on the networks of the cluster, in the order in which it is attached
- * @param login digest of the login with which its image is fetched; empty if there is none
+ * @param id the task ID
+ * @param service the ID of the task's service
+ * @param serviceName the service name, used in the container's name and labels
+ * @param serviceLabels the service's labels, used to expand placeholders
+ * @param slot the slot number, starting at 1; 0 for global services
+ * @param node the ID of the assigned node
+ * @param desired the desired state
+ * @param spec the task spec
+ * @param hostPorts the ports to publish on this host
+ * @param addresses the task's addresses on cluster networks, in attachment order
+ * @param login the digest of the registry credentials used to pull the image, or empty if there are
+ *     none
  */
 @Withers
 public record AssignedTask(
@@ -45,33 +46,36 @@ public record AssignedTask(
     serviceLabels = Map.copyOf(serviceLabels);
     hostPorts = List.copyOf(hostPorts);
     addresses = List.copyOf(addresses);
-    login = Immutable.text(login);
+    login = Immutable.string(login);
   }
 
   /**
-   * Where a task is on a network of the cluster.
+   * A task's address on a cluster network.
    *
-   * @param network its id
-   * @param name its name
-   * @param address the task's own
+   * @param network the network ID
+   * @param name the network name
+   * @param address the task's address
    */
   public record NetworkAddress(Id network, String name, Ipv4 address) {}
 
-  /** A copy with another container. */
-  public AssignedTask withContainer(ContainerSpec changed) {
-    return withSpec(spec.withContainer(changed));
+  /** Returns a copy with the given container spec. */
+  public AssignedTask withContainer(ContainerSpec container) {
+    return withSpec(spec.withContainer(container));
   }
 
-  /** A copy on the engine's own networks, for a node that has none of the cluster's. */
+  /**
+   * Returns a copy that is attached only to the engine's predefined networks, for nodes that do not
+   * support cluster networks.
+   */
   public AssignedTask withoutNetworks() {
-    List<TaskSpec.NetworkAttachment> own =
+    List<TaskSpec.NetworkAttachment> predefined =
         spec.networks().stream()
-            .filter(attached -> Network.PREDEFINED.contains(attached.network()))
+            .filter(attachment -> Network.PREDEFINED.contains(attachment.network()))
             .toList();
-    return withSpec(spec.withNetworks(own)).withAddresses(List.of());
+    return withSpec(spec.withNetworks(predefined)).withAddresses(List.of());
   }
 
-  /** Swarm's task name, which is also the container's. */
+  /** Returns the Swarm task name, which is also the container name. */
   public String name() {
     return serviceName + "." + (slot == 0 ? node.toString() : String.valueOf(slot)) + "." + id;
   }

@@ -7,103 +7,111 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One step through a list of {@link NetworkLine}s that makes another list of it. What follows the
- * last step stays.
+ * One edit in a diff between two lists of {@link NetworkStateLine}s. Edits are applied in sequence,
+ * and any lines after the last edit are kept.
  *
- * @param keep so many lines stay as they are
- * @param drop so many after them go
- * @param add these come in their place
+ * @param keep the number of lines to keep unchanged
+ * @param drop the number of lines to remove after the kept lines
+ * @param add the lines to insert in place of the removed lines
  */
-public record NetworkEdit(int keep, int drop, List<NetworkLine> add) {
+public record NetworkEdit(int keep, int drop, List<NetworkStateLine> add) {
   public NetworkEdit {
     add = List.copyOf(add);
   }
 
   /**
-   * The steps from one list to another. Lines that both have in the same order are not told again.
-   * Costs time in proportion to the lists.
+   * Computes the edits that transform one list of lines into another, in linear time. Unchanged
+   * lines are not included.
    *
-   * @param most lines that may be added. If more are missing, the steps lead only a part of the
-   *     way, and the next ones begin from there
+   * @param maxAdded the maximum number of lines to add. If more are needed, the edits cover only
+   *     part of the difference, and the caller must compute another diff from the result.
    */
-  public static List<NetworkEdit> between(
-      List<NetworkLine> before, List<NetworkLine> after, int most) {
-    return new Comparison(before, after, most).edits();
+  public static List<NetworkEdit> diff(
+      List<NetworkStateLine> before, List<NetworkStateLine> after, int maxAdded) {
+    return new Differ(before, after, maxAdded).edits();
   }
 
   /**
-   * The list after some steps.
+   * Applies edits to a list of lines and returns the resulting list.
    *
-   * @throws IllegalArgumentException if they are not for this list
+   * @throws IllegalArgumentException if the edits cannot be applied to the list
    */
-  public static List<NetworkLine> apply(List<NetworkLine> before, List<NetworkEdit> edits) {
-    List<NetworkLine> after = new ArrayList<>(before.size());
-    int at = 0;
+  public static List<NetworkStateLine> apply(
+      List<NetworkStateLine> before, List<NetworkEdit> edits) {
+    List<NetworkStateLine> after = new ArrayList<>(before.size());
+    int position = 0;
     for (NetworkEdit edit : edits) {
-      int left = before.size() - at;
-      if (edit.keep < 0 || edit.drop < 0 || edit.keep > left || edit.drop > left - edit.keep) {
-        throw new IllegalArgumentException("a change of other networks than those known here");
+      int remaining = before.size() - position;
+      if (edit.keep < 0
+          || edit.drop < 0
+          || edit.keep > remaining
+          || edit.drop > remaining - edit.keep) {
+        throw new IllegalArgumentException("network edits do not match the local network state");
       }
-      after.addAll(before.subList(at, at + edit.keep));
+      after.addAll(before.subList(position, position + edit.keep));
       after.addAll(edit.add);
-      at += edit.keep + edit.drop;
+      position += edit.keep + edit.drop;
     }
-    after.addAll(before.subList(at, before.size()));
+    after.addAll(before.subList(position, before.size()));
     return after;
   }
 
   /**
-   * Goes through both lists at once. Most changes are small and far from each other, so the place
-   * where both lists go on alike is first looked for nearby; that needs no index of the lists.
+   * Computes a diff by scanning both lists together. Most changes are small and far apart, so it
+   * first searches nearby for the point where the lists match again, which avoids building an
+   * index.
    */
-  private static final class Comparison {
-    /** How many lines count as nearby. */
-    private static final int NEARBY = 8;
+  private static final class Differ {
+    /** Number of lines to search ahead for a match before falling back to an index. */
+    private static final int LOOKAHEAD = 8;
 
-    private final List<NetworkLine> before;
-    private final List<NetworkLine> after;
-    private @Nullable Set<NetworkLine> wanted;
-    private int old;
-    private int next;
-    private int mayAdd;
+    private final List<NetworkStateLine> before;
+    private final List<NetworkStateLine> after;
+    private @Nullable Set<NetworkStateLine> targetLines;
+    private int oldIndex;
+    private int newIndex;
+    private int addBudget;
 
-    Comparison(List<NetworkLine> before, List<NetworkLine> after, int most) {
-      int alike = alikeAtTheEnd(before, after);
-      this.before = before.subList(0, before.size() - alike);
-      this.after = after.subList(0, after.size() - alike);
-      this.mayAdd = most;
+    Differ(List<NetworkStateLine> before, List<NetworkStateLine> after, int maxAdded) {
+      int suffixLength = commonSuffixLength(before, after);
+      this.before = before.subList(0, before.size() - suffixLength);
+      this.after = after.subList(0, after.size() - suffixLength);
+      this.addBudget = maxAdded;
     }
 
-    private static int alikeAtTheEnd(List<NetworkLine> one, List<NetworkLine> other) {
-      int most = Math.min(one.size(), other.size());
-      int alike = 0;
-      while (alike < most
-          && isSame(one.get(one.size() - 1 - alike), other.get(other.size() - 1 - alike))) {
-        alike++;
+    private static int commonSuffixLength(List<NetworkStateLine> a, List<NetworkStateLine> b) {
+      int maxLength = Math.min(a.size(), b.size());
+      int suffixLength = 0;
+      while (suffixLength < maxLength
+          && isSame(a.get(a.size() - 1 - suffixLength), b.get(b.size() - 1 - suffixLength))) {
+        suffixLength++;
       }
-      return alike;
+      return suffixLength;
     }
 
-    /** Lists of states that follow each other share most of their lines. */
-    private static boolean isSame(NetworkLine one, NetworkLine other) {
-      return one == other || one.equals(other);
+    /**
+     * Returns whether two lines are equal. Reference equality is checked first because lists built
+     * from consecutive states share most of their line instances.
+     */
+    private static boolean isSame(NetworkStateLine a, NetworkStateLine b) {
+      return a == b || a.equals(b);
     }
 
-    private boolean isSame(int inBefore, int inAfter) {
-      return inBefore < before.size()
-          && inAfter < after.size()
-          && isSame(before.get(inBefore), after.get(inAfter));
+    private boolean isSame(int beforeIndex, int afterIndex) {
+      return beforeIndex < before.size()
+          && afterIndex < after.size()
+          && isSame(before.get(beforeIndex), after.get(afterIndex));
     }
 
     List<NetworkEdit> edits() {
       List<NetworkEdit> edits = new ArrayList<>();
       int keep = keep();
-      while (mayAdd > 0 && (old < before.size() || next < after.size())) {
+      while (addBudget > 0 && (oldIndex < before.size() || newIndex < after.size())) {
         int drop = drop();
-        List<NetworkLine> add = add();
-        if (next == after.size()) {
-          drop += before.size() - old;
-          old = before.size();
+        List<NetworkStateLine> add = add();
+        if (newIndex == after.size()) {
+          drop += before.size() - oldIndex;
+          oldIndex = before.size();
         }
         edits.add(new NetworkEdit(keep, drop, add));
         keep = keep();
@@ -112,54 +120,57 @@ public record NetworkEdit(int keep, int drop, List<NetworkLine> add) {
     }
 
     private int keep() {
-      int first = old;
-      while (isSame(old, next)) {
-        old++;
-        next++;
+      int first = oldIndex;
+      while (isSame(oldIndex, newIndex)) {
+        oldIndex++;
+        newIndex++;
       }
-      return old - first;
+      return oldIndex - first;
     }
 
     private int drop() {
-      int first = old;
-      int nearby = goneNearby();
+      int first = oldIndex;
+      int nearby = findNearbyMatch();
       if (nearby >= 0) {
-        old += nearby;
+        oldIndex += nearby;
       } else {
-        Set<NetworkLine> index = wanted();
-        while (old < before.size() && !index.contains(before.get(old))) {
-          old++;
+        Set<NetworkStateLine> index = targetLines();
+        while (oldIndex < before.size() && !index.contains(before.get(oldIndex))) {
+          oldIndex++;
         }
       }
-      return old - first;
+      return oldIndex - first;
     }
 
-    /** How many lines go before both lists are alike again; negative if that is not nearby. */
-    private int goneNearby() {
-      for (int apart = 1; apart <= NEARBY; apart++) {
-        for (int gone = apart; gone >= 0; gone--) {
-          if (isSame(old + gone, next + apart - gone)) {
-            return gone;
+    /**
+     * Returns the number of old lines to drop before the lists match again, or -1 if there is no
+     * match within the lookahead.
+     */
+    private int findNearbyMatch() {
+      for (int distance = 1; distance <= LOOKAHEAD; distance++) {
+        for (int dropped = distance; dropped >= 0; dropped--) {
+          if (isSame(oldIndex + dropped, newIndex + distance - dropped)) {
+            return dropped;
           }
         }
       }
       return -1;
     }
 
-    private Set<NetworkLine> wanted() {
-      Set<NetworkLine> known = wanted;
-      if (known == null) {
-        known = new HashSet<>(after.subList(next, after.size()));
-        wanted = known;
+    private Set<NetworkStateLine> targetLines() {
+      Set<NetworkStateLine> lines = targetLines;
+      if (lines == null) {
+        lines = new HashSet<>(after.subList(newIndex, after.size()));
+        targetLines = lines;
       }
-      return known;
+      return lines;
     }
 
-    private List<NetworkLine> add() {
-      List<NetworkLine> add = new ArrayList<>();
-      while (mayAdd > 0 && next < after.size() && !isSame(old, next)) {
-        add.add(after.get(next++));
-        mayAdd--;
+    private List<NetworkStateLine> add() {
+      List<NetworkStateLine> add = new ArrayList<>();
+      while (addBudget > 0 && newIndex < after.size() && !isSame(oldIndex, newIndex)) {
+        add.add(after.get(newIndex++));
+        addBudget--;
       }
       return add;
     }

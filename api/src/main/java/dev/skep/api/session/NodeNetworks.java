@@ -10,13 +10,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster's networks as one node needs to know them: what its kernel shall have, and the names
- * that its tasks may ask for. It follows from the cluster's state alone.
+ * The network state that one node needs: the desired kernel configuration and the DNS names that
+ * its tasks can resolve. It is derived entirely from the cluster state.
  *
- * @param revision of the state that it shows; heartbeats carry the newest one that is in force
- * @param port UDP port of the VXLAN traffic between nodes (RFC 7348; swarm's and IANA's is 4789)
- * @param overlays the networks that have a task on the node, and those that plain containers may
- *     join; by id
+ * @param revision the cluster revision that this state reflects; heartbeats report the latest
+ *     applied revision
+ * @param port the UDP port for VXLAN traffic between nodes (RFC 7348); the IANA and Swarm default
+ *     is 4789
+ * @param overlays the networks that have a task on the node or that standalone containers can
+ *     attach to, sorted by ID
  */
 public record NodeNetworks(long revision, int port, List<Overlay> overlays) {
   public NodeNetworks {
@@ -24,19 +26,21 @@ public record NodeNetworks(long revision, int port, List<Overlay> overlays) {
   }
 
   /**
-   * One network of the cluster, as a node has to know it.
+   * One overlay network, from the perspective of one node.
    *
-   * @param id of the network
-   * @param name of the network
-   * @param vni the number by which VXLAN tells it from others (RFC 7348)
-   * @param subnets where its addresses come from, each with the gateway that every node has
-   * @param balancer this node's own address on it, from which it speaks to tasks
-   * @param internal whether it has no way out
-   * @param plain the addresses that this node's engine may give to plain containers; null for none
-   * @param mtu as the user chose it; 0 for what the way between the nodes allows
-   * @param endpoints the addresses that are on other nodes: tasks, balancers, and what plain
-   *     containers may be given
-   * @param services whose tasks are on the network
+   * @param id the network ID
+   * @param name the network name
+   * @param vni the VXLAN network identifier (RFC 7348)
+   * @param subnets the network's subnets, each with the gateway address that all nodes share
+   * @param loadBalancer this node's load balancer address, which is the source address of its
+   *     connections to tasks
+   * @param internal whether external access is disabled
+   * @param standaloneBlock the block from which this node's engine can assign addresses to
+   *     standalone containers, or null if there is none
+   * @param mtu the user-specified MTU, or 0 to derive it from the path between the nodes
+   * @param endpoints the addresses located on other nodes: tasks, load balancers, and addresses
+   *     reserved for standalone containers
+   * @param services the services that have tasks on the network
    */
   @Withers
   public record Overlay(
@@ -44,13 +48,13 @@ public record NodeNetworks(long revision, int port, List<Overlay> overlays) {
       String name,
       int vni,
       List<Network.Subnet> subnets,
-      Ipv4 balancer,
+      Ipv4 loadBalancer,
       boolean internal,
-      @Nullable Cidr plain,
+      @Nullable Cidr standaloneBlock,
       int mtu,
       List<Endpoint> endpoints,
       List<Service> services)
-      implements NetworkLine, NodeNetworksOverlayBuilder.With {
+      implements NetworkStateLine, NodeNetworksOverlayBuilder.With {
     public Overlay {
       subnets = List.copyOf(subnets);
       endpoints = List.copyOf(endpoints);
@@ -59,24 +63,24 @@ public record NodeNetworks(long revision, int port, List<Overlay> overlays) {
   }
 
   /**
-   * An address on a network that another node has. Its hardware address is {@code 02:42} and the
-   * four bytes of the address, so that nobody has to be asked.
+   * An overlay address that is located on another node. Its MAC address is {@code 02:42} followed
+   * by the four bytes of the IP address, so no ARP lookup is needed.
    *
-   * @param address on the network
-   * @param host address of that node for traffic between nodes, without a port
+   * @param address the address on the overlay network
+   * @param host the other node's data path address, without a port
    */
-  public record Endpoint(Ipv4 address, String host) implements NetworkLine {}
+  public record Endpoint(Ipv4 address, String host) implements NetworkStateLine {}
 
   /**
-   * A service on a network.
+   * A service on an overlay network.
    *
-   * @param id of the service
-   * @param name that answers with the virtual address, or with those of the tasks if there is none.
-   *     Empty for a service that is being removed: it has lost its name, and its tasks end
-   * @param aliases further names of it on this network
-   * @param address virtual; null for a service that is found by its tasks' addresses
-   * @param ports that every node answers on; only on the network of the mesh
-   * @param tasks in the order of their slots, those without an address left out
+   * @param id the service ID
+   * @param name the DNS name, which resolves to the virtual IP address or, if there is none, to the
+   *     task addresses; empty for a service that is being removed and has released its name
+   * @param aliases additional DNS names on this network
+   * @param address the virtual IP address, or null if the service uses DNS round-robin
+   * @param ports the routing mesh ports; non-empty only on the ingress network
+   * @param tasks the tasks that have an address, in slot order
    */
   @Withers
   public record Service(
@@ -84,9 +88,9 @@ public record NodeNetworks(long revision, int port, List<Overlay> overlays) {
       String name,
       List<String> aliases,
       @Nullable Ipv4 address,
-      List<MeshPort> ports,
+      List<IngressPort> ports,
       List<Backend> tasks)
-      implements NetworkLine, NodeNetworksServiceBuilder.With {
+      implements NetworkStateLine, NodeNetworksServiceBuilder.With {
     public Service {
       aliases = List.copyOf(aliases);
       ports = List.copyOf(ports);
@@ -94,28 +98,31 @@ public record NodeNetworks(long revision, int port, List<Overlay> overlays) {
     }
   }
 
-  /** A port that every node answers on, and the one of the tasks that it leads to. */
-  public record MeshPort(Protocol protocol, int published, int target) {}
+  /** A routing mesh port, which every node listens on, and the task port that it forwards to. */
+  public record IngressPort(Protocol protocol, int published, int target) {}
 
   /**
-   * A task behind a service's name.
+   * A task that acts as a backend of a service.
    *
-   * @param id of the task
-   * @param name of its container
-   * @param hostname of its container; empty if it has none of its own
-   * @param address on the network
-   * @param state whether it is given new connections
+   * @param id the task ID
+   * @param name the container name
+   * @param hostname the container's hostname, or empty if none is configured
+   * @param address the task's address on the network
+   * @param state the backend state, which determines whether the task receives new connections
    */
   public record Backend(Id id, String name, String hostname, Ipv4 address, State state)
-      implements NetworkLine {
-    /** What a task can do for others. */
+      implements NetworkStateLine {
+    /** The load-balancing state of a backend. */
     public enum State {
-      /** The task runs and is healthy. */
-      SERVES,
-      /** The task is about to stop: it ends what it has begun, and gets nothing new. */
-      DRAINS,
-      /** The task has not begun, is unhealthy, or its node is silent: nothing is sent to it. */
-      AWAY
+      /** The task is running and healthy. */
+      SERVING,
+      /** The task is about to stop. It finishes existing connections but receives no new ones. */
+      DRAINING,
+      /**
+       * The task has not started, is unhealthy, or is on an unresponsive node. It receives no
+       * traffic.
+       */
+      UNAVAILABLE
     }
   }
 }

@@ -12,8 +12,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message of the agent session. Types and fields may be added; their meaning never changes. Who
- * does not know a type passes over it, so nothing may rest on an answer to a new one.
+ * A message of the agent session protocol. Types and fields may be added, but their meaning never
+ * changes. A peer ignores unknown message types, so a sender must not rely on getting a response to
+ * a newly added type.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
 @JsonSubTypes({
@@ -23,58 +24,62 @@ import org.jspecify.annotations.Nullable;
   @Type(value = SessionMessage.Welcome.class, name = "welcome"),
   @Type(value = SessionMessage.Redirect.class, name = "redirect"),
   @Type(value = SessionMessage.Assignments.class, name = "assignments"),
-  @Type(value = SessionMessage.Acknowledged.class, name = "acknowledged"),
+  @Type(value = SessionMessage.ReportsAck.class, name = "reports-ack"),
   @Type(value = SessionMessage.Managers.class, name = "managers"),
-  @Type(value = SessionMessage.Asked.class, name = "asked"),
-  @Type(value = SessionMessage.Granted.class, name = "granted"),
+  @Type(value = SessionMessage.LeaseRequest.class, name = "lease-request"),
+  @Type(value = SessionMessage.LeaseGrant.class, name = "lease-grant"),
   @Type(value = SessionMessage.Networks.class, name = "networks"),
-  @Type(value = SessionMessage.ImagesInQuestion.class, name = "images-in-question"),
-  @Type(value = SessionMessage.ImagesUnneeded.class, name = "images-unneeded"),
-  @Type(value = SessionMessage.TunnelWanted.class, name = "tunnel-wanted"),
-  @Type(value = SessionMessage.TunnelRefused.class, name = "tunnel-refused"),
-  @Type(value = SessionMessage.ConnectBack.class, name = "connect-back"),
-  @Type(value = SessionMessage.PortWanted.class, name = "port-wanted"),
+  @Type(value = SessionMessage.ImageUsageRequest.class, name = "image-usage-request"),
+  @Type(value = SessionMessage.UnusedImages.class, name = "unused-images"),
+  @Type(value = SessionMessage.EngineTunnelRequest.class, name = "engine-tunnel-request"),
+  @Type(value = SessionMessage.TunnelRejected.class, name = "tunnel-rejected"),
+  @Type(value = SessionMessage.ConnectEngine.class, name = "connect-engine"),
+  @Type(value = SessionMessage.PortTunnelRequest.class, name = "port-tunnel-request"),
   @Type(value = SessionMessage.ConnectPort.class, name = "connect-port"),
-  @Type(value = SessionMessage.DaemonWanted.class, name = "daemon-wanted"),
+  @Type(value = SessionMessage.DaemonTunnelRequest.class, name = "daemon-tunnel-request"),
   @Type(value = SessionMessage.ConnectDaemon.class, name = "connect-daemon")
 })
 public sealed interface SessionMessage {
   /**
-   * Agent, first message: who it is and what its host has. The node's id is that of its
-   * certificate; the one here must agree.
+   * The agent's first message, which identifies the node and describes its host. The node ID must
+   * match the ID in the node's certificate.
    *
-   * @param process drawn anew at every start, so that two machines with one identity are noticed;
-   *     null from builds that do not tell
+   * @param process a random ID generated at each daemon start, used to detect two machines with the
+   *     same identity; null for builds that do not send it
    */
   record Hello(Id node, Node.Description description, @Nullable Id process)
       implements SessionMessage {}
 
   /**
-   * Agent, every heartbeat period.
+   * Sent by the agent once per heartbeat period.
    *
-   * @param networkRevision of the newest {@link Networks} that are in force on the node; 0 before
-   *     the first
-   * @param takenPorts as in {@link Node.Description}
+   * @param networkRevision the revision of the latest {@link Networks} that the node has applied,
+   *     or 0 if it has applied none
+   * @param conflictingPorts the routing mesh ports that another process on the host already uses;
+   *     see {@link Node.Description}
    */
-  record Heartbeat(long networkRevision, List<Node.Port> takenPorts) implements SessionMessage {
+  record Heartbeat(long networkRevision, List<Node.Port> conflictingPorts)
+      implements SessionMessage {
     public Heartbeat {
-      takenPorts = List.copyOf(takenPorts);
+      conflictingPorts = List.copyOf(conflictingPorts);
     }
 
-    /** A heartbeat of a node on which no program has a published port. */
+    /** Creates a heartbeat that reports no port conflicts. */
     public Heartbeat(long networkRevision) {
       this(networkRevision, List.of());
     }
   }
 
   /**
-   * Agent: states of tasks that changed.
+   * Sent by the agent to report task status changes.
    *
-   * @param number counts the agent's reports in this session, from 1
-   * @param tasks at most {@link #MAX_REPORTS}
+   * @param number the sequence number of the report in this session, starting at 1
+   * @param tasks the changed task statuses, at most {@link #MAX_REPORTS}
    */
   record Reports(long number, List<TaskReport> tasks) implements SessionMessage {
-    /** Bound of one message; more are sent in further ones. */
+    /**
+     * Maximum number of task reports per message. Additional reports are sent in later messages.
+     */
     public static final int MAX_REPORTS = 1_000;
 
     public Reports {
@@ -82,10 +87,10 @@ public sealed interface SessionMessage {
     }
   }
 
-  /** The state of one task as its node sees it. */
+  /** The status of one task, as observed by its node. */
   record TaskReport(Id task, Task.Status status) {}
 
-  /** Leader, answer to a hello. */
+  /** The leader's response to a {@link Hello}. */
   record Welcome(Duration heartbeatPeriod, Duration lease, List<ManagerAddress> managers)
       implements SessionMessage {
     public Welcome {
@@ -94,9 +99,10 @@ public sealed interface SessionMessage {
   }
 
   /**
-   * Manager, answer to a hello when it does not lead.
+   * The response to a {@link Hello} from a manager that is not the leader.
    *
-   * @param leaderAddress host:port of the leader's sessions; empty when there is no leader now
+   * @param leaderAddress the host:port of the leader's session endpoint, or empty if there is
+   *     currently no leader
    */
   record Redirect(String leaderAddress, List<ManagerAddress> managers) implements SessionMessage {
     public Redirect {
@@ -104,26 +110,28 @@ public sealed interface SessionMessage {
     }
   }
 
-  /** Leader: the managers changed. */
+  /** Sent by the leader when the list of managers changes. */
   record Managers(List<ManagerAddress> managers) implements SessionMessage {
     public Managers {
       managers = List.copyOf(managers);
     }
   }
 
-  /** A manager and where its sessions are. */
+  /** A manager's node ID and the address of its session endpoint. */
   record ManagerAddress(Id node, String address) {}
 
   /**
-   * Leader: what the node shall run.
+   * Sent by the leader to specify the tasks that the node must run.
    *
-   * @param number counts the assignments in this session, from 1; a gap means that something was
-   *     lost and the agent reconnects
-   * @param complete whether {@code put} is the whole set: what is not in it must go
-   * @param put tasks that are new or changed
-   * @param removed tasks that the node must forget, stopping them if they run
-   * @param payloads contents of secrets, configs and logins that {@code put} refers to and the
-   *     session has not carried yet
+   * @param number the sequence number of this message in the session, starting at 1; the agent
+   *     reconnects if it detects a gap
+   * @param complete whether {@code put} is the full set, in which case all other tasks must be
+   *     removed
+   * @param put the new or changed tasks
+   * @param removed the IDs of the tasks that the node must remove, stopping them if they are
+   *     running
+   * @param payloads the secrets, configs, and registry credentials that {@code put} refers to and
+   *     that have not been sent in this session yet
    */
   record Assignments(
       long number,
@@ -139,76 +147,87 @@ public sealed interface SessionMessage {
     }
   }
 
-  /** Content of a secret, a config or a login, by its digest; never logged. */
+  /**
+   * The content of a secret, config, or registry login, identified by its digest. It must never be
+   * logged.
+   */
   record Payload(String digest, Bytes content) {}
 
-  /** Leader: the reports up to a number are committed. */
-  record Acknowledged(long number) implements SessionMessage {}
+  /**
+   * Sent by the leader to confirm that all reports up to the given sequence number are committed.
+   */
+  record ReportsAck(long number) implements SessionMessage {}
 
   /**
-   * Agent, every heartbeat period while it has tasks that must not run without a manager: may these
-   * run?
+   * Sent by the agent once per heartbeat period to renew the leases of tasks that must not run
+   * without contact with a manager.
    *
-   * @param number counts the questions of this session, from 1
-   * @param tasks those in question, at most {@link #MAX_TASKS}
+   * @param number the sequence number of the request in this session, starting at 1
+   * @param tasks the IDs of the tasks that need a lease, at most {@link #MAX_TASKS}
    */
-  record Asked(long number, List<Id> tasks) implements SessionMessage {
-    /** Bound of one message; a node runs far fewer of them. */
+  record LeaseRequest(long number, List<Id> tasks) implements SessionMessage {
+    /** Maximum number of tasks per lease request. It is far more than a node runs in practice. */
     public static final int MAX_TASKS = 10_000;
 
-    public Asked {
+    public LeaseRequest {
       tasks = List.copyOf(tasks);
     }
   }
 
   /**
-   * Leader, answer to a question: these may run for a lease, counted from when the question was
-   * sent. It rests on a state that was the newest one after the question came.
+   * The leader's response to a lease request. The listed tasks may run for one lease duration,
+   * measured from when the request was sent. The leader bases its decision on cluster state that is
+   * at least as recent as the request.
    *
-   * @param number that of the question
-   * @param tasks those of the question that are wanted
+   * @param number the sequence number of the request
+   * @param tasks the IDs of the requested tasks that should keep running
    */
-  record Granted(long number, List<Id> tasks) implements SessionMessage {
-    public Granted {
+  record LeaseGrant(long number, List<Id> tasks) implements SessionMessage {
+    public LeaseGrant {
       tasks = List.copyOf(tasks);
     }
   }
 
   /**
-   * Agent, while its disk is too full: does anything need these images, which no task of the node
-   * has?
+   * Sent by the agent when disk usage is high, to check whether images that no local task uses are
+   * still needed.
    *
-   * @param images as services name them, at most {@link #MAX_IMAGES}
+   * @param images the image references as they appear in service specs, at most {@link #MAX_IMAGES}
    */
-  record ImagesInQuestion(List<String> images) implements SessionMessage {
-    /** Bound of one message; more are asked about next time. */
+  record ImageUsageRequest(List<String> images) implements SessionMessage {
+    /** Maximum number of images per request. Additional images are included in the next request. */
     public static final int MAX_IMAGES = 1_000;
 
-    public ImagesInQuestion {
-      images = List.copyOf(images);
-    }
-  }
-
-  /** Leader, answer to that: those of them that no service has or can be rolled back to. */
-  record ImagesUnneeded(List<String> images) implements SessionMessage {
-    public ImagesUnneeded {
+    public ImageUsageRequest {
       images = List.copyOf(images);
     }
   }
 
   /**
-   * Leader: how the node's networks changed. They are told as a list of lines, which is empty when
-   * a session begins; the node's own stay as they are until the new ones are complete.
+   * The leader's response to {@link ImageUsageRequest}. It lists the images that no service uses or
+   * can roll back to.
+   */
+  record UnusedImages(List<String> images) implements SessionMessage {
+    public UnusedImages {
+      images = List.copyOf(images);
+    }
+  }
+
+  /**
+   * Sent by the leader to update the node's networks. The state is a list of lines that is empty at
+   * the start of each session. The node keeps its current configuration until the new state is
+   * complete.
    *
-   * @param number counts these messages in the session, from 1; after a gap the agent reconnects
-   * @param revision of the state that the list shows now; 0 while more of it follows
-   * @param port UDP port of the traffic between nodes
-   * @param edits of the list as it was after the message before, with at most {@link #MAX_LINES}
-   *     new lines
+   * @param number the sequence number of this message in the session, starting at 1; the agent
+   *     reconnects if it detects a gap
+   * @param revision the cluster revision that the list now reflects, or 0 if more edits follow
+   * @param port the UDP port for traffic between nodes
+   * @param edits the edits to the list that resulted from the previous message, adding at most
+   *     {@link #MAX_LINES} lines
    */
   record Networks(long number, long revision, int port, List<NetworkEdit> edits)
       implements SessionMessage {
-    /** Bound of one message, which then has some 400 kB at most. */
+    /** Maximum number of added lines per message, which limits a message to about 400 kB. */
     public static final int MAX_LINES = 2_000;
 
     public Networks {
@@ -217,56 +236,60 @@ public sealed interface SessionMessage {
   }
 
   /**
-   * Agent of a manager: a node shall open a connection to this manager, which then leads to
-   * something there. Each kind of destination is a type of its own: who does not know one must not
-   * connect to another.
+   * Sent by a manager's agent to request that a node open a reverse tunnel to that manager. Each
+   * kind of target has its own message type, so that an older node ignores an unknown kind instead
+   * of connecting to the wrong target.
    */
-  sealed interface TunnelWish extends SessionMessage {
-    /** Drawn for this connection alone; who shows it is who was asked. */
+  sealed interface TunnelRequest extends SessionMessage {
+    /**
+     * Returns the random single-use token that the node presents to authenticate the tunnel
+     * connection.
+     */
     String token();
 
-    /** Which shall open it. */
+    /** Returns the ID of the node that must open the connection. */
     Id node();
   }
 
-  /** A connection that leads to the node's engine. */
-  record TunnelWanted(String token, Id node) implements TunnelWish {}
+  /** Requests a tunnel to the node's Docker Engine. */
+  record EngineTunnelRequest(String token, Id node) implements TunnelRequest {}
 
-  /** A connection that leads into a container. */
-  record PortWanted(String token, Id node, ContainerPort port) implements TunnelWish {}
+  /** Requests a tunnel to a port in a container. */
+  record PortTunnelRequest(String token, Id node, ContainerPort port) implements TunnelRequest {}
 
-  /** A connection that leads to the node's own API, as on its local socket. */
-  record DaemonWanted(String token, Id node) implements TunnelWish {}
+  /** Requests a tunnel to the node's daemon API, as served on its local socket. */
+  record DaemonTunnelRequest(String token, Id node) implements TunnelRequest {}
 
-  /** What listens on a port inside a container, also if it does so for the container alone. */
+  /** A port inside a container. The listener may be bound to the container's loopback address. */
   record ContainerPort(String container, int port) {}
 
   /**
-   * Leader: the node that was wanted cannot be asked.
+   * Sent by the leader when it cannot forward a tunnel request to the target node.
    *
-   * @param token of the request
-   * @param reason for people
+   * @param token the token of the request
+   * @param reason a human-readable explanation
    */
-  record TunnelRefused(String token, String reason) implements SessionMessage {}
+  record TunnelRejected(String token, String reason) implements SessionMessage {}
 
   /**
-   * Leader: open a connection to that manager, show it the token, and join it to what is wanted.
+   * Sent by the leader to instruct a node to connect to a manager, present the token, and relay the
+   * connection to the requested target.
    */
-  sealed interface TunnelOrder extends SessionMessage {
-    /** That of the wish. */
+  sealed interface TunnelCommand extends SessionMessage {
+    /** Returns the token of the tunnel request. */
     String token();
 
-    /** Who wants it. */
+    /** Returns the manager that requested the tunnel. */
     ManagerAddress manager();
   }
 
-  /** Join it to the node's engine. */
-  record ConnectBack(String token, ManagerAddress manager) implements TunnelOrder {}
+  /** Instructs the node to open a tunnel to its Docker Engine. */
+  record ConnectEngine(String token, ManagerAddress manager) implements TunnelCommand {}
 
-  /** Join it to the node's own API. */
-  record ConnectDaemon(String token, ManagerAddress manager) implements TunnelOrder {}
+  /** Instructs the node to open a tunnel to its daemon API. */
+  record ConnectDaemon(String token, ManagerAddress manager) implements TunnelCommand {}
 
-  /** Join it to a port in a container. */
+  /** Instructs the node to open a tunnel to a port in a container. */
   record ConnectPort(String token, ManagerAddress manager, ContainerPort port)
-      implements TunnelOrder {}
+      implements TunnelCommand {}
 }

@@ -1,11 +1,12 @@
 /**
- * What a node's agent and the leader say to each other over one long-lived connection. The agent
- * connects; the manager that does not lead answers with a redirect.
+ * The session protocol between a node's agent and the leader, which runs over one long-lived
+ * connection. The agent opens the connection, and a manager that is not the leader responds with a
+ * redirect.
  *
- * <p>What always holds: assignments are a full set first and increments after that, numbered
- * without gaps; status reports repeat until they are acknowledged, so losing a message loses
- * nothing. A node's networks travel as changes of the list that the session told before. Only here
- * do secrets travel in the clear, inside mutual TLS.
+ * <p>Assignments are sent as a full set followed by consecutively numbered incremental updates.
+ * Status reports are resent until they are acknowledged, so a lost message causes no data loss.
+ * Network state is sent as line-based diffs against the state previously sent in the session. This
+ * is the only protocol that carries decrypted secrets, and it is protected by mutual TLS.
  */
 @NullMarked
 package dev.skep.api.session;

@@ -3,12 +3,12 @@ package dev.skep.api.state;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Network;
-import dev.skep.api.model.Network.Balancer;
+import dev.skep.api.model.Network.LoadBalancer;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceEndpoint;
 import dev.skep.api.model.Task;
-import dev.skep.api.state.index.NetworkUse;
+import dev.skep.api.state.index.NetworkUsage;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Kind;
@@ -22,12 +22,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives away addresses, numbers and ports: to one owner each, who keeps them while it is there. The
- * methods return why a transaction must be refused, or null.
+ * Applies the mutations that allocate addresses, VNIs, and ports. Each allocation has exactly one
+ * owner and lasts as long as that owner exists. The {@code apply} methods return the reason to
+ * reject the transaction, or null on success.
  */
-record Allocations(Draft draft) {
+record Allocations(StateDraft draft) {
   private static Network.Status statusOf(Network network) {
-    return Objects.requireNonNull(network.status(), "only networks with addresses come here");
+    return Objects.requireNonNull(network.status(), "network has no allocated addresses");
   }
 
   @Nullable String apply(Mutation.AllocateNetwork allocate) {
@@ -39,25 +40,28 @@ record Allocations(Draft draft) {
     Network network = found.get();
     String name = network.meta().name();
     List<Cidr> blocks = allocate.subnets().stream().map(Network.Subnet::range).toList();
-    @Nullable String refusal =
+    @Nullable String rejection =
         draft
-            .numbers()
+            .networkIndex()
             .vnis()
             .get(allocate.vni())
-            .map(other -> "network " + other + " has the VNI " + allocate.vni())
-            .getOrElse(() -> new Uniqueness(draft).blockRefusal(name, blocks));
-    if (refusal == null) {
+            .map(other -> "network " + other + " already uses VNI " + allocate.vni())
+            .getOrElse(() -> new UniquenessRules(draft).checkSubnets(name, blocks));
+    if (rejection == null) {
       draft.replace(
           network,
           network.withStatus(new Network.Status(allocate.vni(), allocate.subnets(), List.of())));
-      draft.explain(Kind.NETWORK, network.id(), "");
-      remember(network, allocate);
+      draft.setWaitReason(Kind.NETWORK, network.id(), "");
+      recordLastAllocation(network, allocate);
     }
-    return refusal;
+    return rejection;
   }
 
-  /** The network of the mesh has a subnet that is kept for it, whenever it comes. */
-  private void remember(Network network, Mutation.AllocateNetwork given) {
+  /**
+   * Records the latest subnet and VNI allocation in the cluster resource. The ingress network uses
+   * a reserved subnet, so it does not affect which subnet is allocated next.
+   */
+  private void recordLastAllocation(Network network, Mutation.AllocateNetwork allocation) {
     boolean fromPool =
         network.spec().subnets().isEmpty() && !network.meta().name().equals(Network.INGRESS);
     draft
@@ -65,75 +69,83 @@ record Allocations(Draft draft) {
         .map(Cluster.class::cast)
         .toList()
         .forEach(cluster -> {
-          Cluster.@Nullable NewestNetwork before = cluster.newest();
+          Cluster.@Nullable NetworkAllocation before = cluster.lastAllocation();
           @Nullable Cidr subnet =
               fromPool
-                  ? given.subnets().getLast().range()
+                  ? allocation.subnets().getLast().range()
                   : before == null ? null : before.subnet();
           draft.replace(
-              cluster, cluster.withNewest(new Cluster.NewestNetwork(subnet, given.vni())));
+              cluster,
+              cluster.withLastAllocation(new Cluster.NetworkAllocation(subnet, allocation.vni())));
         });
   }
 
-  @Nullable String apply(Mutation.AllocateBalancers allocate) {
+  @Nullable String apply(Mutation.AllocateLoadBalancers allocate) {
     Optional<Network> found =
         findNetwork(allocate.network()).filter(network -> network.status() != null);
     if (found.isEmpty()) {
       return null;
     }
     Network network = found.get();
-    NetworkUse use = draft.allocations().use(network.meta().name());
+    NetworkUsage usage = draft.allocations().usage(network.meta().name());
     Set<Id> freed = new HashSet<>(allocate.freed());
-    freed.removeIf(use::isOn);
-    List<Balancer> balancers = new ArrayList<>(statusOf(network).balancers());
-    balancers.removeIf(balancer -> freed.contains(balancer.node()));
-    balance(network, balancers);
-    for (Balancer balancer : allocate.added()) {
-      if (draft.findNode(balancer.node()).isPresent()) {
-        @Nullable String refusal = add(network.meta().name(), balancers, balancer);
-        if (refusal != null) {
-          return refusal;
+    freed.removeIf(usage::hasTasksOn);
+    List<LoadBalancer> loadBalancers = new ArrayList<>(statusOf(network).loadBalancers());
+    loadBalancers.removeIf(loadBalancer -> freed.contains(loadBalancer.node()));
+    setLoadBalancers(network, loadBalancers);
+    for (LoadBalancer loadBalancer : allocate.added()) {
+      if (draft.findNode(loadBalancer.node()).isPresent()) {
+        @Nullable String rejection = add(network.meta().name(), loadBalancers, loadBalancer);
+        if (rejection != null) {
+          return rejection;
         }
       }
     }
-    balance(findNetwork(network.id()).orElseThrow(), balancers);
-    settle(List.of(network.meta().name()));
+    setLoadBalancers(findNetwork(network.id()).orElseThrow(), loadBalancers);
+    clearWaitReasons(List.of(network.meta().name()));
     return null;
   }
 
-  /** A node that has its balancer may still get addresses for plain containers. */
-  private @Nullable String add(String network, List<Balancer> balancers, Balancer wanted) {
-    Optional<Balancer> present =
-        balancers.stream().filter(one -> one.node().equals(wanted.node())).findFirst();
-    @Nullable Cidr plain = wanted.plain();
-    if (present.isPresent()
-        && (plain == null
-            || !present.get().equals(new Balancer(wanted.node(), wanted.address(), null)))) {
+  /**
+   * Adds a node's load balancer. A node that already has one can still be given an address block
+   * for standalone containers.
+   */
+  private @Nullable String add(
+      String network, List<LoadBalancer> loadBalancers, LoadBalancer desired) {
+    Optional<LoadBalancer> existing =
+        loadBalancers.stream().filter(entry -> entry.node().equals(desired.node())).findFirst();
+    @Nullable Cidr standaloneBlock = desired.standaloneBlock();
+    if (existing.isPresent()
+        && (standaloneBlock == null
+            || !existing.get().equals(new LoadBalancer(desired.node(), desired.address(), null)))) {
       return null;
     }
-    @Nullable String refusal =
-        present.isPresent() ? null : addressRefusal(network, wanted.address());
-    if (refusal == null && plain != null) {
-      refusal = blockRefusal(network, plain);
+    @Nullable String rejection =
+        existing.isPresent() ? null : checkAddress(network, desired.address());
+    if (rejection == null && standaloneBlock != null) {
+      rejection = checkBlock(network, standaloneBlock);
     }
-    if (refusal == null) {
-      present.ifPresent(balancers::remove);
-      balancers.add(wanted);
+    if (rejection == null) {
+      existing.ifPresent(loadBalancers::remove);
+      loadBalancers.add(desired);
     }
-    return refusal;
+    return rejection;
   }
 
-  private void balance(Network network, List<Balancer> balancers) {
+  private void setLoadBalancers(Network network, List<LoadBalancer> loadBalancers) {
     Network.Status status = statusOf(network);
-    Network.Status changed = status.withBalancers(balancers);
+    Network.Status changed = status.withLoadBalancers(loadBalancers);
     if (!changed.equals(status)) {
       draft.replace(network, network.withStatus(changed));
     }
   }
 
-  /** A node that is gone may have been the last without a balancer. */
-  void settle() {
-    settle(
+  /**
+   * Re-evaluates the wait reasons of all networks, because a removed node may have been the last
+   * one without a load balancer.
+   */
+  void clearWaitReasons() {
+    clearWaitReasons(
         draft
             .all(Kind.NETWORK)
             .filter(network -> draft.isWaiting(network.id()))
@@ -141,21 +153,21 @@ record Allocations(Draft draft) {
             .toList());
   }
 
-  /** A node that goes takes its balancers with it. */
-  void dismiss(Node node) {
+  /** Releases the load balancer addresses of a node that is being removed. */
+  void releaseNode(Node node) {
     List<Network> networks =
         draft
             .all(Kind.NETWORK)
             .map(Network.class::cast)
             .filter(network ->
                 Optional.ofNullable(network.status())
-                    .flatMap(status -> status.balancer(node.id()))
+                    .flatMap(status -> status.loadBalancerAddress(node.id()))
                     .isPresent())
             .toList();
     for (Network network : networks) {
-      List<Balancer> left = new ArrayList<>(statusOf(network).balancers());
-      left.removeIf(balancer -> balancer.node().equals(node.id()));
-      balance(network, left);
+      List<LoadBalancer> remaining = new ArrayList<>(statusOf(network).loadBalancers());
+      remaining.removeIf(loadBalancer -> loadBalancer.node().equals(node.id()));
+      setLoadBalancers(network, remaining);
     }
   }
 
@@ -166,26 +178,30 @@ record Allocations(Draft draft) {
             .map(Service.class::cast)
             .filter(service -> !service.isRemoving())
             .filter(service -> service.revision().equals(allocate.revision()));
-    if (found.isEmpty() || found.get().chosen().equals(allocate.endpoint())) {
+    if (found.isEmpty() || found.get().allocatedEndpoint().equals(allocate.endpoint())) {
       return null;
     }
     Service service = found.get();
     ServiceEndpoint endpoint = allocate.endpoint();
-    for (ServiceEndpoint.VirtualAddress virtual : endpoint.addresses()) {
-      boolean own =
-          service.chosen().on(virtual.network()).filter(virtual.address()::equals).isPresent();
-      @Nullable String refusal = own ? null : addressRefusal(virtual.network(), virtual.address());
-      if (refusal != null) {
-        return refusal;
+    for (ServiceEndpoint.VirtualAddress vip : endpoint.addresses()) {
+      boolean alreadyOwned =
+          service
+              .allocatedEndpoint()
+              .findAddress(vip.network())
+              .filter(vip.address()::equals)
+              .isPresent();
+      @Nullable String rejection = alreadyOwned ? null : checkAddress(vip.network(), vip.address());
+      if (rejection != null) {
+        return rejection;
       }
     }
     Service changed = service.withEndpoint(endpoint.equals(ServiceEndpoint.NONE) ? null : endpoint);
-    @Nullable String refusal =
-        new Uniqueness(draft).portRefusal(changed, draft.specOf(service.revision()));
-    if (refusal == null) {
+    @Nullable String rejection =
+        new UniquenessRules(draft).checkPorts(changed, draft.specOf(service.revision()));
+    if (rejection == null) {
       draft.replace(service, changed);
     }
-    return refusal;
+    return rejection;
   }
 
   @Nullable String apply(Mutation.AllocateTask allocate) {
@@ -200,57 +216,63 @@ record Allocations(Draft draft) {
       return "task " + task.id() + " needs " + networks.size() + " addresses";
     }
     for (int i = 0; i < networks.size(); i++) {
-      @Nullable String refusal = addressRefusal(networks.get(i), addresses.get(i));
-      if (refusal != null) {
-        return refusal;
+      @Nullable String rejection = checkAddress(networks.get(i), addresses.get(i));
+      if (rejection != null) {
+        return rejection;
       }
     }
     Task.Status status = Task.Status.of(TaskState.PENDING, "pending task scheduling");
     draft.replace(task, task.withAddresses(addresses).withStatus(status.withAt(draft.time())));
-    draft.explain(Kind.TASK, task.id(), "");
+    draft.setWaitReason(Kind.TASK, task.id(), "");
     return null;
   }
 
-  /** A network on which every node has its balancer waits for nothing. */
-  void settle(List<String> networks) {
+  /**
+   * Clears the wait reasons of the given networks if all of their nodes now have load balancer
+   * addresses.
+   */
+  void clearWaitReasons(List<String> networks) {
     for (String name : networks) {
-      boolean lacks =
+      boolean incomplete =
           draft
               .allocations()
-              .use(name)
-              .lackingNodes()
+              .usage(name)
+              .pendingNodes()
               .anyMatch(id -> draft.findNode(id).isPresent());
-      if (!lacks) {
+      if (!incomplete) {
         draft
-            .named(Kind.NETWORK, name)
+            .idByName(Kind.NETWORK, name)
             .flatMap(this::findNetwork)
             .filter(network -> network.status() != null)
-            .ifPresent(network -> draft.explain(Kind.NETWORK, network.id(), ""));
+            .ifPresent(network -> draft.setWaitReason(Kind.NETWORK, network.id(), ""));
       }
     }
   }
 
-  /** Why nobody can become the owner of an address; null when somebody can. */
-  private @Nullable String addressRefusal(String name, Ipv4 address) {
-    boolean given =
+  /** Returns the reason why an address cannot be allocated, or null if it is available. */
+  private @Nullable String checkAddress(String name, Ipv4 address) {
+    boolean allocatable =
         draft
-            .named(Kind.NETWORK, name)
+            .idByName(Kind.NETWORK, name)
             .flatMap(this::findNetwork)
             .map(Network::status)
-            .filter(status -> status.gives(address))
+            .filter(status -> status.isAllocatable(address))
             .isPresent();
-    if (!given) {
-      return "network " + name + " has no address " + address + " to give";
+    if (!allocatable) {
+      return "address " + address + " is not allocatable in network " + name;
     }
-    return draft.allocations().use(name).isTaken(address)
+    return draft.allocations().usage(name).isAllocated(address)
         ? "address " + address + " of network " + name + " is already in use"
         : null;
   }
 
-  /** The same of a block for plain containers. */
-  private @Nullable String blockRefusal(String name, Cidr block) {
+  /**
+   * Returns the reason why an address block for standalone containers cannot be allocated, or null
+   * if it is available.
+   */
+  private @Nullable String checkBlock(String name, Cidr block) {
     return block.addresses().stream()
-        .map(address -> addressRefusal(name, address))
+        .map(address -> checkAddress(name, address))
         .filter(Objects::nonNull)
         .findFirst()
         .orElse(null);

@@ -6,33 +6,36 @@ import dev.skep.api.model.Resource;
 import dev.skep.api.value.Kind;
 import org.jspecify.annotations.Nullable;
 
-/** What one commit did to one object. */
+/** A single change that a commit applied to the cluster state. */
 public sealed interface Change {
-  /** A resource appeared. */
+  /** A resource was created. */
   record Created(Resource after) implements Change {}
 
-  /** A resource changed. */
+  /** A resource was updated. */
   record Updated(Resource before, Resource after) implements Change {}
 
-  /** A resource went. */
+  /** A resource was deleted. */
   record Deleted(Resource before) implements Change {}
 
-  /** The explanation of an object changed; an empty reason means that it went. */
-  record Explained(Kind kind, Id id, String reason) implements Change {}
+  /** An object's wait reason changed. An empty reason means that it was cleared. */
+  record WaitReasonChanged(Kind kind, Id id, String reason) implements Change {}
 
   /** An event was recorded. */
-  record Recorded(Event event) implements Change {}
+  record EventRecorded(Event event) implements Change {}
 
-  /** A leader began its term. */
+  /** A leader started a new term. */
   record TermStarted(long term, Id leader) implements Change {}
 
-  /** The resource as it is afterwards, or as it was when it is gone; null for other changes. */
+  /**
+   * Returns the resource after the change, or its last state if it was deleted. Returns null for
+   * changes that do not affect a resource.
+   */
   default @Nullable Resource resource() {
     return switch (this) {
       case Created created -> created.after();
       case Updated updated -> updated.after();
       case Deleted deleted -> deleted.before();
-      case Explained _, Recorded _, TermStarted _ -> null;
+      case WaitReasonChanged _, EventRecorded _, TermStarted _ -> null;
     };
   }
 }

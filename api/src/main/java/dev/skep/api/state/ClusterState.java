@@ -15,11 +15,11 @@ import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
-import dev.skep.api.state.index.Block;
+import dev.skep.api.state.index.AddressBlock;
 import dev.skep.api.state.index.Indexes;
-import dev.skep.api.state.index.Iteration;
-import dev.skep.api.state.index.NetworkUse;
-import dev.skep.api.state.index.NodeUse;
+import dev.skep.api.state.index.NetworkUsage;
+import dev.skep.api.state.index.NodeReservations;
+import dev.skep.api.state.index.PersistentIterators;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.value.SlotKey;
@@ -32,50 +32,50 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything the cluster knows at one revision. Immutable: {@link #apply} makes the next state and
- * shares with this one all that did not change, so a state can be kept, read from any thread and
- * compared at no cost.
+ * An immutable view of the entire cluster at one revision. {@link #apply} returns the next state,
+ * which shares all unchanged data with this one. A state is therefore cheap to retain and compare,
+ * and safe to read from any thread.
  *
- * <p>Streams are in no particular order unless a method says so; a planner whose result depends on
- * order sorts.
+ * <p>Streams are unordered unless a method states otherwise. A planner whose result depends on the
+ * order must sort them.
  */
 public final class ClusterState {
-  /** The newest level of mutations and formats that this build understands. */
+  /** Highest feature level of mutations and storage formats that this build supports. */
   public static final int FEATURE_LEVEL = 2;
 
   /**
-   * Results of transactions that are remembered for repeated attempts. A retry comes within
-   * seconds; at a thousand commits a second this still covers ten.
+   * Number of transaction outcomes retained to deduplicate retries. Retries arrive within seconds,
+   * and this size covers ten seconds at 1,000 commits per second.
    */
   public static final int TRANSACTION_WINDOW = 10_000;
 
-  /** Events that are kept; the newest win. */
-  public static final int EVENT_WINDOW = 1_000;
+  /** Maximum number of retained events. The oldest events are dropped first. */
+  public static final int MAX_EVENTS = 1_000;
 
-  /** The state of a cluster in which nothing has happened. */
-  public static final ClusterState EMPTY = new ClusterState(Tables.EMPTY, Indexes.EMPTY);
+  /** The initial state, before any commit. */
+  public static final ClusterState EMPTY = new ClusterState(StateTables.EMPTY, Indexes.EMPTY);
 
-  private final Tables tables;
+  private final StateTables tables;
   private final Indexes indexes;
   private final SortedNodes sortedNodes;
 
-  ClusterState(Tables tables, Indexes indexes) {
+  ClusterState(StateTables tables, Indexes indexes) {
     this(tables, indexes, new SortedNodes(tables.resources().of(Kind.NODE)));
   }
 
-  private ClusterState(Tables tables, Indexes indexes, SortedNodes sortedNodes) {
+  private ClusterState(StateTables tables, Indexes indexes, SortedNodes sortedNodes) {
     this.tables = tables;
     this.indexes = indexes;
     this.sortedNodes = sortedNodes;
   }
 
-  /** A state that follows this one. */
-  ClusterState next(Tables changed, Indexes changedIndexes) {
+  /** Creates the successor of this state from the given tables and indexes. */
+  ClusterState next(StateTables newTables, Indexes newIndexes) {
     return new ClusterState(
-        changed, changedIndexes, sortedNodes.of(changed.resources().of(Kind.NODE)));
+        newTables, newIndexes, sortedNodes.of(newTables.resources().of(Kind.NODE)));
   }
 
-  Tables tables() {
+  StateTables tables() {
     return tables;
   }
 
@@ -84,297 +84,320 @@ public final class ClusterState {
   }
 
   /**
-   * Applies a log entry: all of its mutations or none. Pure and deterministic.
+   * Applies a Raft log entry atomically. This method is pure and deterministic.
    *
-   * @throws UnknownFeatureException if the entry raises the feature level beyond this build
+   * @throws UnknownFeatureException if the entry raises the feature level beyond what this build
+   *     supports
    */
-  public Applied apply(LogEntry entry) {
+  public ApplyResult apply(LogEntry entry) {
     return new Commit(this).apply(entry);
   }
 
-  /** The number of accepted transactions. */
+  /** Returns the revision of this state, which is the number of accepted transactions. */
   public Revision revision() {
     return tables.revision();
   }
 
-  /** The term of the leader that wrote last; zero before the first leader. */
+  /** Returns the term of the most recent leader, or 0 if there has been no leader. */
   public long term() {
     return tables.term();
   }
 
-  /** The leader of that term; empty before the first leader. */
+  /** Returns the node ID of the most recent leader, or empty if there has been no leader. */
   public Optional<Id> leader() {
     return Optional.ofNullable(tables.leader());
   }
 
-  /** The commit time of this state; never goes back. */
+  /** Returns the commit time of this state. Commit times never decrease. */
   public Instant time() {
     return tables.time();
   }
 
-  /** The cluster; empty before it is initialised. */
+  /** Returns the cluster resource, or empty if the cluster has not been initialized. */
   public Optional<Cluster> cluster() {
     Iterator<Resource> clusters = tables.resources().of(Kind.CLUSTER).valuesIterator();
     return clusters.hasNext() ? Optional.of((Cluster) clusters.next()) : Optional.empty();
   }
 
-  /** One resource of any kind. */
+  /** Returns the resource with the given kind and ID, or empty if it does not exist. */
   public Optional<Resource> resource(Kind kind, Id id) {
     return Optional.ofNullable(tables.resources().find(kind, id));
   }
 
-  /** All resources of a kind. */
+  /** Returns all resources of the given kind. */
   public Stream<Resource> resources(Kind kind) {
-    return Iteration.stream(tables.resources().of(kind).valuesIterator());
+    return PersistentIterators.stream(tables.resources().of(kind).valuesIterator());
   }
 
-  /** How many resources of a kind there are. */
+  /** Returns the number of resources of the given kind. */
   public int count(Kind kind) {
     return tables.resources().of(kind).size();
   }
 
   public Optional<Node> node(Id id) {
-    return one(Kind.NODE, id, Node.class);
+    return find(Kind.NODE, id, Node.class);
   }
 
   public Stream<Node> nodes() {
-    return all(Kind.NODE, Node.class);
+    return findAll(Kind.NODE, Node.class);
   }
 
-  /** All nodes by ascending id; costs nothing while no node changes. */
+  /** Returns all nodes, sorted by ID. The list is cached until a node changes. */
   public List<Node> nodesById() {
     return sortedNodes.list();
   }
 
   public Optional<Service> service(Id id) {
-    return one(Kind.SERVICE, id, Service.class);
+    return find(Kind.SERVICE, id, Service.class);
   }
 
-  /** All services, those that are being removed included. */
+  /** Returns all services, including those that are being removed. */
   public Stream<Service> services() {
-    return all(Kind.SERVICE, Service.class);
+    return findAll(Kind.SERVICE, Service.class);
   }
 
   public Optional<ServiceRevision> serviceRevision(Id id) {
-    return one(Kind.SERVICE_REVISION, id, ServiceRevision.class);
+    return find(Kind.SERVICE_REVISION, id, ServiceRevision.class);
   }
 
-  /** All kept revisions of a service. */
+  /** Returns all retained revisions of a service. */
   public Stream<ServiceRevision> revisionsOf(Id service) {
-    return found(Kind.SERVICE_REVISION, indexes.revisions().of(service), ServiceRevision.class);
+    return resolveAll(
+        Kind.SERVICE_REVISION, indexes.revisions().get(service), ServiceRevision.class);
   }
 
-  /** What the user wants of a service now; empty if the service does not exist. */
+  /** Returns the current spec of a service, or empty if the service does not exist. */
   public Optional<ServiceSpec> spec(Id service) {
     return service(service).flatMap(s -> serviceRevision(s.revision())).map(ServiceRevision::spec);
   }
 
   public Optional<Task> task(Id id) {
-    return one(Kind.TASK, id, Task.class);
+    return find(Kind.TASK, id, Task.class);
   }
 
   public Stream<Task> tasks() {
-    return all(Kind.TASK, Task.class);
+    return findAll(Kind.TASK, Task.class);
   }
 
-  /** The tasks of a service, by ascending slot. */
+  /** Returns the tasks of a service, sorted by slot. */
   public Stream<Task> tasksOfService(Id service) {
-    return found(Kind.TASK, indexes.tasks().of(service), Task.class);
+    return resolveAll(Kind.TASK, indexes.tasks().forService(service), Task.class);
   }
 
-  /** The tasks of one slot of a service, ended ones included. */
+  /** Returns the tasks in one slot of a service, including terminated tasks. */
   public Stream<Task> tasksInSlot(Id service, SlotKey slot) {
-    return found(Kind.TASK, indexes.tasks().in(service, slot), Task.class);
+    return resolveAll(Kind.TASK, indexes.tasks().inSlot(service, slot), Task.class);
   }
 
-  /** The tasks that are assigned to a node, ended ones included. */
+  /** Returns the tasks that are assigned to a node, including terminated tasks. */
   public Stream<Task> tasksOnNode(Id node) {
-    return found(Kind.TASK, indexes.tasks().byNode().of(node), Task.class);
+    return resolveAll(Kind.TASK, indexes.tasks().byNode().get(node), Task.class);
   }
 
-  /** The wanted tasks that have no node yet. */
+  /** Returns the tasks that should run but have not been assigned to a node. */
   public Stream<Task> unassignedTasks() {
     return servicesWithUnassignedTasks().flatMap(this::unassignedTasks);
   }
 
-  /** The services with wanted tasks that have no node yet. */
+  /** Returns the IDs of the services that have tasks waiting to be scheduled. */
   public Stream<Id> servicesWithUnassignedTasks() {
     return indexes.tasks().unassigned().keys();
   }
 
-  /** The tasks of a service that wait for a node. */
+  /** Returns the tasks of a service that are waiting to be scheduled. */
   public Stream<Task> unassignedTasks(Id service) {
-    return found(Kind.TASK, indexes.tasks().unassigned().of(service), Task.class);
+    return resolveAll(Kind.TASK, indexes.tasks().unassigned().get(service), Task.class);
   }
 
-  /** The wanted tasks of a service that wait for addresses. */
+  /** Returns the tasks of a service that are waiting for address allocation. */
   public Stream<Task> newTasks(Id service) {
-    return found(Kind.TASK, indexes.tasks().unaddressed().of(service), Task.class);
+    return resolveAll(Kind.TASK, indexes.tasks().awaitingAddresses().get(service), Task.class);
   }
 
-  /** The services with wanted tasks that wait for addresses. */
+  /** Returns the IDs of the services that have tasks waiting for address allocation. */
   public Stream<Id> servicesWithNewTasks() {
-    return indexes.tasks().unaddressed().keys();
+    return indexes.tasks().awaitingAddresses().keys();
   }
 
-  /** The living services for which less or more was chosen than their specs ask for. */
-  public Stream<Service> unservedServices() {
-    return found(
-        Kind.SERVICE, Iteration.stream(indexes.ports().unserved().iterator()), Service.class);
+  /**
+   * Returns the services whose allocated virtual IPs and ports do not match their specs, excluding
+   * services that are being removed.
+   */
+  public Stream<Service> servicesNeedingAllocation() {
+    return resolveAll(
+        Kind.SERVICE,
+        PersistentIterators.stream(indexes.ports().needingAllocation().iterator()),
+        Service.class);
   }
 
-  /** The networks that have no addresses yet. */
+  /** Returns the networks that are waiting for subnet allocation. */
   public Stream<Network> networksWithoutAddresses() {
-    return found(
-        Kind.NETWORK, Iteration.stream(indexes.numbers().bare().iterator()), Network.class);
+    return resolveAll(
+        Kind.NETWORK,
+        PersistentIterators.stream(indexes.networks().unallocated().iterator()),
+        Network.class);
   }
 
-  /** The networks that have addresses, but not a balancer on just those nodes that need one. */
-  public Stream<Network> unbalancedNetworks() {
-    return Iteration.stream(indexes.allocations().unbalanced().iterator())
-        .flatMap(name -> named(Kind.NETWORK, name).flatMap(this::network).stream())
+  /**
+   * Returns the networks for which a per-node load balancer address must be allocated or released.
+   * Networks that have no subnet yet are excluded.
+   */
+  public Stream<Network> networksNeedingLoadBalancerChanges() {
+    return PersistentIterators.stream(indexes.allocations().outOfSync().iterator())
+        .flatMap(name -> idByName(Kind.NETWORK, name).flatMap(this::network).stream())
         .filter(network -> network.status() != null);
   }
 
-  /** Which addresses of a network are taken, and by which nodes. */
-  public NetworkUse networkUse(String network) {
-    return indexes.allocations().use(network);
+  /** Returns the allocated IP addresses of a network and the nodes that participate in it. */
+  public NetworkUsage networkUsage(String network) {
+    return indexes.allocations().usage(network);
   }
 
-  /** The addresses that belong to networks. */
-  public Stream<Block> blocks() {
-    return indexes.numbers().blocks();
+  /** Returns the address blocks that belong to networks. */
+  public Stream<AddressBlock> addressBlocks() {
+    return indexes.networks().blocks();
   }
 
-  /** Whether a network has that number. */
+  /** Returns whether a network already uses the given VNI. */
   public boolean isVniTaken(int vni) {
-    return indexes.numbers().vnis().containsKey(vni);
+    return indexes.networks().vnis().containsKey(vni);
   }
 
-  /** Whether a living service opens the port on the hosts of its tasks. */
-  public boolean isHostPortWanted(Protocol protocol, int port) {
-    return indexes.ports().host().containsKey(new NodeUse.HostPortKey(protocol, port));
+  /**
+   * Returns whether any service publishes the given port in host mode, ignoring services that are
+   * being removed.
+   */
+  public boolean isHostPortPublished(Protocol protocol, int port) {
+    return indexes.ports().host().containsKey(new NodeReservations.HostPortKey(protocol, port));
   }
 
-  /** What the tasks of a node occupy. */
-  public NodeUse use(Id node) {
-    return indexes.tasks().useOf(node);
+  /** Returns the resources and host ports that a node's tasks have reserved. */
+  public NodeReservations reservations(Id node) {
+    return indexes.tasks().reservationsOf(node);
   }
 
-  /** The service that has published a port through the mesh. */
-  public Optional<Id> ingressPort(Protocol protocol, int port) {
-    return indexes.ports().mesh(protocol, port);
+  /**
+   * Returns the ID of the service that publishes the given port through the routing mesh, if any.
+   */
+  public Optional<Id> ingressPortOwner(Protocol protocol, int port) {
+    return indexes.ports().ingress(protocol, port);
   }
 
   public Optional<Network> network(Id id) {
-    return one(Kind.NETWORK, id, Network.class);
+    return find(Kind.NETWORK, id, Network.class);
   }
 
   public Optional<Secret> secret(Id id) {
-    return one(Kind.SECRET, id, Secret.class);
+    return find(Kind.SECRET, id, Secret.class);
   }
 
   public Optional<Config> config(Id id) {
-    return one(Kind.CONFIG, id, Config.class);
+    return find(Kind.CONFIG, id, Config.class);
   }
 
-  /** A secret or a config. */
+  /** Returns the secret or config with the given kind and ID, if it exists. */
   public Optional<Payload> payload(Kind kind, Id id) {
-    return one(kind, id, Payload.class);
+    return find(kind, id, Payload.class);
   }
 
   public Optional<Stack> stack(Id id) {
-    return one(Kind.STACK, id, Stack.class);
+    return find(Kind.STACK, id, Stack.class);
   }
 
   public Optional<ApplySet> applySet(Id id) {
-    return one(Kind.SET, id, ApplySet.class);
+    return find(Kind.SET, id, ApplySet.class);
   }
 
-  /** The id behind a name that is unique within its kind; nodes have no unique names. */
-  public Optional<Id> named(Kind kind, String name) {
-    return indexes.named(kind, name);
+  /**
+   * Returns the ID of the resource with the given kind and unique name. Nodes cannot be looked up
+   * this way because their names are not unique.
+   */
+  public Optional<Id> idByName(Kind kind, String name) {
+    return indexes.idByName(kind, name);
   }
 
-  /** The living service of a name. */
-  public Optional<Service> serviceNamed(String name) {
-    return named(Kind.SERVICE, name).flatMap(this::service);
+  /** Returns the service with the given name, or empty if it does not exist or is being removed. */
+  public Optional<Service> serviceByName(String name) {
+    return idByName(Kind.SERVICE, name).flatMap(this::service);
   }
 
-  /** The network of a name. */
-  public Optional<Network> networkNamed(String name) {
-    return named(Kind.NETWORK, name).flatMap(this::network);
+  /** Returns the network with the given name, if it exists. */
+  public Optional<Network> networkByName(String name) {
+    return idByName(Kind.NETWORK, name).flatMap(this::network);
   }
 
-  /** The stack of a name. */
-  public Optional<Stack> stackNamed(String name) {
-    return named(Kind.STACK, name).flatMap(this::stack);
+  /** Returns the stack with the given name, if it exists. */
+  public Optional<Stack> stackByName(String name) {
+    return idByName(Kind.STACK, name).flatMap(this::stack);
   }
 
-  /** The services that are not being removed. */
-  public Stream<Service> livingServices() {
+  /** Returns the services that are not being removed. */
+  public Stream<Service> activeServices() {
     return services().filter(service -> !service.isRemoving());
   }
 
-  /** The present specs of the services that are not being removed. */
-  public Stream<ServiceSpec> livingSpecs() {
-    return livingServices().flatMap(service -> spec(service.id()).stream());
+  /** Returns the current specs of the services that are not being removed. */
+  public Stream<ServiceSpec> activeSpecs() {
+    return activeServices().flatMap(service -> spec(service.id()).stream());
   }
 
-  /** The cluster's settings, or the usual ones before there is a cluster. */
+  /** Returns the cluster's settings, or the defaults if the cluster has not been initialized. */
   public Cluster.Spec settings() {
     return cluster().map(Cluster::spec).orElseGet(Cluster.Spec::defaults);
   }
 
   /**
-   * The services that name a service, by its name, as a dependency: in their present specs, or in
-   * earlier ones whose tasks may still wait to start.
+   * Returns the services that depend on the named service, either in their current spec or in an
+   * earlier spec whose tasks may still be waiting to start.
    */
   public Stream<Service> dependents(String name) {
     Stream<Id> services =
-        found(Kind.SERVICE_REVISION, indexes.dependents().of(name), ServiceRevision.class)
+        resolveAll(Kind.SERVICE_REVISION, indexes.dependents().get(name), ServiceRevision.class)
             .map(ServiceRevision::service)
             .distinct();
-    return found(Kind.SERVICE, services, Service.class);
+    return resolveAll(Kind.SERVICE, services, Service.class);
   }
 
-  /** Whether any service depends on the service of this name. */
+  /** Returns whether any service depends on the named service. */
   public boolean hasDependents(String name) {
-    return indexes.dependents().has(name);
+    return indexes.dependents().containsKey(name);
   }
 
-  /** Why nothing happens yet for an object; empty when nothing is explained. */
-  public Optional<String> waitingOn(Id object) {
-    return Optional.ofNullable(tables.waiting().getOrElse(object, null))
-        .map(Tables.Waiting::reason);
+  /**
+   * Returns an object's wait reason, which explains why it is not progressing, or empty if none is
+   * recorded.
+   */
+  public Optional<String> waitReason(Id object) {
+    return Optional.ofNullable(tables.waitReasons().getOrElse(object, null))
+        .map(StateTables.WaitReasonEntry::reason);
   }
 
-  /** The kept events, oldest first. */
+  /** Returns the retained events, oldest first. */
   public Stream<Event> events() {
     return tables.events().toJavaStream();
   }
 
-  /** The result of a transaction that is still remembered. */
-  public Optional<Outcome> outcomeOf(Id transaction) {
+  /** Returns the outcome of a transaction, or empty if it is not in the deduplication window. */
+  public Optional<TransactionOutcome> outcomeOf(Id transaction) {
     return tables.window().outcomeOf(transaction);
   }
 
-  private <T extends Resource> Optional<T> one(Kind kind, Id id, Class<T> type) {
-    @Nullable Resource found = tables.resources().find(kind, id);
-    return found == null ? Optional.empty() : Optional.of(type.cast(found));
+  private <T extends Resource> Optional<T> find(Kind kind, Id id, Class<T> type) {
+    @Nullable Resource resource = tables.resources().find(kind, id);
+    return resource == null ? Optional.empty() : Optional.of(type.cast(resource));
   }
 
-  private <T extends Resource> Stream<T> found(Kind kind, Stream<Id> ids, Class<T> type) {
+  private <T extends Resource> Stream<T> resolveAll(Kind kind, Stream<Id> ids, Class<T> type) {
     Map<Id, Resource> resources = tables.resources().of(kind);
-    return ids.mapMulti((id, each) -> {
+    return ids.mapMulti((id, consumer) -> {
       @Nullable Resource resource = resources.getOrElse(id, null);
       if (resource != null) {
-        each.accept(type.cast(resource));
+        consumer.accept(type.cast(resource));
       }
     });
   }
 
-  private <T extends Resource> Stream<T> all(Kind kind, Class<T> type) {
+  private <T extends Resource> Stream<T> findAll(Kind kind, Class<T> type) {
     return resources(kind).map(type::cast);
   }
 

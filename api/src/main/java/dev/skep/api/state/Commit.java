@@ -15,47 +15,51 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies one transaction to a state: all of its mutations, or none and the reason is remembered.
- * Methods that apply return why the transaction must be refused, or null.
+ * Applies one transaction to a state atomically. If the transaction is rejected, only its outcome
+ * is recorded. The methods that apply individual mutations return the reason to reject the
+ * transaction, or null on success.
  */
 final class Commit {
   private final ClusterState before;
-  private final Draft draft;
+  private final StateDraft draft;
 
   Commit(ClusterState before) {
     this.before = before;
-    draft = new Draft(before);
+    draft = new StateDraft(before);
   }
 
-  Applied apply(LogEntry entry) {
+  ApplyResult apply(LogEntry entry) {
     Transaction tx = entry.transaction();
-    Optional<Outcome> earlier = before.outcomeOf(tx.id());
-    if (earlier.isPresent()) {
-      return new Applied(before, earlier.get(), List.of());
+    Optional<TransactionOutcome> previousOutcome = before.outcomeOf(tx.id());
+    if (previousOutcome.isPresent()) {
+      return new ApplyResult(before, previousOutcome.get(), List.of());
     }
     if (tx.term() != Transaction.ANY_TERM && tx.term() != before.term() && !startsTerm(tx)) {
-      return refused(tx.id(), new Outcome.StaleTerm(tx.term(), before.term()));
+      return reject(tx.id(), new TransactionOutcome.StaleTerm(tx.term(), before.term()));
     }
     for (Precondition precondition : tx.preconditions()) {
       @Nullable String conflict = conflict(precondition);
       if (conflict != null) {
-        return refused(tx.id(), new Outcome.Conflicted(conflict));
+        return reject(tx.id(), new TransactionOutcome.Conflicted(conflict));
       }
     }
     draft.begin(entry.proposedAt());
     for (Mutation mutation : tx.mutations()) {
-      @Nullable String refusal = apply(mutation);
-      if (refusal != null) {
-        return refused(tx.id(), new Outcome.Refused(refusal));
+      @Nullable String rejection = apply(mutation);
+      if (rejection != null) {
+        return reject(tx.id(), new TransactionOutcome.Rejected(rejection));
       }
     }
-    Outcome outcome = new Outcome.Accepted(draft.revision());
-    return new Applied(draft.finish(tx.id(), outcome), outcome, draft.changes());
+    TransactionOutcome outcome = new TransactionOutcome.Accepted(draft.revision());
+    return new ApplyResult(draft.finish(tx.id(), outcome), outcome, draft.changes());
   }
 
-  /** A refusal is remembered, too, so that a repeated attempt gets the same answer. */
-  private Applied refused(Id transaction, Outcome outcome) {
-    return new Applied(new Draft(before).finish(transaction, outcome), outcome, List.of());
+  /**
+   * Records a rejected transaction in the deduplication window so that a retry gets the same
+   * outcome.
+   */
+  private ApplyResult reject(Id transaction, TransactionOutcome outcome) {
+    return new ApplyResult(new StateDraft(before).finish(transaction, outcome), outcome, List.of());
   }
 
   private static boolean startsTerm(Transaction tx) {
@@ -63,17 +67,18 @@ final class Commit {
         .anyMatch(m -> m instanceof Mutation.StartTerm start && start.term() == tx.term());
   }
 
-  private @Nullable String conflict(Precondition wanted) {
-    long actual = draft.find(wanted.kind(), wanted.id()).map(r -> r.meta().version()).orElse(0L);
-    if (actual == wanted.version()) {
+  private @Nullable String conflict(Precondition precondition) {
+    long actual =
+        draft.find(precondition.kind(), precondition.id()).map(r -> r.meta().version()).orElse(0L);
+    if (actual == precondition.version()) {
       return null;
     }
-    String object = wanted.kind().word() + " " + wanted.id();
+    String object = precondition.kind().displayName() + " " + precondition.id();
     return actual == 0
-        ? object + " does not exist any more"
-        : wanted.version() == 0
-            ? object + " exists already"
-            : object + " is at version " + actual + ", not " + wanted.version();
+        ? object + " no longer exists"
+        : precondition.version() == 0
+            ? object + " already exists"
+            : object + " is at version " + actual + ", expected " + precondition.version();
   }
 
   private @Nullable String apply(Mutation mutation) {
@@ -81,48 +86,48 @@ final class Commit {
       case Mutation.Put put -> put(put.resource());
       case Mutation.Delete delete -> delete(delete.kind(), delete.id());
       case Mutation.AssignTask assign -> assign(assign);
-      case Mutation.DesireTask desire -> desire(desire.task(), desire.desired());
+      case Mutation.SetDesiredState change -> setDesiredState(change);
       case Mutation.ReportTask report -> report(report);
       case Mutation.ReportNode report -> report(report);
       case Mutation.DescribeNode describe -> describe(describe);
       case Mutation.ReportUpdate report -> report(report);
       case Mutation.AllocateNetwork allocate -> new Allocations(draft).apply(allocate);
-      case Mutation.AllocateBalancers allocate -> new Allocations(draft).apply(allocate);
+      case Mutation.AllocateLoadBalancers allocate -> new Allocations(draft).apply(allocate);
       case Mutation.AllocateService allocate -> new Allocations(draft).apply(allocate);
       case Mutation.AllocateTask allocate -> new Allocations(draft).apply(allocate);
-      case Mutation.Explain explain -> {
-        draft.explain(explain.kind(), explain.object(), explain.reason());
+      case Mutation.SetWaitReason wait -> {
+        draft.setWaitReason(wait.kind(), wait.object(), wait.reason());
         yield null;
       }
-      case Mutation.Emit emit -> {
+      case Mutation.EmitEvent emit -> {
         draft.emit(emit.event());
         yield null;
       }
       case Mutation.StartTerm start -> draft.startTerm(start);
-      case Mutation.RaiseFeatureLevel raise -> draft.raise(raise.level());
+      case Mutation.RaiseFeatureLevel raise -> draft.raiseFeatureLevel(raise.level());
     };
   }
 
-  private @Nullable String put(Resource wanted) {
-    Optional<Resource> existing = draft.find(wanted.kind(), wanted.id());
-    @Nullable String refusal = PutRules.refusal(draft::find, wanted, existing);
-    if (refusal == null) {
-      refusal = new Uniqueness(draft).refusal(wanted);
+  private @Nullable String put(Resource resource) {
+    Optional<Resource> existing = draft.find(resource.kind(), resource.id());
+    @Nullable String rejection = PutRules.check(draft::find, resource, existing);
+    if (rejection == null) {
+      rejection = new UniquenessRules(draft).check(resource);
     }
-    if (refusal != null) {
-      return refusal;
+    if (rejection != null) {
+      return rejection;
     }
-    Resource written =
-        new Stamp(
+    Resource stamped =
+        new CommitStamp(
                 draft.revision(),
                 draft.time(),
                 draft::revisionOf,
-                service -> Completion.of(before, service, draft.time()))
-            .on(wanted, existing);
+                service -> ServiceConvergence.hasConverged(before, service, draft.time()))
+            .apply(resource, existing);
     if (existing.isPresent()) {
-      draft.replace(existing.get(), written);
+      draft.replace(existing.get(), stamped);
     } else {
-      draft.insert(written);
+      draft.insert(stamped);
     }
     return null;
   }
@@ -132,20 +137,23 @@ final class Commit {
     if (existing.isEmpty()) {
       return null;
     }
-    Resource gone = existing.get();
-    @Nullable String refusal = new Referrers(draft).refusal(gone);
-    if (refusal == null) {
-      if (gone instanceof Node node) {
-        forget(node);
-        new Allocations(draft).dismiss(node);
+    Resource resource = existing.get();
+    @Nullable String rejection = new DeleteRules(draft).checkDeletion(resource);
+    if (rejection == null) {
+      if (resource instanceof Node node) {
+        detachCompletions(node);
+        new Allocations(draft).releaseNode(node);
       }
-      draft.remove(gone);
+      draft.remove(resource);
     }
-    return refusal;
+    return rejection;
   }
 
-  /** What a job has completed stays when the node goes. */
-  private void forget(Node node) {
+  /**
+   * Detaches completed job tasks from a node that is being deleted, so that they still count as
+   * completions.
+   */
+  private void detachCompletions(Node node) {
     List<Task> completions =
         draft
             .tasksOnNode(node.id())
@@ -158,7 +166,7 @@ final class Commit {
   private @Nullable String assign(Mutation.AssignTask assign) {
     Optional<Task> found =
         draft.findTask(assign.task()).filter(task -> task.state() != TaskState.NEW);
-    if (found.isEmpty() || found.get().node() != null || !found.get().isWanted()) {
+    if (found.isEmpty() || found.get().node() != null || !found.get().shouldRun()) {
       return null;
     }
     Task task = found.get();
@@ -166,31 +174,38 @@ final class Commit {
     if (node.isEmpty()) {
       return "node " + assign.node() + " does not exist";
     }
-    @Nullable String refusal =
-        Capacity.refusal(node.get(), draft.use(assign.node()), draft.specOf(task.revision()));
-    if (refusal == null) {
+    @Nullable String rejection =
+        Capacity.check(
+            node.get(), draft.reservations(assign.node()), draft.specOf(task.revision()));
+    if (rejection == null) {
       Task.Status status = Task.Status.of(TaskState.ASSIGNED, assign.message());
       draft.replace(task, task.withNode(node.get().id()).withStatus(status.withAt(draft.time())));
-      draft.explain(Kind.TASK, task.id(), "");
+      draft.setWaitReason(Kind.TASK, task.id(), "");
     }
-    return refusal;
+    return rejection;
   }
 
-  private @Nullable String desire(Id id, TaskState desired) {
+  private @Nullable String setDesiredState(Mutation.SetDesiredState change) {
+    Id id = change.task();
+    TaskState desired = change.desired();
     Optional<Task> task = draft.findTask(id).filter(t -> desired.isAfter(t.desired()));
     task.ifPresent(t -> {
       Task changed = t.withDesired(desired);
-      if (t.isWanted() && !changed.isWanted()) {
+      if (change.eviction() != null) {
+        changed = changed.withEviction(change.eviction());
+      }
+      if (t.shouldRun() && !changed.shouldRun()) {
         changed = changed.withMeta(t.meta().withUpdatedAt(draft.time()));
       }
-      // A completion that is lost with its node was not wanted to run before either.
-      if (t.givenUpIn() == 0 && !changed.isWanted()) {
-        changed = changed.withGivenUpIn(draft.revision().value());
+      // Do not require that the task was meant to run before this change, because that is already
+      // false for a completed job task that is lost with its node.
+      if (t.abandonedInRevision() == 0 && !changed.shouldRun()) {
+        changed = changed.withAbandonedInRevision(draft.revision().value());
       }
       draft.replace(t, changed);
     });
-    if (task.isPresent() && desired.terminal() && desired != TaskState.COMPLETE) {
-      draft.explain(Kind.TASK, id, "");
+    if (task.isPresent() && desired.isTerminal() && desired != TaskState.COMPLETE) {
+      draft.setWaitReason(Kind.TASK, id, "");
     }
     return null;
   }
@@ -201,10 +216,11 @@ final class Commit {
             .findTask(report.task())
             .filter(t -> report.node() == null || report.node().equals(t.node()))
             .filter(t -> !t.state().isAfter(report.status().state()))
-            // A host that forgot the container says shutdown; the job is done all the same.
+            // A node that no longer has the container reports SHUTDOWN, but the job task still
+            // counts as completed.
             .filter(t -> !t.isCompletion());
     found.ifPresent(task -> {
-      Task.Status committed = report.status().following(task.status(), draft.time());
+      Task.Status committed = report.status().withTimestampsFrom(task.status(), draft.time());
       if (!committed.equals(task.status())) {
         draft.replace(task, task.withStatus(committed));
       }
@@ -215,10 +231,11 @@ final class Commit {
   private @Nullable String report(Mutation.ReportNode report) {
     draft
         .findNode(report.node())
-        .filter(node -> !node.status().saysTheSameAs(report.status()))
+        .filter(node -> !node.status().equalsIgnoringHistory(report.status()))
         .ifPresent(node ->
             draft.replace(
-                node, node.withStatus(report.status().following(node.status(), draft.time()))));
+                node,
+                node.withStatus(report.status().withHistoryFrom(node.status(), draft.time()))));
     return null;
   }
 
@@ -231,7 +248,7 @@ final class Commit {
   }
 
   private @Nullable String report(Mutation.ReportUpdate report) {
-    UpdateStatus update = report.update().begunBy(draft.time());
+    UpdateStatus update = report.update().clampStartTime(draft.time());
     draft
         .find(Kind.SERVICE, report.service())
         .map(Service.class::cast)

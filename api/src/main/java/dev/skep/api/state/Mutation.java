@@ -18,115 +18,138 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One change of the state. The type names and the meaning of each mutation are part of the log's
- * format: a shipped one never changes; a new one raises {@link ClusterState#FEATURE_LEVEL}.
+ * A single modification of the cluster state. The type name and semantics of each mutation are part
+ * of the Raft log format. A released mutation must never change, and adding one requires raising
+ * {@link ClusterState#FEATURE_LEVEL}.
  */
-@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "do")
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
 @JsonSubTypes({
   @Type(value = Mutation.Put.class, name = "put"),
   @Type(value = Mutation.Delete.class, name = "delete"),
   @Type(value = Mutation.AssignTask.class, name = "assign-task"),
-  @Type(value = Mutation.DesireTask.class, name = "desire-task"),
+  @Type(value = Mutation.SetDesiredState.class, name = "set-desired-state"),
   @Type(value = Mutation.ReportTask.class, name = "report-task"),
   @Type(value = Mutation.ReportNode.class, name = "report-node"),
   @Type(value = Mutation.DescribeNode.class, name = "describe-node"),
   @Type(value = Mutation.ReportUpdate.class, name = "report-update"),
   @Type(value = Mutation.AllocateNetwork.class, name = "allocate-network"),
-  @Type(value = Mutation.AllocateBalancers.class, name = "allocate-balancers"),
+  @Type(value = Mutation.AllocateLoadBalancers.class, name = "allocate-load-balancers"),
   @Type(value = Mutation.AllocateService.class, name = "allocate-service"),
   @Type(value = Mutation.AllocateTask.class, name = "allocate-task"),
-  @Type(value = Mutation.Explain.class, name = "explain"),
-  @Type(value = Mutation.Emit.class, name = "emit"),
+  @Type(value = Mutation.SetWaitReason.class, name = "set-wait-reason"),
+  @Type(value = Mutation.EmitEvent.class, name = "emit-event"),
   @Type(value = Mutation.StartTerm.class, name = "start-term"),
   @Type(value = Mutation.RaiseFeatureLevel.class, name = "raise-feature-level")
 })
 public sealed interface Mutation {
   /**
-   * Creates a resource or replaces its spec. Version and times are filled in. What only reports
-   * write is kept: the status of a node, and the update of a service whose revision stays. So is
-   * what was allocated. A task is made once and cannot be put again; it begins as a new one where
-   * its service needs addresses.
+   * Creates a resource or replaces its spec. The version and timestamps are assigned at commit.
+   * Existing allocations and node status are preserved. A service's update status is also preserved
+   * if its revision does not change. A task can be created but never replaced, and it starts in the
+   * NEW state if its service needs addresses.
    */
   record Put(Resource resource) implements Mutation {}
 
   /**
-   * Removes a resource; nothing happens if it is not there. Of a node the completions of jobs stay,
-   * without it: what was done is not done again.
+   * Deletes a resource, if it exists. When a node is deleted, its completed job tasks are retained
+   * without a node so that they do not run again.
    */
   record Delete(Kind kind, Id id) implements Mutation {}
 
   /**
-   * Places a pending task on a node. Refused when the node does not exist, has not enough left for
-   * the task's reservation, or has its host port taken. Nothing happens if the task is gone, no
-   * longer wanted, new, or has a node already.
+   * Assigns a pending task to a node. The transaction is rejected if the node does not exist, does
+   * not have enough resources for the task's reservation, or has a host port conflict. The mutation
+   * has no effect if the task was deleted, should no longer run, is still NEW, or is already
+   * assigned.
    */
   record AssignTask(Id task, Id node, String message) implements Mutation {}
 
-  /** Raises a task's desired state; nothing happens if that would lower it or the task is gone. */
-  record DesireTask(Id task, TaskState desired) implements Mutation {}
+  /**
+   * Advances a task's desired state. It has no effect if the state would move backward or the task
+   * was deleted.
+   *
+   * @param eviction the cause if this change evicts the task from its node, otherwise null
+   */
+  record SetDesiredState(Id task, TaskState desired, Task.@Nullable EvictionCause eviction)
+      implements Mutation {
+    /** Creates a desired state change that has no eviction cause. */
+    public SetDesiredState(Id task, TaskState desired) {
+      this(task, desired, null);
+    }
+  }
 
   /**
-   * What a node says of its task. Nothing happens if the task is gone, is not that node's, or the
-   * report would lower the state.
+   * Updates a task's status. It has no effect if the task was deleted, is assigned to a different
+   * node, or would move to an earlier state.
    *
-   * @param node who reports; null when the managers write the state themselves, for example for a
+   * @param node the reporting node, or null if a manager sets the status itself, for example for a
    *     task that was never assigned
    */
   record ReportTask(Id task, @Nullable Id node, Task.Status status) implements Mutation {}
 
-  /** What the managers see of a node; nothing happens if it is gone. */
+  /** Updates a node's status. It has no effect if the node was deleted. */
   record ReportNode(Id node, Node.Status status) implements Mutation {}
 
-  /** What a node tells about its host; nothing happens if it is gone. */
+  /** Updates a node's host description. It has no effect if the node was deleted. */
   record DescribeNode(Id node, Node.Description description) implements Mutation {}
 
   /**
-   * Says how far a service's update has come; nothing happens if the service is gone or has another
-   * revision by now.
+   * Sets a service's update status. It has no effect if the service was deleted or now has a
+   * different revision.
    */
   record ReportUpdate(Id service, UpdateStatus update) implements Mutation {}
 
   /**
-   * Gives a network its number and its addresses; nothing happens if it is gone or has them.
-   * Refused when another network has the number or one of the addresses.
+   * Allocates a VNI and subnets to a network. It has no effect if the network was deleted or is
+   * already allocated. The transaction is rejected if another network uses the VNI or an
+   * overlapping subnet.
    */
   record AllocateNetwork(Id network, int vni, List<Network.Subnet> subnets) implements Mutation {}
 
   /**
-   * Gives nodes their balancers' addresses on a network, and takes back those of others first.
-   * Nothing happens if the network is gone, to a node that is gone or has one, and to one whose
-   * tasks are on the network if it shall lose its own. Refused when an address has another owner.
+   * Releases and then allocates per-node load balancer addresses on a network. It has no effect if
+   * the network was deleted. An allocation is skipped if the node was deleted or already has one,
+   * and a release is skipped if the node still has tasks on the network. The transaction is
+   * rejected if an address is already in use.
    *
-   * @param freed nodes that need theirs no more
+   * @param freed the nodes that no longer need a load balancer
    */
-  record AllocateBalancers(Id network, List<Network.Balancer> added, List<Id> freed)
+  record AllocateLoadBalancers(Id network, List<Network.LoadBalancer> added, List<Id> freed)
       implements Mutation {}
 
   /**
-   * Replaces what was chosen for reaching a service. Nothing happens if it is gone or being
-   * removed, or has another revision by now. Refused when an address or a port has another owner.
+   * Replaces a service's allocated virtual IPs and ports. It has no effect if the service was
+   * deleted, is being removed, or now has a different revision. The transaction is rejected if an
+   * address or port is already in use.
    */
   record AllocateService(Id service, Id revision, ServiceEndpoint endpoint) implements Mutation {}
 
   /**
-   * Gives a new task its addresses, one on each of its networks, so that it can be scheduled.
-   * Nothing happens if the task is gone, no longer wanted, or not new. Refused when an address has
-   * another owner.
+   * Allocates one address per network to a NEW task so that it can be scheduled. It has no effect
+   * if the task was deleted, should no longer run, or is not NEW. The transaction is rejected if an
+   * address is already in use.
    */
   record AllocateTask(Id task, List<Ipv4> addresses) implements Mutation {}
 
   /**
-   * Explains why nothing happens yet for an object; an empty reason removes the explanation. It
-   * also goes when the object does, and for a task when it gets its addresses or its node.
+   * Sets an object's wait reason, which explains why it is not progressing. An empty string clears
+   * the reason. It is also cleared when the object is deleted, or when a task is allocated
+   * addresses or assigned to a node.
    */
-  record Explain(Kind kind, Id object, String reason) implements Mutation {}
+  record SetWaitReason(Kind kind, Id object, String reason) implements Mutation {}
 
-  /** Adds an event to the bounded history. */
-  record Emit(Event event) implements Mutation {}
+  /** Appends an event to the size-limited event history. */
+  record EmitEvent(Event event) implements Mutation {}
 
-  /** A leader's first write: transactions bound to an earlier term are refused from here on. */
+  /**
+   * Starts a term. This is a new leader's first write, after which transactions bound to an earlier
+   * term are rejected.
+   */
   record StartTerm(long term, Id leader) implements Mutation {}
 
-  /** Every manager understands this level now; leaders may emit what it added. */
+  /**
+   * Raises the cluster's feature level once all managers support it. Leaders may then use the
+   * features that the level adds.
+   */
   record RaiseFeatureLevel(int level) implements Mutation {}
 }

@@ -14,58 +14,64 @@ import dev.skep.api.value.Kind;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** What a resource must refer to and may change when it is put; versions cannot enforce this. */
+/**
+ * Referential integrity and immutability checks for resources that are created or updated. Version
+ * preconditions alone cannot enforce these rules.
+ */
 final class PutRules {
   private PutRules() {}
 
-  /** Looks a resource up in the state that is being made. */
+  /** Looks up a resource in the state that is being built. */
   interface Lookup {
     Optional<Resource> find(Kind kind, Id id);
   }
 
-  static @Nullable String refusal(Lookup state, Resource wanted, Optional<Resource> existing) {
-    return switch (wanted) {
-      case Task task -> taskRefusal(state, task, existing.isPresent());
-      case Service service -> serviceRefusal(state, service);
-      case Cluster cluster -> contentRefusal(state, cluster);
+  static @Nullable String check(Lookup state, Resource resource, Optional<Resource> existing) {
+    return switch (resource) {
+      case Task task -> checkTask(state, task, existing.isPresent());
+      case Service service -> checkService(state, service);
+      case Cluster cluster -> checkContents(state, cluster);
       case ServiceRevision revision when existing.isPresent() ->
-          "service revision " + revision.id() + " exists and cannot change";
-      case ServiceRevision revision -> fileRefusal(state, revision.spec());
-      case Payload payload -> contentRefusal(state, payload);
+          "service revision " + revision.id() + " already exists and is immutable";
+      case ServiceRevision revision -> checkFileReferences(state, revision.spec());
+      case Payload payload -> checkContents(state, payload);
       default -> null;
     };
   }
 
-  private static @Nullable String taskRefusal(Lookup state, Task task, boolean exists) {
+  private static @Nullable String checkTask(Lookup state, Task task, boolean exists) {
     if (exists) {
-      return "task " + task.id() + " exists; tasks are made once";
+      return "task " + task.id() + " already exists; a task can be created only once";
     }
     Optional<Service> service = state.find(Kind.SERVICE, task.service()).map(Service.class::cast);
     if (service.isEmpty() || service.get().isRemoving()) {
-      return "service " + task.service() + " of task " + task.id() + " does not exist any more";
+      return "service " + task.service() + " of task " + task.id() + " no longer exists";
     }
     return state.find(Kind.SERVICE_REVISION, task.revision()).isEmpty()
         ? "service revision " + task.revision() + " does not exist"
         : null;
   }
 
-  /** Resolved references must lead somewhere; unresolved ones are admission's concern. */
-  private static @Nullable String fileRefusal(Lookup state, ServiceSpec spec) {
+  /**
+   * Checks that resolved secret and config references point to existing versions. Unresolved
+   * references are handled by admission.
+   */
+  private static @Nullable String checkFileReferences(Lookup state, ServiceSpec spec) {
     ContainerSpec container = spec.task().container();
     for (FileReference reference : container.secrets()) {
-      if (dangles(state, Kind.SECRET, reference)) {
+      if (isDangling(state, Kind.SECRET, reference)) {
         return "secret not found: " + reference.name();
       }
     }
     for (FileReference reference : container.configs()) {
-      if (dangles(state, Kind.CONFIG, reference)) {
+      if (isDangling(state, Kind.CONFIG, reference)) {
         return "config not found: " + reference.name();
       }
     }
     return null;
   }
 
-  private static boolean dangles(Lookup state, Kind kind, FileReference reference) {
+  private static boolean isDangling(Lookup state, Kind kind, FileReference reference) {
     if (reference.object() == null) {
       return false;
     }
@@ -75,16 +81,16 @@ final class PutRules {
         .isEmpty();
   }
 
-  private static @Nullable String serviceRefusal(Lookup state, Service service) {
+  private static @Nullable String checkService(Lookup state, Service service) {
     return state.find(Kind.SERVICE_REVISION, service.revision()).isEmpty()
         ? "service " + service.meta().name() + " refers to a revision that does not exist"
-        : contentRefusal(state, service);
+        : checkContents(state, service);
   }
 
-  private static @Nullable String contentRefusal(Lookup state, Resource holder) {
+  private static @Nullable String checkContents(Lookup state, Resource holder) {
     return holder.contents().stream().allMatch(v -> state.find(Kind.BLOB, v.blob()).isPresent())
         ? null
-        : "%s %s refers to a content that was not staged, or was collected"
-            .formatted(holder.kind().word(), holder.meta().name());
+        : ("%s %s refers to content that was never staged or has been garbage-collected")
+            .formatted(holder.kind().displayName(), holder.meta().name());
   }
 }

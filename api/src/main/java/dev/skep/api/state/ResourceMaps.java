@@ -11,9 +11,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The resources of a state, one persistent map for each kind.
+ * The resources of a state, stored as one persistent map per kind.
  *
- * @param byKind by {@link Kind#ordinal()}
+ * @param byKind the maps, indexed by {@link Kind#ordinal()}
  */
 record ResourceMaps(List<Map<Id, Resource>> byKind) {
   static final ResourceMaps EMPTY =

@@ -1,15 +1,15 @@
 package dev.skep.api.state;
 
 /**
- * A point in the history of the cluster: the number of transactions accepted so far.
+ * A position in the cluster's history, equal to the number of transactions accepted so far.
  *
- * @param value zero for the empty cluster
+ * @param value the revision number, which is 0 for the empty cluster
  */
 public record Revision(long value) implements Comparable<Revision> {
-  /** Before the first commit. */
+  /** The revision before the first commit. */
   public static final Revision ZERO = new Revision(0);
 
-  /** The revision after this one. */
+  /** Returns the next revision. */
   public Revision next() {
     return new Revision(value + 1);
   }

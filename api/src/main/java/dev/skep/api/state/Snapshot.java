@@ -14,96 +14,96 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state taken apart for writing: a small head and a stream of resources. The order is canonical,
- * so equal states have equal snapshots.
+ * Converts a state to and from its snapshot form: a small header followed by a stream of resources.
+ * The order is canonical, so equal states have identical snapshots.
  */
 public final class Snapshot {
   private Snapshot() {}
 
   /**
-   * A state apart from its resources.
+   * The snapshot header, which holds everything in a state except its resources.
    *
-   * @param revision see {@link ClusterState#revision()}
-   * @param term see {@link ClusterState#term()}
-   * @param leader see {@link ClusterState#leader()}; null before the first
-   * @param featureLevel the level of features that all managers support
-   * @param time see {@link ClusterState#time()}
-   * @param waiting explanations, by object
-   * @param events oldest first
-   * @param window remembered transactions, oldest first
+   * @param revision the state's revision; see {@link ClusterState#revision()}
+   * @param term the latest term; see {@link ClusterState#term()}
+   * @param leader the latest leader's node ID, or null if there has been no leader
+   * @param featureLevel the feature level that all managers support
+   * @param time the commit time; see {@link ClusterState#time()}
+   * @param waitReasons the wait reasons, sorted by object ID
+   * @param events the retained events, oldest first
+   * @param window the transaction outcomes in the deduplication window, oldest first
    */
-  public record Head(
+  public record Header(
       Revision revision,
       long term,
       @Nullable Id leader,
       int featureLevel,
       Instant time,
-      List<Waiting> waiting,
+      List<WaitReasonEntry> waitReasons,
       List<Event> events,
-      List<Remembered> window) {}
+      List<RecordedOutcome> window) {}
 
-  /** An explanation of why nothing happens yet for an object. */
-  public record Waiting(Kind kind, Id object, String reason) {}
+  /** The reason why an object is not progressing. */
+  public record WaitReasonEntry(Kind kind, Id object, String reason) {}
 
-  /** A transaction and what became of it. */
-  public record Remembered(Id transaction, Outcome outcome) {}
+  /** A transaction ID and its recorded outcome. */
+  public record RecordedOutcome(Id transaction, TransactionOutcome outcome) {}
 
-  /** The head of a state. */
-  public static Head head(ClusterState state) {
-    Tables tables = state.tables();
-    List<Waiting> waiting =
+  /** Returns the snapshot header for a state. */
+  public static Header header(ClusterState state) {
+    StateTables tables = state.tables();
+    List<WaitReasonEntry> waitReasons =
         tables
-            .waiting()
+            .waitReasons()
             .toJavaStream()
-            .map(entry -> new Waiting(entry._2.kind(), entry._1, entry._2.reason()))
-            .sorted(Comparator.comparing(Waiting::object))
+            .map(entry -> new WaitReasonEntry(entry._2.kind(), entry._1, entry._2.reason()))
+            .sorted(Comparator.comparing(WaitReasonEntry::object))
             .toList();
-    List<Remembered> window =
+    List<RecordedOutcome> window =
         tables
             .window()
             .order()
             .toJavaStream()
-            .map(id -> new Remembered(id, state.outcomeOf(id).orElseThrow()))
+            .map(id -> new RecordedOutcome(id, state.outcomeOf(id).orElseThrow()))
             .toList();
-    return new Head(
+    return new Header(
         tables.revision(),
         tables.term(),
         tables.leader(),
         tables.featureLevel(),
         tables.time(),
-        waiting,
+        waitReasons,
         tables.events().toJavaList(),
         window);
   }
 
-  /** The resources of a state by kind and id. */
+  /** Returns the resources of a state, sorted by kind and ID. */
   public static Stream<Resource> resources(ClusterState state) {
     return Arrays.stream(Kind.values())
         .flatMap(kind -> state.resources(kind).sorted(Comparator.comparing(Resource::id)));
   }
 
-  /** Puts a state together again. */
-  public static ClusterState restore(Head head, Iterable<Resource> resources) {
-    Tables tables =
-        new Tables(
-            head.revision(),
-            head.term(),
-            head.leader(),
-            head.featureLevel(),
-            head.time(),
-            Tables.EMPTY.resources(),
+  /** Rebuilds a state from a snapshot header and its resources. */
+  public static ClusterState restore(Header header, Iterable<Resource> resources) {
+    StateTables tables =
+        new StateTables(
+            header.revision(),
+            header.term(),
+            header.leader(),
+            header.featureLevel(),
+            header.time(),
+            StateTables.EMPTY.resources(),
             HashMap.ofAll(
-                head.waiting().stream(),
+                header.waitReasons().stream(),
                 w -> w.object(),
-                w -> new Tables.Waiting(w.kind(), w.reason())),
-            Queue.ofAll(head.events()),
-            new Window(
+                w -> new StateTables.WaitReasonEntry(w.kind(), w.reason())),
+            Queue.ofAll(header.events()),
+            new DeduplicationWindow(
                 HashMap.ofAll(
-                    head.window().stream()
+                    header.window().stream()
                         .collect(
                             java.util.stream.Collectors.toMap(
-                                Remembered::transaction, Remembered::outcome))),
-                Queue.ofAll(head.window().stream().map(Remembered::transaction))));
-    return Draft.restore(tables, resources);
+                                RecordedOutcome::transaction, RecordedOutcome::outcome))),
+                Queue.ofAll(header.window().stream().map(RecordedOutcome::transaction))));
+    return StateDraft.restore(tables, resources);
   }
 }

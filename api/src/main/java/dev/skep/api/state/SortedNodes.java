@@ -3,42 +3,47 @@ package dev.skep.api.state;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
-import dev.skep.api.state.index.Iteration;
+import dev.skep.api.state.index.PersistentIterators;
 import io.vavr.collection.Map;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes of a state by ascending id. Sorted when somebody asks for the first time, and shared by
- * all states with the same nodes: tasks change all the time, nodes rarely, and every placement goes
- * through them in this order.
+ * The nodes of a state, sorted by ID. The list is sorted lazily and shared by all states that have
+ * the same nodes. Every scheduling decision iterates over the nodes in this order, and nodes change
+ * far less often than tasks.
  */
 final class SortedNodes {
   private final Map<Id, Resource> nodes;
 
-  /** Immutable and always the same, so that threads may race to fill it in. */
+  /**
+   * The cached sorted list. Racy initialization is safe because the result is immutable and always
+   * the same.
+   */
   private @Nullable List<Node> sorted;
 
   SortedNodes(Map<Id, Resource> nodes) {
     this.nodes = nodes;
   }
 
-  /** The nodes of another state; the same object if none has changed. */
-  SortedNodes of(Map<Id, Resource> others) {
-    return others == nodes ? this : new SortedNodes(others);
+  /**
+   * Returns the sorted view for another state's nodes, reusing this instance if they are unchanged.
+   */
+  SortedNodes of(Map<Id, Resource> newNodes) {
+    return newNodes == nodes ? this : new SortedNodes(newNodes);
   }
 
   List<Node> list() {
-    @Nullable List<Node> known = sorted;
-    if (known == null) {
-      known =
-          Iteration.stream(nodes.valuesIterator())
+    @Nullable List<Node> result = sorted;
+    if (result == null) {
+      result =
+          PersistentIterators.stream(nodes.valuesIterator())
               .map(Node.class::cast)
               .sorted(Comparator.comparing(Node::id))
               .toList();
-      sorted = known;
+      sorted = result;
     }
-    return known;
+    return result;
   }
 }

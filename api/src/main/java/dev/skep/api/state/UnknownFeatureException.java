@@ -1,15 +1,15 @@
 package dev.skep.api.state;
 
 /**
- * The log or a snapshot holds something that this build does not understand. A member that meets it
- * must stop: going on would let its state differ from that of the others.
+ * Thrown when the Raft log or a snapshot contains data that this build does not support. The member
+ * must stop, because continuing would make its state diverge from that of the other members.
  */
 public final class UnknownFeatureException extends RuntimeException {
-  public UnknownFeatureException(String what) {
-    super(what + "; upgrade skepd on this host to the version of the other managers");
+  public UnknownFeatureException(String message) {
+    super(message + "; upgrade skepd on this host to the version of the other managers");
   }
 
-  public UnknownFeatureException(String what, Throwable cause) {
-    super(what + "; upgrade skepd on this host to the version of the other managers", cause);
+  public UnknownFeatureException(String message, Throwable cause) {
+    super(message + "; upgrade skepd on this host to the version of the other managers", cause);
   }
 }

@@ -1,11 +1,12 @@
 /**
- * The cluster's state and the one way it changes: a {@link dev.skep.api.state.Transaction} of
- * {@link dev.skep.api.state.Mutation}s is applied to a {@link dev.skep.api.state.ClusterState} and
- * makes the next one, or is refused and changes nothing.
+ * The cluster state and its transitions. The state changes only by applying a {@link
+ * dev.skep.api.state.Transaction} of {@link dev.skep.api.state.Mutation}s to a {@link
+ * dev.skep.api.state.ClusterState}. The transaction either produces the next state or is rejected
+ * and has no effect.
  *
- * <p>What always holds: applying is deterministic. Time, identifiers and random choices are part of
- * what is applied, so every manager that applies the same entries in the same order has the same
- * state, down to its digest. A state never changes once it is made; keeping one costs nothing.
+ * <p>Applying a transaction is deterministic. Timestamps, IDs, and random values are part of the
+ * input, so all managers that apply the same entries in the same order reach the same state and the
+ * same digest. States are immutable, so holding a reference to one requires no copying.
  */
 @NullMarked
 package dev.skep.api.state;

@@ -3,13 +3,13 @@ package dev.skep.api.store;
 import dev.skep.api.Id;
 import dev.skep.api.codec.StoreCodec;
 import dev.skep.api.model.Task;
-import dev.skep.api.state.Applied;
+import dev.skep.api.state.ApplyResult;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
-import dev.skep.api.state.Outcome;
 import dev.skep.api.state.Revision;
 import dev.skep.api.state.Transaction;
+import dev.skep.api.state.TransactionOutcome;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -19,40 +19,50 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * A store of one member that remembers nothing beyond its life: for simulation and tests. It leads
- * from the start. With a direct executor everything happens on the calling thread.
+ * A single-member, non-persistent store for simulations and tests. It is the leader from the start.
+ * With a direct executor, all work happens on the calling thread.
  */
 public final class InMemoryStore implements Store {
-  /** So many mutations of 8 KiB, more than a bounded one has, stay below the size limit. */
-  private static final int FEW = 100;
+  /**
+   * Maximum number of items for which the transaction size check can be skipped. Fixed-size
+   * mutations need less than 8 KiB each, so this many of them cannot exceed the size limit.
+   */
+  private static final int MAX_UNCHECKED_ITEMS = 100;
 
-  /** Characters of an explanation that fit into that, whatever their encoding. */
-  private static final int SHORT = 2_000;
+  /**
+   * Maximum wait reason length for which the transaction size check can be skipped. A string of
+   * this length fits in 8 KiB in any encoding.
+   */
+  private static final int MAX_UNCHECKED_REASON_LENGTH = 2_000;
 
-  /** Commits that a watcher may be late by where history shall cost little. */
-  private static final int LIGHT_HISTORY = 100;
+  /** Number of commits that a lightweight store retains for watchers. */
+  private static final int LIGHTWEIGHT_HISTORY_SIZE = 100;
 
   private final InstantSource clock;
   private final boolean checksSize;
-  private final Watches watches;
+  private final WatchHub watches;
   private final Leadership leadership;
   private volatile ClusterState state;
   private volatile boolean closed;
 
   /**
-   * @param self the only member's node id
-   * @param clock stamps commits
-   * @param executor calls watchers
+   * Creates an empty store.
+   *
+   * @param self the node ID of the only member
+   * @param clock the source of commit times
+   * @param executor the executor that calls watchers
    */
   public InMemoryStore(Id self, InstantSource clock, Executor executor) {
     this(self, ClusterState.EMPTY, clock, executor);
   }
 
   /**
-   * @param start what there is already
+   * Creates a store with existing state.
+   *
+   * @param start the initial state
    */
   public InMemoryStore(Id self, ClusterState start, InstantSource clock, Executor executor) {
-    this(self, start, clock, executor, Watches.HISTORY, true);
+    this(self, start, clock, executor, WatchHub.MAX_HISTORY, true);
   }
 
   private InMemoryStore(
@@ -65,20 +75,22 @@ public final class InMemoryStore implements Store {
     this.clock = clock;
     this.checksSize = checksSize;
     this.state = start;
-    this.watches = new Watches(start.revision(), executor, history);
+    this.watches = new WatchHub(start.revision(), executor, history);
     Leadership.View view = new Leadership.View(1, Optional.of(self), true);
-    this.leadership = new Fixed(view);
+    this.leadership = new FixedLeadership(view);
     Transaction first =
         Transaction.of(Id.derive(self, "term", 1), List.of(new Mutation.StartTerm(1, self)));
     commitNow(first.withTerm(1));
   }
 
   /**
-   * A store for thousands of short lives of small clusters: it keeps little history and does not
-   * measure transactions, which would be the dearest part of a commit.
+   * Creates a lightweight store for running thousands of short simulations of small clusters. It
+   * retains little history and skips the transaction size check, which would be the most expensive
+   * part of a commit.
    */
-  public static InMemoryStore light(Id self, InstantSource clock, Executor executor) {
-    return new InMemoryStore(self, ClusterState.EMPTY, clock, executor, LIGHT_HISTORY, false);
+  public static InMemoryStore lightweight(Id self, InstantSource clock, Executor executor) {
+    return new InMemoryStore(
+        self, ClusterState.EMPTY, clock, executor, LIGHTWEIGHT_HISTORY_SIZE, false);
   }
 
   @Override
@@ -92,7 +104,7 @@ public final class InMemoryStore implements Store {
   }
 
   @Override
-  public CompletionStage<Committed> commit(Transaction transaction) {
+  public CompletionStage<CommitResult> commit(Transaction transaction) {
     if (closed) {
       return CompletableFuture.failedStage(new StoreException.NoQuorum());
     }
@@ -103,32 +115,34 @@ public final class InMemoryStore implements Store {
     }
   }
 
-  private synchronized Committed commitNow(Transaction transaction) {
+  private synchronized CommitResult commitNow(Transaction transaction) {
     LogEntry entry = new LogEntry(transaction, clock.instant());
-    if (checksSize && !isSurelySmall(transaction)) {
+    if (checksSize && !isClearlyBelowLimit(transaction)) {
       TransactionSize.check(StoreCodec.encode(entry));
     }
-    boolean repeated = state.outcomeOf(transaction.id()).isPresent();
-    Applied applied = state.apply(entry);
+    boolean duplicate = state.outcomeOf(transaction.id()).isPresent();
+    ApplyResult applied = state.apply(entry);
     state = applied.state();
-    if (!(applied.outcome() instanceof Outcome.Accepted accepted)) {
+    if (!(applied.outcome() instanceof TransactionOutcome.Accepted accepted)) {
       throw StoreException.of(applied.outcome());
     }
-    Committed committed =
-        new Committed(
+    CommitResult committed =
+        new CommitResult(
             accepted.revision(), transaction.id(), state.time(), applied.changes(), state);
-    if (!repeated) {
+    if (!duplicate) {
       watches.publish(committed);
     }
     return committed;
   }
 
   /**
-   * Encoding is the dearest part of a commit here, so it is left out where the bound is far away: a
-   * few mutations whose texts are bounded, as nearly all of a controller's are.
+   * Returns whether the transaction is certain to be below the size limit, so that the expensive
+   * encoding step can be skipped. This is true for a small number of mutations of bounded size,
+   * which covers nearly all controller transactions.
    */
-  private static boolean isSurelySmall(Transaction transaction) {
-    return transaction.mutations().size() + transaction.preconditions().size() <= FEW
+  private static boolean isClearlyBelowLimit(Transaction transaction) {
+    return transaction.mutations().size() + transaction.preconditions().size()
+            <= MAX_UNCHECKED_ITEMS
         && transaction.mutations().stream().allMatch(InMemoryStore::isBounded);
   }
 
@@ -136,26 +150,27 @@ public final class InMemoryStore implements Store {
     return switch (mutation) {
       case Mutation.Put(Task ignored) -> true;
       case Mutation.Put _, Mutation.DescribeNode _ -> false;
-      case Mutation.Explain explain -> explain.reason().length() < SHORT;
+      case Mutation.SetWaitReason explain ->
+          explain.reason().length() < MAX_UNCHECKED_REASON_LENGTH;
       case Mutation.Delete _,
           Mutation.AssignTask _,
-          Mutation.DesireTask _,
+          Mutation.SetDesiredState _,
           Mutation.ReportTask _,
           Mutation.ReportNode _ ->
           true;
       case Mutation.ReportUpdate _,
           Mutation.AllocateNetwork _,
-          Mutation.AllocateBalancers _,
+          Mutation.AllocateLoadBalancers _,
           Mutation.AllocateService _ ->
           false;
-      case Mutation.AllocateTask allocate -> allocate.addresses().size() <= FEW;
-      case Mutation.Emit _, Mutation.StartTerm _, Mutation.RaiseFeatureLevel _ -> true;
+      case Mutation.AllocateTask allocate -> allocate.addresses().size() <= MAX_UNCHECKED_ITEMS;
+      case Mutation.EmitEvent _, Mutation.StartTerm _, Mutation.RaiseFeatureLevel _ -> true;
     };
   }
 
   @Override
-  public Subscription watch(Revision after, Consumer<Committed> each) {
-    return watches.watch(after, each);
+  public Subscription watch(Revision after, Consumer<CommitResult> consumer) {
+    return watches.watch(after, consumer);
   }
 
   @Override
@@ -169,7 +184,7 @@ public final class InMemoryStore implements Store {
     watches.close();
   }
 
-  private record Fixed(View view) implements Leadership {
+  private record FixedLeadership(View view) implements Leadership {
     @Override
     public AutoCloseable listen(Consumer<View> listener) {
       listener.accept(view);

@@ -4,26 +4,27 @@ import dev.skep.api.Id;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Who leads the managers, as this member sees it. */
+/** Reports which manager is the Raft leader, as seen by the local member. */
 public interface Leadership {
-  /** The present view. */
+  /** Returns the current leadership state as seen by the local member. */
   View view();
 
   /**
-   * Calls the listener with the present view and then on every change, in order, one at a time; a
-   * term is reported once per view of it.
+   * Registers a leadership listener. It is called with the current state and then with every
+   * change, sequentially and in order. Duplicate notifications within a term are suppressed. Close
+   * the returned handle to unregister the listener.
    */
   AutoCloseable listen(Consumer<View> listener);
 
   /**
-   * A view of the leadership.
+   * The leadership state at one point in time.
    *
-   * @param term the leader's term; transactions of controllers are bound to it
-   * @param leader node id of the leader; empty while there is none
-   * @param isSelf whether this member leads and has applied its first write of the term
+   * @param term the leader's term, to which controller transactions are bound
+   * @param leader the leader's node ID, or empty if there is no leader
+   * @param isSelf whether this member is the leader and has applied its first write of the term
    */
   record View(long term, Optional<Id> leader, boolean isSelf) {
-    /** Before anything is known. */
+    /** Returns the initial view, in which no leader is known. */
     public static View none() {
       return new View(0, Optional.empty(), false);
     }

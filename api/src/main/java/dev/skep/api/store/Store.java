@@ -6,58 +6,62 @@ import dev.skep.api.state.Transaction;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/** Where the cluster's state lives. Safe for use by any thread; no method blocks. */
+/** Stores the cluster state. Implementations are thread-safe, and no method blocks. */
 public interface Store extends AutoCloseable {
   /**
-   * A transaction's encoded form may have at most this size; larger payloads are staged as blobs.
-   * It holds a stack of 10,000 services, which is applied as a whole or not at all. Nothing but a
-   * user's request comes near it.
+   * Maximum encoded size of a transaction, in bytes. Large payloads are staged separately as blobs.
+   * The limit allows a stack of 10,000 services to be applied atomically, and only user requests
+   * come close to it.
    */
   int MAX_TRANSACTION_BYTES = 48 * 1024 * 1024;
 
-  /** The newest state that is applied here. It may be behind the leader's. */
+  /** Returns the latest state applied on this member, which may lag behind the leader. */
   ClusterState state();
 
   /**
-   * A state that contains every commit acknowledged before this call, anywhere.
+   * Performs a linearizable read. The returned state includes every commit that any member
+   * acknowledged before this call.
    *
-   * @return fails with {@link StoreException.NoQuorum} or {@link StoreException.NotLeader} when
-   *     that cannot be established in time
+   * @return a stage that fails with {@link StoreException.NoQuorum} or {@link
+   *     StoreException.NotLeader} if the read cannot be confirmed in time
    */
   CompletionStage<ClusterState> latest();
 
   /**
-   * The same for a transaction that will be bound to the present term. A leader has every commit
-   * while its term lasts, and need not ask the others whether it does: the transaction shows it.
+   * Like {@link #latest}, but for use with a transaction that will be bound to the current term.
+   * The leader can skip the quorum check because its state is up to date during its term, and the
+   * transaction fails if the term has ended.
    */
-  default CompletionStage<ClusterState> latestOfTerm() {
+  default CompletionStage<ClusterState> latestInTerm() {
     return latest();
   }
 
   /**
-   * Applies a transaction, all of it or nothing. May be called on any member: a follower hands it
-   * to the leader. When the stage completes, {@link #state()} here contains the commit.
+   * Applies a transaction atomically. This method can be called on any member, and a follower
+   * forwards the transaction to the leader. When the stage completes, the local {@link #state()}
+   * includes the commit.
    *
-   * @return fails with a {@link StoreException}; after {@link StoreException.OutcomeUnknown} the
-   *     same transaction, with the same id, may safely be committed again
+   * @return a stage that may fail with a {@link StoreException}; after {@link
+   *     StoreException.OutcomeUnknown}, it is safe to retry the transaction with the same ID
    */
-  CompletionStage<Committed> commit(Transaction transaction);
+  CompletionStage<CommitResult> commit(Transaction transaction);
 
   /**
-   * Delivers every commit after a revision, in order, one at a time, starting with those that have
-   * happened already.
+   * Delivers every commit after the given revision, sequentially and in order, starting with past
+   * commits.
    *
    * @param after the last revision that the caller has seen
-   * @param each must return soon; a consumer that falls too far behind is cut off
-   * @return ends with {@link StoreException.Compacted} when the history does not reach back far
-   *     enough: begin again from a state
+   * @param consumer the consumer, which must return quickly; the watch is terminated if it falls
+   *     too far behind
+   * @return a subscription that ends with {@link StoreException.Compacted} if the required commits
+   *     are no longer retained, in which case the caller must restart from the current state
    */
-  Subscription watch(Revision after, Consumer<Committed> each);
+  Subscription watch(Revision after, Consumer<CommitResult> consumer);
 
-  /** Tells who leads the managers. */
+  /** Returns this member's view of the leadership. */
   Leadership leadership();
 
-  /** Stops; pending commits fail. */
+  /** Stops the store. Pending commits fail. */
   @Override
   void close();
 }

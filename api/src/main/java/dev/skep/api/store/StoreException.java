@@ -1,59 +1,69 @@
 package dev.skep.api.store;
 
-import dev.skep.api.state.Outcome;
 import dev.skep.api.state.Revision;
+import dev.skep.api.state.TransactionOutcome;
 
-/** Why the store did not do what it was asked to. Messages are fit for users. */
+/** Indicates that a store operation failed. The messages are suitable for users. */
 public abstract sealed class StoreException extends RuntimeException {
   private StoreException(String message) {
-    // Expected outcomes, not faults: a stack trace would cost time and tell nothing.
+    // These are expected outcomes rather than bugs, so skip the cost of a stack trace.
     super(message, null, false, false);
   }
 
-  /** The exception for an outcome that is no acceptance. */
-  public static StoreException of(Outcome outcome) {
+  /** Returns the exception that corresponds to an unsuccessful outcome. */
+  public static StoreException of(TransactionOutcome outcome) {
     return switch (outcome) {
-      case Outcome.Conflicted conflicted -> new Conflict(conflicted.reason());
-      case Outcome.Refused refused -> new Rejected(refused.reason());
-      case Outcome.StaleTerm stale ->
-          new TermOver(
-              "the leader's term " + stale.bound() + " is over, now is " + stale.current());
-      case Outcome.Accepted accepted ->
-          throw new IllegalArgumentException("accepted as revision " + accepted.revision());
+      case TransactionOutcome.Conflicted conflicted -> new Conflict(conflicted.reason());
+      case TransactionOutcome.Rejected rejected -> new Rejected(rejected.reason());
+      case TransactionOutcome.StaleTerm stale ->
+          new StaleTerm(
+              "leader term "
+                  + stale.expected()
+                  + " has ended; the current term is "
+                  + stale.current());
+      case TransactionOutcome.Accepted accepted ->
+          throw new IllegalArgumentException(
+              "the transaction was accepted at revision " + accepted.revision());
     };
   }
 
-  /** A precondition did not hold; look again and decide anew. */
+  /**
+   * Thrown when a transaction's precondition fails. The caller should reread the state and rebuild
+   * the transaction.
+   */
   public static final class Conflict extends StoreException {
     public Conflict(String reason) {
       super(reason);
     }
   }
 
-  /** The transaction would break a rule of the state; trying again does not help. */
+  /** Thrown when a transaction would violate a state invariant. The caller should not retry it. */
   public static final class Rejected extends StoreException {
     public Rejected(String reason) {
       super(reason);
     }
   }
 
-  /** This member does not lead, and the leader could not be used. */
+  /** Thrown when this member is not the leader and cannot forward the request to the leader. */
   public static sealed class NotLeader extends StoreException {
     public NotLeader(String reason) {
       super(reason);
     }
   }
 
-  /** The transaction was bound to a term that is over: it was not applied, and never will be. */
-  public static final class TermOver extends NotLeader {
-    public TermOver(String reason) {
+  /**
+   * Thrown when a transaction is bound to a leader term that has ended. The transaction is
+   * guaranteed not to be applied.
+   */
+  public static final class StaleTerm extends NotLeader {
+    public StaleTerm(String reason) {
       super(reason);
     }
   }
 
-  /** Too few managers can be reached or are able to write; nothing was changed. */
+  /** Thrown when too few managers are reachable or able to write. The state is unchanged. */
   public static final class NoQuorum extends StoreException {
-    /** Swarm's words for a missing quorum. */
+    /** Swarm's error message for a lost quorum. */
     public static final String MESSAGE =
         "The swarm does not have a leader. It's possible that too few managers are online. Make"
             + " sure more than half of the managers are online.";
@@ -62,29 +72,35 @@ public abstract sealed class StoreException extends RuntimeException {
       super(MESSAGE);
     }
 
-    /** No quorum, with what keeps the managers from their work. */
+    /** Creates an exception with a message that explains why the managers cannot form a quorum. */
     public NoQuorum(String reason) {
       super(reason);
     }
   }
 
-  /** The transaction may or may not have been applied; it is safe to commit it again. */
+  /**
+   * Thrown when it is unknown whether a transaction was applied. The transaction can be retried
+   * safely.
+   */
   public static final class OutcomeUnknown extends StoreException {
     public OutcomeUnknown(String reason) {
       super(reason);
     }
   }
 
-  /** The history does not reach back to the wanted revision. */
+  /** Thrown when the requested revision has been compacted and is no longer available. */
   public static final class Compacted extends StoreException {
     private final transient Revision oldest;
 
     public Compacted(Revision oldest) {
-      super("the history begins after revision " + oldest + "; begin again from the state");
+      super(
+          "history up to revision "
+              + oldest
+              + " has been compacted; restart from the current state");
       this.oldest = oldest;
     }
 
-    /** The earliest revision after which a watch can begin. */
+    /** Returns the earliest revision after which a watch can start. */
     public Revision oldest() {
       return oldest;
     }

@@ -2,15 +2,18 @@ package dev.skep.api.store;
 
 import java.util.concurrent.CompletionStage;
 
-/** A watch that goes on until it is closed or cut off. */
+/** An active watch, which continues until it is closed or fails. */
 public interface Subscription extends AutoCloseable {
   /**
-   * Completes when the watch ends: normally after {@link #close()}, exceptionally with {@link
-   * StoreException.Compacted} when it was cut off, or with what the consumer threw.
+   * Returns a stage that completes when the watch ends. It completes normally after {@link
+   * #close()}. It completes exceptionally with {@link StoreException.Compacted} if the watch fell
+   * too far behind, or with any exception that the consumer threw.
    */
-  CompletionStage<Void> ended();
+  CompletionStage<Void> completion();
 
-  /** Ends the watch; no commit is delivered after a delivery that is in progress. */
+  /**
+   * Ends the watch. A delivery that is in progress finishes, but no further commits are delivered.
+   */
   @Override
   void close();
 }

@@ -1,22 +1,22 @@
 package dev.skep.api.store;
 
-/** The bound of a transaction's encoded form; every store checks it before anything else. */
+/** Enforces the limit on a transaction's encoded size. Every store performs this check first. */
 public final class TransactionSize {
   private TransactionSize() {}
 
   /**
-   * Checks an encoded log entry.
+   * Checks the size of an encoded Raft log entry.
    *
-   * @throws StoreException.Rejected if it is larger than {@link Store#MAX_TRANSACTION_BYTES}
+   * @throws StoreException.Rejected if the entry is larger than {@link Store#MAX_TRANSACTION_BYTES}
    */
   public static void check(byte[] encoded) {
     if (encoded.length > Store.MAX_TRANSACTION_BYTES) {
       throw new StoreException.Rejected(
-          "the transaction has "
+          "the transaction size of "
               + encoded.length
-              + " bytes, more than the limit of "
+              + " bytes exceeds the limit of "
               + Store.MAX_TRANSACTION_BYTES
-              + "; apply fewer or smaller objects at once");
+              + "; apply fewer or smaller objects at a time");
     }
   }
 }

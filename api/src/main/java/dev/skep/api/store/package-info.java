@@ -1,9 +1,8 @@
 /**
- * The store contract: one history of commits that every manager agrees on.
+ * The store interface, which provides a single history of commits that all managers agree on.
  *
- * <p>What always holds: a transaction is applied whole or not at all; what was acknowledged is
- * never lost; commits are seen in order. Both implementations, the one in memory and the replicated
- * one, pass the same contract test.
+ * <p>Transactions are atomic, acknowledged commits are never lost, and commits are observed in
+ * order. The in-memory and the replicated implementation pass the same contract test.
  */
 @NullMarked
 package dev.skep.api.store;

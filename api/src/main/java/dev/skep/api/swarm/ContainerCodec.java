@@ -15,154 +15,177 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A container in swarm's JSON: its {@code ContainerSpec}. */
+/** Maps a container spec to and from Swarm's {@code ContainerSpec} JSON object. */
 final class ContainerCodec {
   private static final int MAX_MODE = 07777;
   private static final int UNLIMITED = -1;
-  private static final HealthCheck BLANK_CHECK =
+  private static final HealthCheck DEFAULT_HEALTH_CHECK =
       new HealthCheck(List.of(), null, null, null, null, 0);
-  private static final Mount BLANK_MOUNT = Mount.of(Mount.Type.VOLUME, "", "", false);
-  private static final FileReference BLANK_FILE =
+  private static final Mount DEFAULT_MOUNT = Mount.of(Mount.Type.VOLUME, "", "", false);
+  private static final FileReference DEFAULT_FILE =
       new FileReference("", null, "", "", "", "", 0, "");
 
   private ContainerCodec() {}
 
-  static ContainerSpec container(Coder in, ContainerSpec it) {
+  static ContainerSpec container(FieldCodec codec, ContainerSpec value) {
     ContainerSpecBuilder container =
-        ContainerSpec.of(in.always().text("Image", it.image()))
-            .labels(in.pairs("Labels", it.labels()))
-            .command(in.texts("Command", it.command()))
-            .args(in.texts("Args", it.args()))
-            .hostname(in.text("Hostname", it.hostname()))
-            .env(in.texts("Env", it.env()))
-            .workingDir(in.text("Dir", it.workingDir()))
-            .user(in.text("User", it.user()))
-            .groups(in.texts("Groups", it.groups()));
-    Tree privileges = privileges(in, it.engine());
+        ContainerSpec.of(codec.always().text("Image", value.image()))
+            .labels(codec.stringMap("Labels", value.labels()))
+            .command(codec.strings("Command", value.command()))
+            .args(codec.strings("Args", value.args()))
+            .hostname(codec.text("Hostname", value.hostname()))
+            .env(codec.strings("Env", value.env()))
+            .workingDir(codec.text("Dir", value.workingDir()))
+            .user(codec.text("User", value.user()))
+            .groups(codec.strings("Groups", value.groups()));
+    Tree privileges = privileges(codec, value.engine());
     container
-        .init(in.maybeFlag("Init", it.init()))
-        .stopSignal(in.text("StopSignal", it.stopSignal()))
-        .tty(in.flag("TTY", it.tty()))
-        .openStdin(in.flag("OpenStdin", it.openStdin()))
-        .readOnly(in.flag("ReadOnly", it.readOnly()))
-        .mounts(in.each("Mounts", it.mounts(), BLANK_MOUNT, ContainerCodec::mount))
-        .stopGracePeriod(in.maybeNanos("StopGracePeriod", it.stopGracePeriod()))
+        .init(codec.optionalBool("Init", value.init()))
+        .stopSignal(codec.text("StopSignal", value.stopSignal()))
+        .tty(codec.bool("TTY", value.tty()))
+        .openStdin(codec.bool("OpenStdin", value.openStdin()))
+        .readOnly(codec.bool("ReadOnly", value.readOnly()))
+        .mounts(codec.list("Mounts", value.mounts(), DEFAULT_MOUNT, ContainerCodec::mount))
+        .stopGracePeriod(codec.optionalNanos("StopGracePeriod", value.stopGracePeriod()))
         .healthCheck(
-            in.maybe("Healthcheck", it.healthCheck(), BLANK_CHECK, ContainerCodec::healthCheck))
-        .extraHosts(in.texts("Hosts", it.extraHosts()))
-        .dns(dns(in.always().within("DNSConfig"), it.dns()))
-        .secrets(files(in, "Secret", it.secrets()))
-        .configs(files(in, "Config", it.configs()));
-    // Another would be one of Windows.
-    in.always().text("Isolation", "default");
+            codec.optional(
+                "Healthcheck",
+                value.healthCheck(),
+                DEFAULT_HEALTH_CHECK,
+                ContainerCodec::healthCheck))
+        .extraHosts(codec.strings("Hosts", value.extraHosts()))
+        .dns(dns(codec.always().within("DNSConfig"), value.dns()))
+        .secrets(files(codec, "Secret", value.secrets()))
+        .configs(files(codec, "Config", value.configs()));
+    // Other isolation modes exist only on Windows.
+    codec.always().text("Isolation", "default");
     return container
-        .sysctls(in.pairs("Sysctls", it.sysctls()))
-        .capabilitiesAdd(in.texts("CapabilityAdd", it.capabilitiesAdd()))
-        .capabilitiesDrop(in.texts("CapabilityDrop", it.capabilitiesDrop()))
-        .ulimits(in.each("Ulimits", it.ulimits(), new Ulimit("", 0, 0), ContainerCodec::ulimit))
-        .engine(engine(in, it.engine(), privileges))
+        .sysctls(codec.stringMap("Sysctls", value.sysctls()))
+        .capabilitiesAdd(codec.strings("CapabilityAdd", value.capabilitiesAdd()))
+        .capabilitiesDrop(codec.strings("CapabilityDrop", value.capabilitiesDrop()))
+        .ulimits(
+            codec.list("Ulimits", value.ulimits(), new Ulimit("", 0, 0), ContainerCodec::ulimit))
+        .engine(engine(codec, value.engine(), privileges))
         .build();
   }
 
-  private static Tree privileges(Coder in, EngineOptions it) {
-    return in.value(
-        "Privileges", Privileges.write(it.securityOptions()), all -> all, Privileges::checked);
+  private static Tree privileges(FieldCodec codec, EngineOptions value) {
+    return codec.value(
+        "Privileges", Privileges.write(value.securityOptions()), all -> all, Privileges::validate);
   }
 
-  /** Few of these options have a word in swarm. */
-  private static EngineOptions engine(Coder in, EngineOptions it, Tree privileges) {
-    int score = it.tuning().oomScoreAdj();
-    int said = (int) in.number("OomScoreAdj", score, Integer.MIN_VALUE, Integer.MAX_VALUE);
-    EngineOptions own = in.own("Engine", it.withOomScoreAdj(0), EngineOptions.none());
-    return own.withOomScoreAdj(said)
-        .withSecurityOptions(Privileges.changed(own.securityOptions(), privileges));
+  /** Maps the engine options. Only a few of them have a Swarm equivalent. */
+  private static EngineOptions engine(FieldCodec codec, EngineOptions value, Tree privileges) {
+    int score = value.tuning().oomScoreAdj();
+    int oomScoreAdj =
+        (int) codec.number("OomScoreAdj", score, Integer.MIN_VALUE, Integer.MAX_VALUE);
+    EngineOptions extension =
+        codec.extension("Engine", value.withOomScoreAdj(0), EngineOptions.none());
+    return extension
+        .withOomScoreAdj(oomScoreAdj)
+        .withSecurityOptions(Privileges.merge(extension.securityOptions(), privileges));
   }
 
-  private static Mount mount(Coder in, Mount it) {
+  private static Mount mount(FieldCodec codec, Mount value) {
     return new Mount(
-        in.always().word("Type", it.type()),
-        in.text("Source", it.source()),
-        in.always().text("Target", it.target()),
-        in.flag("ReadOnly", it.readOnly()),
-        in.text("Consistency", it.consistency()),
-        in.within("BindOptions").text("Propagation", it.propagation()),
-        in.within("VolumeOptions").flag("NoCopy", it.noCopy()),
-        in.within("VolumeOptions").text("Subpath", it.subpath()),
-        in.within("VolumeOptions").pairs("Labels", it.volumeLabels()),
-        in.within("VolumeOptions").within("DriverConfig").text("Name", it.volumeDriver()),
-        in.within("VolumeOptions").within("DriverConfig").pairs("Options", it.volumeOptions()),
-        in.within("TmpfsOptions").count("SizeBytes", it.tmpfsSizeBytes()),
-        in.within("TmpfsOptions").count("Mode", it.tmpfsMode()),
-        in.within("TmpfsOptions")
+        codec.always().enumValue("Type", value.type()),
+        codec.text("Source", value.source()),
+        codec.always().text("Target", value.target()),
+        codec.bool("ReadOnly", value.readOnly()),
+        codec.text("Consistency", value.consistency()),
+        codec.within("BindOptions").text("Propagation", value.propagation()),
+        codec.within("VolumeOptions").bool("NoCopy", value.noCopy()),
+        codec.within("VolumeOptions").text("Subpath", value.subpath()),
+        codec.within("VolumeOptions").stringMap("Labels", value.volumeLabels()),
+        codec.within("VolumeOptions").within("DriverConfig").text("Name", value.volumeDriver()),
+        codec
+            .within("VolumeOptions")
+            .within("DriverConfig")
+            .stringMap("Options", value.volumeOptions()),
+        codec.within("TmpfsOptions").count("SizeBytes", value.tmpfsSizeBytes()),
+        codec.within("TmpfsOptions").count("Mode", value.tmpfsMode()),
+        codec
+            .within("TmpfsOptions")
             .value(
                 "Options",
-                it.tmpfsOptions(),
-                options -> Tree.of(options.stream().map(ContainerCodec::ofOption).toList()),
-                list -> list.items().stream().map(ContainerCodec::toOption).toList()));
+                value.tmpfsOptions(),
+                options -> Tree.of(options.stream().map(ContainerCodec::encodeOption).toList()),
+                list -> list.items().stream().map(ContainerCodec::decodeOption).toList()));
   }
 
-  /** A list of the name and, if there is one, the value. */
-  private static Tree ofOption(String option) {
+  /** Converts a tmpfs option to a list that contains its name and, if present, its value. */
+  private static Tree encodeOption(String option) {
     return Tree.of(Stream.of(option.split("=", 2)).map(Tree::of).toList());
   }
 
-  private static String toOption(Tree option) {
+  private static String decodeOption(Tree option) {
     return option.items().stream().map(Tree::text).collect(Collectors.joining("="));
   }
 
-  private static HealthCheck healthCheck(Coder in, HealthCheck it) {
+  private static HealthCheck healthCheck(FieldCodec codec, HealthCheck value) {
     return new HealthCheck(
-        in.texts("Test", it.test()),
-        in.maybeNanos("Interval", it.interval()),
-        in.maybeNanos("Timeout", it.timeout()),
-        in.maybeNanos("StartPeriod", it.startPeriod()),
-        in.maybeNanos("StartInterval", it.startInterval()),
-        in.count("Retries", it.retries()));
+        codec.strings("Test", value.test()),
+        codec.optionalNanos("Interval", value.interval()),
+        codec.optionalNanos("Timeout", value.timeout()),
+        codec.optionalNanos("StartPeriod", value.startPeriod()),
+        codec.optionalNanos("StartInterval", value.startInterval()),
+        codec.count("Retries", value.retries()));
   }
 
-  private static Ulimit ulimit(Coder in, Ulimit it) {
-    Coder all = in.always();
-    String name = all.text("Name", it.name());
-    long hard = all.number("Hard", it.hard(), UNLIMITED, Long.MAX_VALUE);
-    return new Ulimit(name, all.number("Soft", it.soft(), UNLIMITED, Long.MAX_VALUE), hard);
+  private static Ulimit ulimit(FieldCodec codec, Ulimit value) {
+    FieldCodec required = codec.always();
+    String name = required.text("Name", value.name());
+    long hard = required.number("Hard", value.hard(), UNLIMITED, Long.MAX_VALUE);
+    return new Ulimit(name, required.number("Soft", value.soft(), UNLIMITED, Long.MAX_VALUE), hard);
   }
 
-  private static Dns dns(Coder in, Dns it) {
+  private static Dns dns(FieldCodec codec, Dns value) {
     return new Dns(
-        in.texts("Nameservers", it.nameservers()),
-        in.texts("Search", it.search()),
-        in.texts("Options", it.options()));
+        codec.strings("Nameservers", value.nameservers()),
+        codec.strings("Search", value.search()),
+        codec.strings("Options", value.options()));
   }
 
-  /** A config may also be there for another purpose than to be a file; it has no place then. */
-  private static List<FileReference> files(Coder in, String kind, List<FileReference> it) {
-    return in.each(kind + "s", it, BLANK_FILE, (item, file) -> file(item, kind, file)).stream()
+  /**
+   * Maps secret or config references. References without a target are dropped, because Swarm also
+   * allows configs that are not mounted as files.
+   */
+  private static List<FileReference> files(
+      FieldCodec codec, String kind, List<FileReference> value) {
+    return codec
+        .list(kind + "s", value, DEFAULT_FILE, (item, file) -> file(item, kind, file))
+        .stream()
         .filter(file -> !file.target().isEmpty())
         .toList();
   }
 
-  /** The digest says which version of the object it is, which swarm's objects have not. */
-  private static FileReference file(Coder in, String kind, FileReference it) {
-    Coder file = in.within("File").always();
-    String target = file.text("Name", it.target());
-    String uid = file.text("UID", it.uid());
-    String gid = file.text("GID", it.gid());
-    int mode = (int) file.number("Mode", it.mode(), 0, MAX_MODE);
-    Id object = it.object();
-    String id = in.always().text(kind + "ID", object == null ? "" : object.toString());
+  /**
+   * Maps one file reference. The digest identifies the version and is a skep extension, because
+   * Swarm's secrets and configs are not versioned.
+   */
+  private static FileReference file(FieldCodec codec, String kind, FileReference value) {
+    FieldCodec file = codec.within("File").always();
+    String target = file.text("Name", value.target());
+    String uid = file.text("UID", value.uid());
+    String gid = file.text("GID", value.gid());
+    int mode = (int) file.number("Mode", value.mode(), 0, MAX_MODE);
+    Id object = value.object();
+    String id = codec.always().text(kind + "ID", object == null ? "" : object.toString());
     return new FileReference(
-        in.always().text(kind + "Name", it.name()),
-        idOf(id),
-        in.text("Digest", it.digest()),
+        codec.always().text(kind + "Name", value.name()),
+        parseIdOrNull(id),
+        codec.text("Digest", value.digest()),
         target,
         uid,
         gid,
         mode,
-        in.text("TemplateDriver", it.templateDriver()));
+        codec.text("TemplateDriver", value.templateDriver()));
   }
 
-  /** What is no id of ours stands for an object that is found by its name. */
-  private static @Nullable Id idOf(String text) {
+  /**
+   * Parses an ID. Returns null for an invalid ID, in which case the object is looked up by name.
+   */
+  private static @Nullable Id parseIdOrNull(String text) {
     try {
       return Id.parse(text);
     } catch (IllegalArgumentException e) {

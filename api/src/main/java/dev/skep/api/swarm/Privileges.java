@@ -1,6 +1,6 @@
 package dev.skep.api.swarm;
 
-import dev.skep.api.tree.RecordBuilder;
+import dev.skep.api.tree.JsonObjectBuilder;
 import dev.skep.api.tree.Scalar;
 import dev.skep.api.tree.Tree;
 import java.nio.charset.StandardCharsets;
@@ -11,11 +11,12 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * Security options of an engine in swarm's JSON: its {@code Privileges}. Swarm knows some of them,
- * in one spelling; the others, and the order, are the engine's own.
+ * Maps engine security options to and from Swarm's {@code Privileges} JSON object. Swarm can
+ * represent only some of the options, each in one canonical form. The other options and their order
+ * exist only in the engine's format.
  */
 final class Privileges {
-  private static final String CONFINED = "no-new-privileges";
+  private static final String NO_NEW_PRIVILEGES = "no-new-privileges";
   private static final String UNCONFINED = "unconfined";
   private static final String SECCOMP = "seccomp";
   private static final String APPARMOR = "apparmor";
@@ -25,36 +26,38 @@ final class Privileges {
 
   private Privileges() {}
 
-  /** What swarm has words for; null if it has none for any. */
+  /** Converts the options that Swarm can represent. Returns a JSON null if there are none. */
   static Tree write(List<String> options) {
-    RecordBuilder context = new RecordBuilder();
-    RecordBuilder seccomp = new RecordBuilder();
-    RecordBuilder appArmor = new RecordBuilder();
-    boolean confined = false;
+    JsonObjectBuilder context = new JsonObjectBuilder();
+    JsonObjectBuilder seccomp = new JsonObjectBuilder();
+    JsonObjectBuilder appArmor = new JsonObjectBuilder();
+    boolean noNewPrivileges = false;
     for (String option : options) {
       String[] parts = option.split("[=:]", 2);
       String value = parts.length == 1 ? "true" : parts[1];
       switch (parts[0]) {
-        case CONFINED -> confined = value.toLowerCase(Locale.ROOT).matches("1|t|true");
+        case NO_NEW_PRIVILEGES ->
+            noNewPrivileges = value.toLowerCase(Locale.ROOT).matches("1|t|true");
         case SECCOMP -> seccomp(seccomp, value);
-        case APPARMOR -> appArmor.say("Mode", Tree.of(value.equals(UNCONFINED) ? "disabled" : ""));
+        case APPARMOR ->
+            appArmor.putIfNotEmpty("Mode", Tree.of(value.equals(UNCONFINED) ? "disabled" : ""));
         case LABEL -> label(context, value);
         default -> {}
       }
     }
     Tree labels = context.build();
-    Tree written =
-        new RecordBuilder()
-            .put("CredentialSpec", Scalar.NOTHING)
-            .put("SELinuxContext", labels.isPresent() ? labels : Scalar.NOTHING)
-            .say("Seccomp", seccomp.build())
-            .say("AppArmor", appArmor.build())
-            .put("NoNewPrivileges", Tree.of(confined))
+    Tree result =
+        new JsonObjectBuilder()
+            .put("CredentialSpec", Scalar.NULL_VALUE)
+            .put("SELinuxContext", labels.isPresent() ? labels : Scalar.NULL_VALUE)
+            .putIfNotEmpty("Seccomp", seccomp.build())
+            .putIfNotEmpty("AppArmor", appArmor.build())
+            .put("NoNewPrivileges", Tree.of(noNewPrivileges))
             .build();
-    return read(written).isEmpty() ? Scalar.NOTHING : written;
+    return read(result).isEmpty() ? Scalar.NULL_VALUE : result;
   }
 
-  private static void seccomp(RecordBuilder object, String profile) {
+  private static void seccomp(JsonObjectBuilder object, String profile) {
     if (profile.equals(UNCONFINED)) {
       object.put("Mode", Tree.of(UNCONFINED));
     } else if (profile.startsWith("{")) {
@@ -64,22 +67,22 @@ final class Privileges {
     }
   }
 
-  private static void label(RecordBuilder context, String value) {
+  private static void label(JsonObjectBuilder context, String value) {
     if (value.equals(DISABLE)) {
       context.put("Disable", Tree.of(true));
     }
     for (String key : LABELS) {
-      String start = key.toLowerCase(Locale.ROOT) + ":";
-      if (value.startsWith(start)) {
-        context.put(key, Tree.of(value.substring(start.length())));
+      String prefix = key.toLowerCase(Locale.ROOT) + ":";
+      if (value.startsWith(prefix)) {
+        context.put(key, Tree.of(value.substring(prefix.length())));
       }
     }
   }
 
   /**
-   * The options that are meant.
+   * Converts a {@code Privileges} object to engine security options.
    *
-   * @throws IllegalArgumentException if there are none for what is said
+   * @throws IllegalArgumentException if the object contains an unsupported mode
    */
   static List<String> read(Tree privileges) {
     List<String> options = new ArrayList<>();
@@ -100,46 +103,50 @@ final class Privileges {
         byte[] profile = Base64.getDecoder().decode(seccomp.at("Profile").text());
         options.add(SECCOMP + "=" + new String(profile, StandardCharsets.UTF_8));
       }
-      default -> throw new IllegalArgumentException("has no such Seccomp.Mode");
+      default -> throw new IllegalArgumentException("has an invalid Seccomp.Mode");
     }
     switch (privileges.at("AppArmor").at("Mode").text()) {
       case "", "default" -> {}
       case "disabled" -> options.add(APPARMOR + "=" + UNCONFINED);
-      default -> throw new IllegalArgumentException("has no such AppArmor.Mode");
+      default -> throw new IllegalArgumentException("has an invalid AppArmor.Mode");
     }
     if (privileges.at("NoNewPrivileges").isTrue()) {
-      options.add(CONFINED + ":true");
+      options.add(NO_NEW_PRIVILEGES + ":true");
     }
     return List.copyOf(options);
   }
 
   /**
-   * The same, if there are options for it.
+   * Validates a {@code Privileges} object and returns it unchanged.
    *
-   * @throws IllegalArgumentException as {@link #read} does
+   * @throws IllegalArgumentException if the object contains an unsupported mode
    */
-  static Tree checked(Tree privileges) {
+  static Tree validate(Tree privileges) {
     read(privileges);
     return privileges;
   }
 
   /**
-   * Options as a client leaves them that knows only swarm's words.
+   * Merges the privileges sent by a Swarm client into the existing options, preserving options that
+   * Swarm cannot represent.
    *
-   * @param said by the client; where it says nothing, as {@code docker stack deploy} does of every
-   *     service, all stays
+   * @param requested the privileges sent by the client; if they specify nothing, as with {@code
+   *     docker stack deploy}, the options are unchanged
    */
-  static List<String> changed(List<String> options, Tree said) {
-    List<String> wanted = read(said);
-    if (!isSaid(said) || wanted.equals(read(write(options)))) {
+  static List<String> merge(List<String> options, Tree requested) {
+    List<String> desired = read(requested);
+    if (!isSpecified(requested) || desired.equals(read(write(options)))) {
       return options;
     }
     Stream<String> others = options.stream().filter(option -> !write(List.of(option)).isPresent());
-    return Stream.concat(others, wanted.stream()).toList();
+    return Stream.concat(others, desired.stream()).toList();
   }
 
-  /** A mode that is the default is said as well: whoever sends it wants to go back to that. */
-  private static boolean isSaid(Tree privileges) {
+  /**
+   * Returns whether the client specified any privilege. An explicit default mode counts, because it
+   * is a request to reset the setting.
+   */
+  private static boolean isSpecified(Tree privileges) {
     return privileges.at("SELinuxContext").isPresent()
         || privileges.at("Seccomp").at("Mode").isPresent()
         || privileges.at("AppArmor").at("Mode").isPresent()

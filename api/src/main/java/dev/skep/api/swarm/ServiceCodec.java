@@ -1,7 +1,7 @@
 package dev.skep.api.swarm;
 
 import dev.skep.api.model.ContainerSpec;
-import dev.skep.api.model.Isolation;
+import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.Endpoint;
@@ -10,7 +10,7 @@ import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Records;
+import dev.skep.api.tree.RecordMapper;
 import dev.skep.api.tree.Tree;
 import dev.skep.api.value.Protocol;
 import java.util.List;
@@ -18,12 +18,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** A service's spec in swarm's JSON: its {@code ServiceSpec}. */
+/** Maps a service spec to and from Swarm's {@code ServiceSpec} JSON object. */
 public final class ServiceCodec {
   private static final int MAX_PORT = 65_535;
 
-  /** What a service is of which nothing is said. */
-  public static final ServiceSpec BLANK =
+  /** A service spec in which every setting has its default value. */
+  public static final ServiceSpec DEFAULTS =
       new ServiceSpec(
           "",
           Map.of(),
@@ -31,56 +31,57 @@ public final class ServiceCodec {
               ContainerSpec.of("").build(),
               TaskSpec.Resources.none(),
               TaskSpec.RestartPolicy.defaults(),
-              TaskSpec.Placement.anywhere(),
+              TaskSpec.Placement.unconstrained(),
               List.of(),
               0,
-              Isolation.keep()),
+              IsolationPolicy.keep()),
           new Mode.Replicated(1),
           UpdatePolicy.defaults(),
           UpdatePolicy.defaults(),
           Endpoint.none(),
           List.of());
 
-  private static final PublishedPort BLANK_PORT =
+  private static final PublishedPort DEFAULT_PORT =
       new PublishedPort(Protocol.TCP, 0, 0, PublishedPort.PublishMode.INGRESS);
 
   private ServiceCodec() {}
 
-  /** Writes just what the spec says. */
+  /** Converts a spec to JSON, omitting unset values. */
   public static Mapping write(ServiceSpec spec) {
-    Writer writer = new Writer();
+    FieldWriter writer = new FieldWriter();
     spec(writer, spec);
-    return writer.written();
+    return writer.build();
   }
 
   /**
-   * Reads a new service; where nothing is said of it, swarm's default stands.
+   * Reads the spec of a new service, using Swarm's defaults for absent fields.
    *
-   * @param invalid is told what the model cannot hold
+   * @param listener the listener for values that the model cannot represent
    */
-  public static ServiceSpec read(Mapping tree, InvalidFields invalid) {
-    return spec(new Reader("", tree, invalid), BLANK);
+  public static ServiceSpec read(Mapping tree, InvalidFieldListener listener) {
+    return spec(new FieldReader("", tree, listener), DEFAULTS);
   }
 
   /**
-   * Reads a service that there is from what a client of swarm sends to change it: what such a
-   * client has no word for stays.
+   * Reads an updated spec sent by a Swarm client. Settings that Swarm does not support are
+   * preserved from the current spec.
    */
-  public static ServiceSpec read(Mapping tree, ServiceSpec present, InvalidFields invalid) {
-    TaskSpec task = present.task();
-    // The one option with a word in swarm does not stay.
+  public static ServiceSpec read(Mapping tree, ServiceSpec current, InvalidFieldListener listener) {
+    TaskSpec task = current.task();
+    // OomScoreAdj is not preserved, because it is the only engine option that Swarm clients send.
     ContainerSpec container =
         ContainerSpec.of("").engine(task.container().engine().withOomScoreAdj(0)).build();
     return spec(
-        new Reader("", tree, invalid),
-        BLANK
-            .withTask(BLANK.task().withContainer(container).withIsolation(task.isolation()))
-            .withDependencies(present.dependencies()));
+        new FieldReader("", tree, listener),
+        DEFAULTS
+            .withTask(DEFAULTS.task().withContainer(container).withIsolation(task.isolation()))
+            .withDependencies(current.dependencies()));
   }
 
   /**
-   * The same with swarm's defaults written out, as {@code ?insertDefaults=true} asks for; those of
-   * its policies always are.
+   * Returns the spec with Swarm's defaults set explicitly, as requested by {@code
+   * ?insertDefaults=true}. The defaults of update, rollback, and restart policies are always
+   * included.
    */
   public static ServiceSpec withDefaults(ServiceSpec spec) {
     ContainerSpec container = spec.task().container();
@@ -93,80 +94,87 @@ public final class ServiceCodec {
                     .build()));
   }
 
-  static ServiceSpec spec(Coder in, ServiceSpec it) {
+  static ServiceSpec spec(FieldCodec codec, ServiceSpec value) {
     return new ServiceSpec(
-        in.always().text("Name", it.name()),
-        in.always().pairs("Labels", it.labels()),
-        TaskCodec.task(in.always().within("TaskTemplate"), it.task()),
-        mode(in.always().within("Mode"), it.mode()),
-        // A job that is written has none; what is read begins as no job.
-        it.isJob() ? it.update() : policy(in.always().within("UpdateConfig"), it.update()),
-        it.isJob() ? it.rollback() : policy(in.always().within("RollbackConfig"), it.rollback()),
-        endpoint(in.always().within("EndpointSpec"), it.endpoint()),
-        in.value(
+        codec.always().text("Name", value.name()),
+        codec.always().stringMap("Labels", value.labels()),
+        TaskCodec.task(codec.always().within("TaskTemplate"), value.task()),
+        mode(codec.always().within("Mode"), value.mode()),
+        // Update policies are omitted when writing a job. They are always read, because the
+        // reader's initial spec is never a job.
+        value.isJob()
+            ? value.update()
+            : policy(codec.always().within("UpdateConfig"), value.update()),
+        value.isJob()
+            ? value.rollback()
+            : policy(codec.always().within("RollbackConfig"), value.rollback()),
+        endpoint(codec.always().within("EndpointSpec"), value.endpoint()),
+        codec.value(
             "DependsOn",
-            it.dependencies(),
-            all -> Tree.of(all.stream().map(Records::write).toList()),
-            list -> Records.readAll(list, Dependency.class)));
+            value.dependencies(),
+            all -> Tree.of(all.stream().map(RecordMapper::write).toList()),
+            list -> RecordMapper.readAll(list, Dependency.class)));
   }
 
-  private static Mode mode(Coder in, Mode it) {
+  private static Mode mode(FieldCodec codec, Mode value) {
     Mode.Replicated replicated =
-        in.maybe(
+        codec.optional(
             "Replicated",
-            it instanceof Mode.Replicated own ? own : null,
+            value instanceof Mode.Replicated typed ? typed : null,
             new Mode.Replicated(1),
-            (of, mode) -> new Mode.Replicated(of.always().count("Replicas", mode.replicas())));
+            (nested, mode) ->
+                new Mode.Replicated(nested.always().count("Replicas", mode.replicas())));
     Mode.Global global =
-        in.maybe(
+        codec.optional(
             "Global",
-            it instanceof Mode.Global own ? own : null,
+            value instanceof Mode.Global typed ? typed : null,
             new Mode.Global(),
             (_, mode) -> mode);
     Mode.ReplicatedJob job =
-        in.maybe(
+        codec.optional(
             "ReplicatedJob",
-            it instanceof Mode.ReplicatedJob own ? own : null,
+            value instanceof Mode.ReplicatedJob typed ? typed : null,
             new Mode.ReplicatedJob(1, 1),
-            (of, mode) ->
-                Mode.ReplicatedJob.requested(
-                    of.always().count("MaxConcurrent", mode.maxConcurrent()),
-                    of.always().count("TotalCompletions", mode.totalCompletions())));
+            (nested, mode) ->
+                Mode.ReplicatedJob.fromRequest(
+                    nested.always().count("MaxConcurrent", mode.maxConcurrent()),
+                    nested.always().count("TotalCompletions", mode.totalCompletions())));
     Mode.GlobalJob globalJob =
-        in.maybe(
+        codec.optional(
             "GlobalJob",
-            it instanceof Mode.GlobalJob own ? own : null,
+            value instanceof Mode.GlobalJob typed ? typed : null,
             new Mode.GlobalJob(),
             (_, mode) -> mode);
     return Stream.<Mode>of(global, globalJob, job, replicated)
         .filter(Objects::nonNull)
         .findFirst()
-        .orElse(BLANK.mode());
+        .orElse(DEFAULTS.mode());
   }
 
-  private static UpdatePolicy policy(Coder in, UpdatePolicy it) {
+  private static UpdatePolicy policy(FieldCodec codec, UpdatePolicy value) {
     return new UpdatePolicy(
-        in.always().count("Parallelism", it.parallelism()),
-        in.nanos("Delay", it.delay()),
-        in.always().word("FailureAction", it.onFailure()),
-        in.always().nanos("Monitor", it.monitor()),
-        in.always().fraction("MaxFailureRatio", it.maxFailureRatio()),
-        in.always().word("Order", it.order()));
+        codec.always().count("Parallelism", value.parallelism()),
+        codec.nanos("Delay", value.delay()),
+        codec.always().enumValue("FailureAction", value.onFailure()),
+        codec.always().nanos("Monitor", value.monitor()),
+        codec.always().decimal("MaxFailureRatio", value.maxFailureRatio()),
+        codec.always().enumValue("Order", value.order()));
   }
 
-  static Endpoint endpoint(Coder in, Endpoint it) {
-    return new Endpoint(in.always().word("Mode", it.mode()), ports(in, it.ports()));
+  static Endpoint endpoint(FieldCodec codec, Endpoint value) {
+    return new Endpoint(
+        codec.always().enumValue("Mode", value.mode()), ports(codec, value.ports()));
   }
 
-  static List<PublishedPort> ports(Coder in, List<PublishedPort> it) {
-    return in.each("Ports", it, BLANK_PORT, ServiceCodec::port);
+  static List<PublishedPort> ports(FieldCodec codec, List<PublishedPort> value) {
+    return codec.list("Ports", value, DEFAULT_PORT, ServiceCodec::port);
   }
 
-  private static PublishedPort port(Coder in, PublishedPort it) {
+  private static PublishedPort port(FieldCodec codec, PublishedPort value) {
     return new PublishedPort(
-        in.always().word("Protocol", it.protocol()),
-        (int) in.always().number("TargetPort", it.target(), 0, MAX_PORT),
-        (int) in.number("PublishedPort", it.published(), 0, MAX_PORT),
-        in.always().word("PublishMode", it.mode()));
+        codec.always().enumValue("Protocol", value.protocol()),
+        (int) codec.always().number("TargetPort", value.target(), 0, MAX_PORT),
+        (int) codec.number("PublishedPort", value.published(), 0, MAX_PORT),
+        codec.always().enumValue("PublishMode", value.mode()));
   }
 }

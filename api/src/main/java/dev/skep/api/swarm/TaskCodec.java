@@ -1,7 +1,7 @@
 package dev.skep.api.swarm;
 
 import dev.skep.api.model.ContainerSpec.LogDriver;
-import dev.skep.api.model.Isolation;
+import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.TaskSpec.Amount;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
@@ -15,25 +15,27 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What each task of a service runs, in swarm's JSON: its {@code TaskSpec}. */
+/** Maps a task spec to and from Swarm's {@code TaskSpec} JSON object. */
 final class TaskCodec {
-  private static final LogDriver BLANK_LOG = new LogDriver("", Map.of());
-  private static final NetworkAttachment BLANK_NETWORK = new NetworkAttachment("", List.of());
+  private static final LogDriver DEFAULT_LOG_DRIVER = new LogDriver("", Map.of());
+  private static final NetworkAttachment DEFAULT_NETWORK = new NetworkAttachment("", List.of());
 
   private TaskCodec() {}
 
-  static TaskSpec task(Coder in, TaskSpec it) {
+  static TaskSpec task(FieldCodec codec, TaskSpec value) {
     var container =
-        ContainerCodec.container(in.always().within("ContainerSpec"), it.container()).toBuilder();
-    Resources resources = resources(in.always().within("Resources"), it.resources());
-    RestartPolicy restart = restart(in.always().within("RestartPolicy"), it.restart());
-    Placement placement = placement(in.always().within("Placement"), it.placement());
+        ContainerCodec.container(codec.always().within("ContainerSpec"), value.container())
+            .toBuilder();
+    Resources resources = resources(codec.always().within("Resources"), value.resources());
+    RestartPolicy restart = restart(codec.always().within("RestartPolicy"), value.restart());
+    Placement placement = placement(codec.always().within("Placement"), value.placement());
     List<NetworkAttachment> networks =
-        in.each("Networks", it.networks(), BLANK_NETWORK, TaskCodec::network);
-    container.log(in.maybe("LogDriver", it.container().log(), BLANK_LOG, TaskCodec::log));
-    long force = in.always().count("ForceUpdate", it.forceUpdate());
-    // There is no other: plugins are no tasks.
-    in.always().text("Runtime", "container");
+        codec.list("Networks", value.networks(), DEFAULT_NETWORK, TaskCodec::network);
+    container.log(
+        codec.optional("LogDriver", value.container().log(), DEFAULT_LOG_DRIVER, TaskCodec::log));
+    long force = codec.always().count("ForceUpdate", value.forceUpdate());
+    // Only the container runtime is supported. Plugins cannot run as tasks.
+    codec.always().text("Runtime", "container");
     return new TaskSpec(
         container.build(),
         resources,
@@ -41,93 +43,99 @@ final class TaskCodec {
         placement,
         networks,
         force,
-        in.own("Isolation", it.isolation(), Isolation.keep()));
+        codec.extension("Isolation", value.isolation(), IsolationPolicy.keep()));
   }
 
-  private static Resources resources(Coder in, Resources it) {
+  private static Resources resources(FieldCodec codec, Resources value) {
     return new Resources(
-        amount(in.always().within("Limits"), it.limits()),
-        amount(in.always().within("Reservations"), it.reservations()));
+        amount(codec.always().within("Limits"), value.limits()),
+        amount(codec.always().within("Reservations"), value.reservations()));
   }
 
-  private static Amount amount(Coder in, Amount it) {
+  private static Amount amount(FieldCodec codec, Amount value) {
     return new Amount(
-        in.count("NanoCPUs", it.nanoCpus()),
-        in.count("MemoryBytes", it.memoryBytes()),
-        in.count("Pids", it.pids()),
-        generic(in, it.generic()));
+        codec.count("NanoCPUs", value.nanoCpus()),
+        codec.count("MemoryBytes", value.memoryBytes()),
+        codec.count("Pids", value.pids()),
+        generic(codec, value.generic()));
   }
 
-  /** Named amounts; of one that is there twice, the sum counts. */
-  static Map<String, Long> generic(Coder in, Map<String, Long> it) {
+  /** Maps generic resources. Quantities with the same name are summed. */
+  static Map<String, Long> generic(FieldCodec codec, Map<String, Long> value) {
     Map<String, Long> amounts = new TreeMap<>();
-    in.each(
+    codec
+        .list(
             "GenericResources",
-            List.copyOf(new TreeMap<>(it).entrySet()),
+            List.copyOf(new TreeMap<>(value).entrySet()),
             Map.entry("", 0L),
             TaskCodec::discrete)
         .forEach(amount -> amounts.merge(amount.getKey(), amount.getValue(), Long::sum));
     return amounts;
   }
 
-  private static Map.Entry<String, Long> discrete(Coder in, Map.Entry<String, Long> it) {
-    Coder spec = in.always().within("DiscreteResourceSpec");
-    return Map.entry(spec.text("Kind", it.getKey()), spec.count("Value", (long) it.getValue()));
+  private static Map.Entry<String, Long> discrete(FieldCodec codec, Map.Entry<String, Long> value) {
+    FieldCodec spec = codec.always().within("DiscreteResourceSpec");
+    return Map.entry(
+        spec.text("Kind", value.getKey()), spec.count("Value", (long) value.getValue()));
   }
 
-  private static RestartPolicy restart(Coder in, RestartPolicy it) {
+  private static RestartPolicy restart(FieldCodec codec, RestartPolicy value) {
     return new RestartPolicy(
-        in.always().word("Condition", it.condition()),
-        in.always().nanos("Delay", it.delay()),
-        in.always().count("MaxAttempts", it.maxAttempts()),
-        in.nanos("Window", it.window()));
+        codec.always().enumValue("Condition", value.condition()),
+        codec.always().nanos("Delay", value.delay()),
+        codec.always().count("MaxAttempts", value.maxAttempts()),
+        codec.nanos("Window", value.window()));
   }
 
-  private static Placement placement(Coder in, Placement it) {
+  private static Placement placement(FieldCodec codec, Placement value) {
     return new Placement(
-        in.texts("Constraints", it.constraints()),
-        in.each("Preferences", it.spread(), "", TaskCodec::spread).stream()
+        codec.strings("Constraints", value.constraints()),
+        codec.list("Preferences", value.spread(), "", TaskCodec::spread).stream()
             .filter(label -> !label.isEmpty())
             .toList(),
-        in.count("MaxReplicas", it.maxReplicasPerNode()),
-        in.each("Platforms", it.platforms(), "", TaskCodec::platform));
+        codec.count("MaxReplicas", value.maxReplicasPerNode()),
+        codec.list("Platforms", value.platforms(), "", TaskCodec::platform));
   }
 
-  private static String spread(Coder in, String it) {
-    return in.within("Spread").text("SpreadDescriptor", it);
+  private static String spread(FieldCodec codec, String value) {
+    return codec.within("Spread").text("SpreadDescriptor", value);
   }
 
-  /** In the model it is {@code os/architecture}. */
-  private static String platform(Coder in, String it) {
-    int slash = it.indexOf('/');
-    String architecture = in.text("Architecture", slash < 0 ? "" : it.substring(slash + 1));
-    String os = in.text("OS", slash < 0 ? it : it.substring(0, slash));
+  /** Maps a platform, which the model stores as {@code os/architecture}. */
+  private static String platform(FieldCodec codec, String value) {
+    int slash = value.indexOf('/');
+    String architecture = codec.text("Architecture", slash < 0 ? "" : value.substring(slash + 1));
+    String os = codec.text("OS", slash < 0 ? value : value.substring(0, slash));
     return os + "/" + architecture;
   }
 
-  /** Swarm's managers know the address, its API does not. */
-  private static NetworkAttachment network(Coder in, NetworkAttachment it) {
+  /**
+   * Maps a network attachment to and from JSON. The address field is a skep extension, because
+   * Swarm tracks the address internally but does not expose it in the API.
+   */
+  private static NetworkAttachment network(FieldCodec codec, NetworkAttachment value) {
     return new NetworkAttachment(
-        in.always().text("Target", it.network()),
-        in.texts("Aliases", it.aliases()),
-        address(in, it.address()));
+        codec.always().text("Target", value.network()),
+        codec.strings("Aliases", value.aliases()),
+        address(codec, value.address()));
   }
 
-  private static @Nullable Ipv4 address(Coder in, @Nullable Ipv4 it) {
-    return in.has("Address", it)
-        ? in.value(
+  private static @Nullable Ipv4 address(FieldCodec codec, @Nullable Ipv4 value) {
+    return codec.has("Address", value)
+        ? codec.value(
             "Address",
-            it == null ? Ipv4.parse("0.0.0.0") : it,
+            value == null ? Ipv4.parse("0.0.0.0") : value,
             address -> Tree.of(address.toString()),
             text ->
-                Ipv4.read(text.text())
+                Ipv4.tryParse(text.text())
                     .orElseThrow(() ->
                         new IllegalArgumentException(
-                            "is an address like 10.1.0.5, not '" + text.text() + "'")))
-        : it;
+                            "must be an IPv4 address such as 10.1.0.5, not '" + text.text() + "'")))
+        : value;
   }
 
-  private static LogDriver log(Coder in, LogDriver it) {
-    return new LogDriver(in.text("Name", it.name()), in.pairs("Options", it.options()));
+  private static LogDriver log(FieldCodec codec, LogDriver value) {
+    return new LogDriver(
+        codec.text("Name", value.name()), codec.stringMap("Options", value.options()));
   }
 }

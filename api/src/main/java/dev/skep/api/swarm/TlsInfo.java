@@ -1,7 +1,7 @@
 package dev.skep.api.swarm;
 
+import dev.skep.api.tree.JsonObjectBuilder;
 import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.RecordBuilder;
 import dev.skep.api.tree.Tree;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
@@ -10,17 +10,20 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.Base64;
 
-/** Who signs the certificates of a cluster's nodes, in the words of swarm's {@code TLSInfo}. */
+/**
+ * Builds Swarm's {@code TLSInfo} JSON object, which describes the CA that signs node certificates.
+ */
 public final class TlsInfo {
   private TlsInfo() {}
 
   /**
    * Describes a root certificate.
    *
-   * @param root its PEM; of one that cannot be read, only that is told
+   * @param root the PEM-encoded certificate; if it cannot be parsed, the result contains only the
+   *     PEM string
    */
   public static Mapping of(String root) {
-    RecordBuilder info = new RecordBuilder().put("TrustRoot", Tree.of(root));
+    JsonObjectBuilder info = new JsonObjectBuilder().put("TrustRoot", Tree.of(root));
     byte[] pem = root.getBytes(StandardCharsets.US_ASCII);
     try {
       if (CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(pem))
@@ -29,7 +32,7 @@ public final class TlsInfo {
             .put("CertIssuerPublicKey", base64(certificate.getPublicKey().getEncoded()));
       }
     } catch (CertificateException e) {
-      // Whoever reads the text itself sees more than could be said here.
+      // Return only the PEM string, which lets the user diagnose the problem.
     }
     return info.build();
   }

@@ -1,20 +1,21 @@
 /**
- * Services in the JSON of Docker's swarm mode, as the Docker Engine API has them from version 1.44
- * on: what {@code docker service inspect} prints and {@code services/create} takes.
+ * Converts between the model and Docker Swarm's JSON format, as defined by Docker Engine API 1.44
+ * and later. This is the format that {@code docker service inspect} prints and {@code
+ * services/create} accepts.
  *
- * <p>What always holds: a key of that JSON is spelled once, beside the component of the model that
- * it stands for, and read and written by the same line ({@link dev.skep.api.swarm.Coder}). So what
- * is written reads back as the same service, and a component that nobody gave a key is found by the
- * round trip's test.
+ * <p>Each JSON key is declared once, next to the model component that it maps to, and the same line
+ * of code both reads and writes it (see {@link dev.skep.api.swarm.FieldCodec}). Written output
+ * therefore always reads back as the same service, and the round-trip test detects any component
+ * that has no key.
  *
- * <p>What swarm has no word for stands in the words of the model under keys that its clients skip:
- * {@code Engine} in a container, {@code Isolation} in a task template, {@code DependsOn} in a
- * service. Such a client sends a service back without them, therefore a change is read on top of
- * what there is.
+ * <p>Settings that Swarm does not support are written with the model's names, under keys that Swarm
+ * clients ignore: {@code Engine} in a container spec, {@code Isolation} in a task template, and
+ * {@code DependsOn} in a service spec. Such clients omit these keys when they send a service back,
+ * so an update is merged with the existing spec.
  *
- * <p>What depends on the version: before 1.44 clients know no {@code Healthcheck.StartInterval},
- * before 1.46 no {@code OomScoreAdj} and no {@code TmpfsOptions.Options}. Answers have them at
- * every version, as the engine's do.
+ * <p>Clients before API 1.44 do not know {@code Healthcheck.StartInterval}, and clients before 1.46
+ * do not know {@code OomScoreAdj} or {@code TmpfsOptions.Options}. Like the Docker Engine, skep
+ * includes these fields in responses for all versions.
  */
 @NullMarked
 package dev.skep.api.swarm;

@@ -5,31 +5,35 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Reads JSON texts. */
+/** Parses JSON into a {@link Tree}. */
 public final class JsonReader {
-  /** Deeper input is no answer of a daemon, and would overflow the stack. */
+  /**
+   * Maximum nesting depth. No daemon response is this deep, and the limit prevents a stack
+   * overflow.
+   */
   private static final int MAX_DEPTH = 200;
 
   private static final int HEX_DIGITS = 4;
   private static final int HEX = 16;
 
   private final String text;
-  private int at;
+  private int offset;
 
   private JsonReader(String text) {
     this.text = text;
   }
 
   /**
-   * The value of a text.
+   * Parses a JSON document.
    *
-   * @throws IllegalArgumentException if it is no JSON; the message says where
+   * @throws IllegalArgumentException if the input is not valid JSON; the message gives the offset
+   *     of the error
    */
   public static Tree read(String text) {
     JsonReader reader = new JsonReader(text);
     Tree value = reader.value(0);
     reader.skipSpace();
-    if (reader.at < text.length()) {
+    if (reader.offset < text.length()) {
       throw reader.unexpected();
     }
     return value;
@@ -37,23 +41,23 @@ public final class JsonReader {
 
   private Tree value(int depth) {
     if (depth > MAX_DEPTH) {
-      throw new IllegalArgumentException("JSON is nested deeper than " + MAX_DEPTH);
+      throw new IllegalArgumentException("JSON nesting depth exceeds " + MAX_DEPTH);
     }
     skipSpace();
     return switch (peek()) {
       case '{' -> object(depth);
       case '[' -> array(depth);
       case '"' -> Tree.of(string());
-      case 't' -> word("true", Tree.of(true));
-      case 'f' -> word("false", Tree.of(false));
-      case 'n' -> word("null", Scalar.NOTHING);
+      case 't' -> literal("true", Tree.of(true));
+      case 'f' -> literal("false", Tree.of(false));
+      case 'n' -> literal("null", Scalar.NULL_VALUE);
       default -> number();
     };
   }
 
   private Tree object(int depth) {
     Map<String, Tree> fields = new LinkedHashMap<>();
-    at++;
+    offset++;
     skipSpace();
     if (peek() != '}') {
       do {
@@ -63,7 +67,7 @@ public final class JsonReader {
         expect(':');
         fields.put(name, value(depth + 1));
         skipSpace();
-      } while (another());
+      } while (consumeComma());
     }
     expect('}');
     return Tree.of(fields);
@@ -71,21 +75,21 @@ public final class JsonReader {
 
   private Tree array(int depth) {
     List<Tree> values = new ArrayList<>();
-    at++;
+    offset++;
     skipSpace();
     if (peek() != ']') {
       do {
         values.add(value(depth + 1));
         skipSpace();
-      } while (another());
+      } while (consumeComma());
     }
     expect(']');
     return Tree.of(values);
   }
 
-  private boolean another() {
+  private boolean consumeComma() {
     if (peek() == ',') {
-      at++;
+      offset++;
       return true;
     }
     return false;
@@ -93,25 +97,25 @@ public final class JsonReader {
 
   private String string() {
     expect('"');
-    int start = at;
+    int start = offset;
     while (peek() != '"' && peek() != '\\') {
-      at++;
+      offset++;
     }
     if (peek() == '"') {
-      return text.substring(start, at++);
+      return text.substring(start, offset++);
     }
-    StringBuilder result = new StringBuilder(text.substring(start, at));
+    StringBuilder result = new StringBuilder(text.substring(start, offset));
     while (peek() != '"') {
-      char next = text.charAt(at++);
+      char next = text.charAt(offset++);
       result.append(next == '\\' ? escaped() : next);
     }
-    at++;
+    offset++;
     return result.toString();
   }
 
   private char escaped() {
     char kind = peek();
-    at++;
+    offset++;
     return switch (kind) {
       case '"', '\\', '/' -> kind;
       case 'b' -> '\b';
@@ -125,12 +129,12 @@ public final class JsonReader {
   }
 
   private char unicode() {
-    if (at + HEX_DIGITS > text.length()) {
+    if (offset + HEX_DIGITS > text.length()) {
       throw unexpected();
     }
     try {
-      char value = (char) Integer.parseInt(text, at, at + HEX_DIGITS, HEX);
-      at += HEX_DIGITS;
+      char value = (char) Integer.parseInt(text, offset, offset + HEX_DIGITS, HEX);
+      offset += HEX_DIGITS;
       return value;
     } catch (NumberFormatException e) {
       throw unexpected();
@@ -138,52 +142,52 @@ public final class JsonReader {
   }
 
   private Tree number() {
-    int start = at;
-    while (at < text.length() && "+-.eE0123456789".indexOf(text.charAt(at)) >= 0) {
-      at++;
+    int start = offset;
+    while (offset < text.length() && "+-.eE0123456789".indexOf(text.charAt(offset)) >= 0) {
+      offset++;
     }
-    String digits = text.substring(start, at);
+    String digits = text.substring(start, offset);
     try {
       Double.parseDouble(digits);
     } catch (NumberFormatException e) {
-      at = start;
+      offset = start;
       throw unexpected();
     }
     return Tree.number(digits);
   }
 
-  private Tree word(String word, Tree value) {
-    if (!text.startsWith(word, at)) {
+  private Tree literal(String literal, Tree value) {
+    if (!text.startsWith(literal, offset)) {
       throw unexpected();
     }
-    at += word.length();
+    offset += literal.length();
     return value;
   }
 
   private void skipSpace() {
-    while (at < text.length() && " \t\r\n".indexOf(text.charAt(at)) >= 0) {
-      at++;
+    while (offset < text.length() && " \t\r\n".indexOf(text.charAt(offset)) >= 0) {
+      offset++;
     }
   }
 
   private char peek() {
-    if (at >= text.length()) {
-      throw new IllegalArgumentException("JSON ends too early");
+    if (offset >= text.length()) {
+      throw new IllegalArgumentException("unexpected end of JSON input");
     }
-    return text.charAt(at);
+    return text.charAt(offset);
   }
 
-  private void expect(char wanted) {
-    if (peek() != wanted) {
+  private void expect(char expected) {
+    if (peek() != expected) {
       throw unexpected();
     }
-    at++;
+    offset++;
   }
 
   private IllegalArgumentException unexpected() {
     return new IllegalArgumentException(
-        at < text.length()
-            ? "no JSON: unexpected '" + text.charAt(at) + "' at " + at
-            : "JSON ends too early");
+        offset < text.length()
+            ? "invalid JSON: unexpected '" + text.charAt(offset) + "' at offset " + offset
+            : "unexpected end of JSON input");
   }
 }

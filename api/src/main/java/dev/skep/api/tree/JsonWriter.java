@@ -2,7 +2,7 @@ package dev.skep.api.tree;
 
 import java.util.Iterator;
 
-/** Writes JSON texts. */
+/** Serializes a {@link Tree} as JSON. */
 public final class JsonWriter {
   private static final char FIRST_PRINTABLE = ' ';
 
@@ -13,48 +13,54 @@ public final class JsonWriter {
     this.indent = indent;
   }
 
-  /** On one line. */
+  /** Returns the value as JSON on a single line. */
   public static String compact(Tree value) {
     JsonWriter writer = new JsonWriter("");
     writer.write(value, "");
     return writer.out.toString();
   }
 
-  /** For people: four spaces a level, as Docker's {@code inspect} prints. */
+  /**
+   * Returns the value as JSON indented with four spaces per level, like the output of {@code docker
+   * inspect}.
+   */
   public static String pretty(Tree value) {
     JsonWriter writer = new JsonWriter("    ");
     writer.write(value, "\n");
     return writer.out.toString();
   }
 
-  private void write(Tree value, String line) {
+  private void write(Tree value, String lineBreak) {
     switch (value) {
       case Scalar scalar when scalar.isNull() -> out.append("null");
-      case Scalar scalar when scalar.isText() || isSpecial(scalar) -> quote(scalar.text(), out);
+      case Scalar scalar when scalar.isText() || isNonFinite(scalar) -> quote(scalar.text(), out);
       case Scalar scalar -> out.append(scalar.text());
       case Sequence items -> {
-        String inner = line + indent;
-        String before = items.items().isEmpty() ? "" : inner;
+        String inner = lineBreak + indent;
+        String separator = items.items().isEmpty() ? "" : inner;
         out.append('[');
         for (Tree item : items.items()) {
-          out.append(before);
+          out.append(separator);
           write(item, inner);
-          before = "," + inner;
+          separator = "," + inner;
         }
-        out.append(items.items().isEmpty() ? "" : line).append(']');
+        out.append(items.items().isEmpty() ? "" : lineBreak).append(']');
       }
-      case Mapping fields -> writeFields(fields, line);
+      case Mapping fields -> writeFields(fields, lineBreak);
     }
   }
 
-  /** JSON has neither infinity nor NaN, which YAML writes {@code .inf} and {@code .nan}. */
-  private static boolean isSpecial(Scalar scalar) {
+  /**
+   * Returns whether the number is infinity or NaN ({@code .inf} or {@code .nan} in YAML), which
+   * JSON cannot represent.
+   */
+  private static boolean isNonFinite(Scalar scalar) {
     return scalar.isNumber()
         && Character.isLetter(scalar.text().charAt(scalar.text().length() - 1));
   }
 
-  private void writeFields(Mapping fields, String line) {
-    String inner = line + indent;
+  private void writeFields(Mapping fields, String lineBreak) {
+    String inner = lineBreak + indent;
     out.append('{');
     for (var entries = fields.entries().entrySet().iterator(); entries.hasNext(); ) {
       var entry = entries.next();
@@ -64,14 +70,14 @@ public final class JsonWriter {
       write(entry.getValue().value(), inner);
       out.append(comma(entries));
     }
-    out.append(fields.entries().isEmpty() ? "" : line).append('}');
+    out.append(fields.entries().isEmpty() ? "" : lineBreak).append('}');
   }
 
-  private static String comma(Iterator<?> rest) {
-    return rest.hasNext() ? "," : "";
+  private static String comma(Iterator<?> remaining) {
+    return remaining.hasNext() ? "," : "";
   }
 
-  /** A text in quotes, with what JSON wants escaped. */
+  /** Appends a string as a quoted and escaped JSON string literal. */
   public static void quote(String text, StringBuilder out) {
     out.append('"');
     for (int i = 0; i < text.length(); i++) {

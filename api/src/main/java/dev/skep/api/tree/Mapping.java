@@ -15,15 +15,18 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keys with values, in the order of the file.
+ * A mapping from keys to values that preserves the key order of the source document.
  *
- * @param position of the first key or the opening brace
- * @param entries by key
- * @param silent of a record, whose fields are all known: what those mean that it leaves out, for
- *     templates that ask for them; null where there may be any key
+ * @param position the position of the first key or the opening brace
+ * @param entries the entries, by key
+ * @param omittedFields for a mapping with a fixed set of fields, the values of the fields that are
+ *     omitted from the output but remain accessible to format templates; null if the mapping allows
+ *     arbitrary keys
  */
 public record Mapping(
-    Position position, SequencedMap<String, Entry> entries, @Nullable Map<String, Tree> silent)
+    Position position,
+    SequencedMap<String, Entry> entries,
+    @Nullable Map<String, Tree> omittedFields)
     implements Tree {
   public Mapping {
     entries =
@@ -32,42 +35,45 @@ public record Mapping(
             : Collections.unmodifiableSequencedMap(new LinkedHashMap<>(entries));
   }
 
-  /** A mapping that may have any key. */
+  /** Creates a mapping that allows arbitrary keys. */
   public Mapping(Position position, SequencedMap<String, Entry> entries) {
     this(position, entries, null);
   }
 
-  /** A mapping without entries. */
+  /** Returns an empty mapping at the given position. */
   public static Mapping empty(Position position) {
     return new Mapping(position, Collections.emptyNavigableMap());
   }
 
-  /** The value under a key. */
+  /** Returns the value for a key, or empty if the key is absent. */
   public Optional<Tree> get(String key) {
     return Optional.ofNullable(entries.get(key)).map(Entry::value);
   }
 
-  /** The text under a key, see {@link #text()}. */
+  /** Returns the value for a key as a string. See {@link #text()}. */
   public String text(String key) {
     return at(key).text();
   }
 
-  /** A mapping below. */
-  public Optional<Mapping> inner(String key) {
-    return at(key) instanceof Mapping below ? Optional.of(below) : Optional.empty();
+  /** Returns the nested mapping for a key, or empty if the value is absent or is not a mapping. */
+  public Optional<Mapping> findMapping(String key) {
+    return at(key) instanceof Mapping nested ? Optional.of(nested) : Optional.empty();
   }
 
-  /** A mapping below; one without entries, at this one's place, where there is none. */
-  public Mapping within(String key) {
-    return inner(key).orElseGet(() -> empty(placeOf(key)));
+  /**
+   * Returns the nested mapping for a key, or an empty mapping if the value is absent or is not a
+   * mapping.
+   */
+  public Mapping mappingOrEmpty(String key) {
+    return findMapping(key).orElseGet(() -> empty(positionOf(key)));
   }
 
-  /** Mappings in a list below. */
+  /** Returns the mappings in the list for a key, skipping other items. */
   public List<Mapping> mappings(String key) {
     return ofKind(Mapping.class, key);
   }
 
-  /** Single values in a list below. */
+  /** Returns the scalars in the list for a key, skipping other items. */
   public List<Scalar> scalars(String key) {
     return ofKind(Scalar.class, key);
   }
@@ -79,30 +85,36 @@ public record Mapping(
         : items.stream().filter(kind::isInstance).map(kind::cast).toList();
   }
 
-  /** Where a value starts, or this mapping where there is no such value. */
-  public Position placeOf(String key) {
+  /**
+   * Returns the position of the value for a key, or the position of this mapping if the key is
+   * absent.
+   */
+  public Position positionOf(String key) {
     Entry entry = entries.get(key);
     return entry == null ? position : entry.value().position();
   }
 
-  /** The entry under a key. */
+  /** Returns the entry for a key, or empty if the key is absent. */
   public Optional<Entry> entry(String key) {
     return Optional.ofNullable(entries.get(key));
   }
 
-  /** All keys that can be asked for, by name. */
+  /** Returns all accessible keys in sorted order, including those of omitted fields. */
   public SortedSet<String> names() {
     SortedSet<String> names = new TreeSet<>(entries.keySet());
-    names.addAll(silent == null ? Set.of() : silent.keySet());
+    names.addAll(omittedFields == null ? Set.of() : omittedFields.keySet());
     return names;
   }
 
-  /** Whether one may ask for a key: in a record there are no others than its own. */
-  public boolean mayHave(String key) {
-    return silent == null || entries.containsKey(key) || silent.containsKey(key);
+  /**
+   * Returns whether the key is valid for this mapping. A mapping with a fixed set of fields allows
+   * only those keys.
+   */
+  public boolean allowsKey(String key) {
+    return omittedFields == null || entries.containsKey(key) || omittedFields.containsKey(key);
   }
 
-  /** The same with one entry added or replaced; the place of an existing key stays. */
+  /** Returns a copy with an entry added or replaced. An existing key keeps its position. */
   public Mapping with(String key, Tree value) {
     LinkedHashMap<String, Entry> changed = new LinkedHashMap<>(entries);
     Entry before = entries.get(key);
@@ -110,30 +122,30 @@ public record Mapping(
     return new Mapping(position, changed);
   }
 
-  /** The same without a key. */
+  /** Returns a copy without the given key. */
   public Mapping without(String key) {
     LinkedHashMap<String, Entry> changed = new LinkedHashMap<>(entries);
     changed.remove(key);
     return new Mapping(position, changed);
   }
 
-  /** The same without the entries that are not wanted. */
-  public Mapping withoutAny(BiPredicate<String, Tree> unwanted) {
+  /** Returns a copy without the entries that match the predicate. */
+  public Mapping withoutMatching(BiPredicate<String, Tree> predicate) {
     LinkedHashMap<String, Entry> kept = new LinkedHashMap<>(entries);
-    kept.entrySet().removeIf(each -> unwanted.test(each.getKey(), each.getValue().value()));
+    kept.entrySet().removeIf(entry -> predicate.test(entry.getKey(), entry.getValue().value()));
     return kept.size() == entries.size() ? this : new Mapping(position, kept);
   }
 
-  /** The same with the value under a key changed, if there is one. */
-  public Mapping withChanged(String key, UnaryOperator<Tree> change) {
-    return get(key).map(value -> with(key, change.apply(value))).orElse(this);
+  /** Returns a copy with the value for a key transformed, or this mapping if the key is absent. */
+  public Mapping mapValue(String key, UnaryOperator<Tree> transform) {
+    return get(key).map(value -> with(key, transform.apply(value))).orElse(this);
   }
 
-  /** The same with each value changed; this very mapping where none becomes another. */
-  public Mapping withEach(BiFunction<String, Tree, ? extends Tree> change) {
+  /** Returns a copy with every value transformed, or this mapping if no value changes. */
+  public Mapping mapValues(BiFunction<String, Tree, ? extends Tree> transform) {
     LinkedHashMap<String, Entry> changed = new LinkedHashMap<>();
     entries.forEach((key, entry) -> {
-      Tree value = change.apply(key, entry.value());
+      Tree value = transform.apply(key, entry.value());
       if (value != entry.value()) {
         changed.put(key, new Entry(entry.key(), value));
       }
@@ -147,17 +159,20 @@ public record Mapping(
   }
 
   /**
-   * The same with each mapping within the one under a key changed; what is none is an empty one.
+   * Returns a copy in which every value of the nested mapping under the key is transformed. A value
+   * that is not a mapping is treated as an empty mapping.
    */
-  public Mapping withEach(String key, BiFunction<String, Mapping, Mapping> change) {
-    return inner(key)
-        .map(below ->
+  public Mapping mapValues(String key, BiFunction<String, Mapping, Mapping> transform) {
+    return findMapping(key)
+        .map(nested ->
             with(
                 key,
-                below.withEach((name, value) ->
-                    change.apply(
+                nested.mapValues((name, value) ->
+                    transform.apply(
                         name,
-                        value instanceof Mapping each ? each : Mapping.empty(value.position())))))
+                        value instanceof Mapping mapping
+                            ? mapping
+                            : Mapping.empty(value.position())))))
         .orElse(this);
   }
 
@@ -167,11 +182,13 @@ public record Mapping(
     if (entry != null) {
       return entry.value();
     }
-    return silent == null ? Scalar.NOTHING : silent.getOrDefault(key, Scalar.NOTHING);
+    return omittedFields == null
+        ? Scalar.NULL_VALUE
+        : omittedFields.getOrDefault(key, Scalar.NULL_VALUE);
   }
 
   @Override
-  public Map<String, String> pairs() {
+  public Map<String, String> stringMap() {
     LinkedHashMap<String, String> pairs = new LinkedHashMap<>();
     entries.forEach((key, entry) -> pairs.put(key, entry.value().text()));
     return pairs;
@@ -197,8 +214,8 @@ public record Mapping(
   /**
    * An entry of a mapping.
    *
-   * @param key where the key stands
-   * @param value what it says
+   * @param key the position of the key
+   * @param value the entry's value
    */
   public record Entry(Position key, Tree value) {}
 }

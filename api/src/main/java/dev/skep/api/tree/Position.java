@@ -1,22 +1,22 @@
 package dev.skep.api.tree;
 
 /**
- * A place in a manifest.
+ * A position in a manifest file.
  *
- * @param file as the user named it
- * @param line from 1; 0 where the file as a whole is meant
- * @param column from 1, in characters; 0 where the file as a whole is meant
+ * @param file the file name as the user specified it
+ * @param line the 1-based line number, or 0 to refer to the entire file
+ * @param column the 1-based column in characters, or 0 to refer to the entire file
  */
 public record Position(String file, int line, int column) {
-  /** The place of what comes from no file. */
-  public static final Position NOWHERE = of("");
+  /** The position of a value that does not come from a file. */
+  public static final Position NONE = of("");
 
-  /** The first character of a file. */
+  /** Returns the position of the first character of a file. */
   public static Position startOf(String file) {
     return new Position(file, 1, 1);
   }
 
-  /** The file as a whole. */
+  /** Returns a position that refers to an entire file. */
   public static Position of(String file) {
     return new Position(file, 0, 0);
   }

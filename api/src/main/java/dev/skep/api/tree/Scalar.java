@@ -1,41 +1,41 @@
 package dev.skep.api.tree;
 
 /**
- * A single value.
+ * A scalar value: a string, number, boolean, date, or null.
  *
- * @param position where it starts
- * @param type what the text means
- * @param text for numbers and booleans the one canonical form, decimal and without needless zeros;
- *     empty for null
- * @param written as it stands in the file, so that a message shows what its reader knows: {@code
- *     1.10} has the text {@code 1.1}
+ * @param position the position at which the value starts
+ * @param type the value's type
+ * @param text the value as a string; canonical decimal form without redundant zeros for numbers,
+ *     canonical form for booleans, and empty for null
+ * @param sourceText the value exactly as it appears in the file, for use in messages. For example,
+ *     {@code 1.10} has the canonical form {@code 1.1}.
  */
-public record Scalar(Position position, Type type, String text, String written) implements Tree {
-  /** No value, nowhere. */
-  public static final Scalar NOTHING = none(Position.NOWHERE);
+public record Scalar(Position position, Type type, String text, String sourceText) implements Tree {
+  /** A null value that has no source position. */
+  public static final Scalar NULL_VALUE = ofNull(Position.NONE);
 
-  /** A value that is written as its text. */
+  /** Creates a scalar whose source text is already in canonical form. */
   public Scalar(Position position, Type type, String text) {
     this(position, type, text, text);
   }
 
-  /** A text. */
+  /** Creates a string scalar. */
   public static Scalar text(Position position, String text) {
-    return new Scalar(position, Type.TEXT, text);
+    return new Scalar(position, Type.STRING, text);
   }
 
-  /** An integer. */
+  /** Creates an integer scalar. */
   public static Scalar integer(Position position, long value) {
     return new Scalar(position, Type.INTEGER, Long.toString(value));
   }
 
-  /** A boolean. */
-  public static Scalar flag(Position position, boolean value) {
+  /** Creates a boolean scalar. */
+  public static Scalar bool(Position position, boolean value) {
     return new Scalar(position, Type.BOOLEAN, Boolean.toString(value));
   }
 
-  /** No value. */
-  public static Scalar none(Position position) {
+  /** Creates a null scalar. */
+  public static Scalar ofNull(Position position) {
     return new Scalar(position, Type.NULL, "");
   }
 
@@ -44,12 +44,12 @@ public record Scalar(Position position, Type type, String text, String written) 
     return type == Type.NULL;
   }
 
-  /** Whether it is a text; a date is one, too. */
+  /** Returns whether this value is a string. Dates also count as strings. */
   public boolean isText() {
-    return type == Type.TEXT || type == Type.TIME;
+    return type == Type.STRING || type == Type.TIME;
   }
 
-  /** Whether it is a number, whole or not. */
+  /** Returns whether this value is an integer or a floating-point number. */
   public boolean isNumber() {
     return type == Type.INTEGER || type == Type.FLOAT;
   }
@@ -78,28 +78,28 @@ public record Scalar(Position position, Type type, String text, String written) 
 
   @Override
   public String kindName() {
-    return type.words;
+    return type.description;
   }
 
-  /** What the text of a scalar means. */
+  /** The type of a scalar. */
   public enum Type {
-    TEXT("text"),
-    INTEGER("a whole number"),
-    FLOAT("a fractional number"),
+    STRING("a string"),
+    INTEGER("an integer"),
+    FLOAT("a decimal number"),
     BOOLEAN("true or false"),
-    /** A date, perhaps with a time of day; the text is as the user wrote it. */
+    /** A date with an optional time of day. The value is kept exactly as the user wrote it. */
     TIME("a date"),
-    NULL("empty");
+    NULL("an empty value");
 
-    private final String words;
+    private final String description;
 
-    Type(String words) {
-      this.words = words;
+    Type(String description) {
+      this.description = description;
     }
 
-    /** How messages name it. */
-    public String words() {
-      return words;
+    /** Returns the description of this type for use in error messages. */
+    public String description() {
+      return description;
     }
   }
 }

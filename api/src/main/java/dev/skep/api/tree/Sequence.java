@@ -5,22 +5,22 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
-/** Values in order. */
+/** An ordered list of values. */
 public record Sequence(Position position, List<Tree> items) implements Tree {
   public Sequence {
     items = List.copyOf(items);
   }
 
-  /** A sequence of texts that all stand at one place. */
-  public static Sequence ofTexts(Position position, List<String> texts) {
+  /** Creates a sequence of strings that all have the given position. */
+  public static Sequence ofStrings(Position position, List<String> strings) {
     List<Tree> items = new ArrayList<>();
-    texts.forEach(text -> items.add(Scalar.text(position, text)));
+    strings.forEach(text -> items.add(Scalar.text(position, text)));
     return new Sequence(position, items);
   }
 
-  /** The same with each value changed; this very list where none becomes another. */
-  public Sequence withEach(UnaryOperator<Tree> change) {
-    List<Tree> changed = items.stream().map(change).toList();
+  /** Returns a copy with every item transformed, or this sequence if no item changes. */
+  public Sequence mapItems(UnaryOperator<Tree> transform) {
+    List<Tree> changed = items.stream().map(transform).toList();
     boolean same = IntStream.range(0, items.size()).allMatch(i -> changed.get(i) == items.get(i));
     return same ? this : new Sequence(position, changed);
   }

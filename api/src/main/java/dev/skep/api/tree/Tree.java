@@ -5,118 +5,127 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A value of a text in YAML or JSON (RFC 8259).
+ * A value in a YAML or JSON (RFC 8259) document.
  *
- * <p>The methods that look into it ({@link #at}, {@link #items}, {@link #text} and so on) never
- * fail: a value of another kind has nothing to say.
+ * <p>The accessors ({@link #at}, {@link #items}, {@link #text}, and so on) never throw. They return
+ * an empty result if the value is of a different kind.
  */
 public sealed interface Tree permits Mapping, Sequence, Scalar {
-  /** Where the value starts; {@link Position#NOWHERE} if it comes from no file. */
+  /**
+   * Returns the position at which the value starts, or {@link Position#NONE} if it does not come
+   * from a file.
+   */
   Position position();
 
-  /** What to call it in a message. */
+  /** Returns a description of this value's kind for use in error messages, such as "a list". */
   String kindName();
 
-  /** A text that stands nowhere. */
+  /** Creates a string that has no source position. */
   static Scalar of(String text) {
-    return Scalar.text(Position.NOWHERE, text);
+    return Scalar.text(Position.NONE, text);
   }
 
-  /** A whole number that stands nowhere. */
+  /** Creates an integer that has no source position. */
   static Scalar of(long number) {
-    return Scalar.integer(Position.NOWHERE, number);
+    return Scalar.integer(Position.NONE, number);
   }
 
-  /** A boolean that stands nowhere. */
+  /** Creates a boolean that has no source position. */
   static Scalar of(boolean flag) {
-    return Scalar.flag(Position.NOWHERE, flag);
+    return Scalar.bool(Position.NONE, flag);
   }
 
-  /** A number as JSON writes it, that stands nowhere. */
+  /** Creates a number from its JSON representation, with no source position. */
   static Scalar number(String digits) {
-    boolean whole = digits.chars().allMatch(each -> each == '-' || Character.isDigit(each));
-    return new Scalar(Position.NOWHERE, whole ? Scalar.Type.INTEGER : Scalar.Type.FLOAT, digits);
+    boolean integral = digits.chars().allMatch(c -> c == '-' || Character.isDigit(c));
+    return new Scalar(Position.NONE, integral ? Scalar.Type.INTEGER : Scalar.Type.FLOAT, digits);
   }
 
-  /** A list that stands nowhere. */
+  /** Creates a list that has no source position. */
   static Sequence of(List<? extends Tree> items) {
-    return new Sequence(Position.NOWHERE, List.copyOf(items));
+    return new Sequence(Position.NONE, List.copyOf(items));
   }
 
-  /** Values by key that stand nowhere. */
+  /** Creates a mapping that has no source position. */
   static Mapping of(Map<String, ? extends Tree> values) {
     LinkedHashMap<String, Mapping.Entry> entries = new LinkedHashMap<>();
-    values.forEach((key, value) -> entries.put(key, new Mapping.Entry(Position.NOWHERE, value)));
-    return new Mapping(Position.NOWHERE, entries);
+    values.forEach((key, value) -> entries.put(key, new Mapping.Entry(Position.NONE, value)));
+    return new Mapping(Position.NONE, entries);
   }
 
-  /** A list of texts that stands nowhere. */
-  static Sequence ofTexts(List<String> texts) {
-    return Sequence.ofTexts(Position.NOWHERE, texts);
+  /** Creates a list of strings that has no source position. */
+  static Sequence ofStrings(List<String> strings) {
+    return Sequence.ofStrings(Position.NONE, strings);
   }
 
-  /** Texts by key that stand nowhere. */
-  static Mapping ofPairs(Map<String, String> texts) {
+  /** Creates a mapping of strings that has no source position. */
+  static Mapping ofStringMap(Map<String, String> strings) {
     LinkedHashMap<String, Tree> values = new LinkedHashMap<>();
-    texts.forEach((key, text) -> values.put(key, of(text)));
+    strings.forEach((key, text) -> values.put(key, of(text)));
     return of(values);
   }
 
   /**
-   * A record that stands nowhere.
+   * Creates a mapping with a fixed set of fields and no source position.
    *
-   * @param silent see {@link Mapping#silent}
+   * @param omittedFields the fields that are omitted from the output; see {@link
+   *     Mapping#omittedFields}
    */
-  static Mapping record(Map<String, ? extends Tree> values, Map<String, Tree> silent) {
-    return new Mapping(Position.NOWHERE, of(values).entries(), Map.copyOf(silent));
+  static Mapping record(Map<String, ? extends Tree> values, Map<String, Tree> omittedFields) {
+    return new Mapping(Position.NONE, of(values).entries(), Map.copyOf(omittedFields));
   }
 
-  /** What stands under a key; {@link Scalar#NOTHING} if there is none. */
+  /** Returns the value for a key, or {@link Scalar#NULL_VALUE} if the key is absent. */
   default Tree at(String key) {
-    return Scalar.NOTHING;
+    return Scalar.NULL_VALUE;
   }
 
-  /** The values of a list; none of anything else. */
+  /** Returns the items of a list, or an empty list if this value is not a list. */
   default List<Tree> items() {
     return List.of();
   }
 
-  /** The texts of a list. */
-  default List<String> texts() {
-    // Most lists are not there; a stream for each of them would be felt.
+  /** Returns the items of a list as strings. */
+  default List<String> strings() {
+    // Most lists are absent, and creating a stream for each of them would add measurable overhead.
     return items().isEmpty() ? List.of() : items().stream().map(Tree::text).toList();
   }
 
-  /** The texts by key. */
-  default Map<String, String> pairs() {
+  /**
+   * Returns the entries of a mapping with their values as strings, or an empty map if this value is
+   * not a mapping.
+   */
+  default Map<String, String> stringMap() {
     return Map.of();
   }
 
-  /** The values by key; none of what has no keys. */
+  /** Returns the entries of a mapping, or an empty map if this value is not a mapping. */
   default Map<String, Tree> fields() {
     return Map.of();
   }
 
-  /** The text, the digits of a number, {@code true} or {@code false}; else empty. */
+  /**
+   * Returns a string, number, or boolean as a string. Returns an empty string for any other value.
+   */
   default String text() {
     return "";
   }
 
-  /** The whole number; 0 if this is none. */
+  /** Returns this value as an integer, or 0 if it is not a number. */
   default long number() {
     return 0;
   }
 
-  /** Whether this is {@code true}. */
+  /** Returns whether this value is the boolean {@code true}. */
   default boolean isTrue() {
     return false;
   }
 
-  /** Whether this is null. */
+  /** Returns whether this value is null. */
   default boolean isNull() {
     return false;
   }
 
-  /** Whether there is something: no null, no empty text, list or mapping. */
+  /** Returns whether this value is neither null nor an empty string, list, or mapping. */
   boolean isPresent();
 }

@@ -1,9 +1,9 @@
 /**
- * What a text in YAML or JSON says, and where: the one form in which manifests, the command line
- * and the daemon hold what has no type of its own yet.
+ * A generic tree model for YAML and JSON documents, with source positions. The manifest parser, the
+ * CLI, and the daemon use it for data that has not been mapped to a specific type.
  *
- * <p>What always holds: a {@link dev.skep.api.tree.Tree} is immutable, and what comes from a
- * manifest knows its place in the text, also after a stage has rewritten it.
+ * <p>A {@link dev.skep.api.tree.Tree} is immutable. A value that comes from a manifest keeps its
+ * source position even after a processing stage has rewritten it.
  */
 @NullMarked
 package dev.skep.api.tree;

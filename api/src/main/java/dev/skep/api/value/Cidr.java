@@ -7,42 +7,46 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * A block of IPv4 addresses (RFC 4632).
+ * An IPv4 CIDR block (RFC 4632).
  *
- * @param first the lowest address; its bits after the prefix are zero
- * @param prefix how many bits all addresses have in common, 0 to 32
+ * @param first the lowest address, in which all bits after the prefix are zero
+ * @param prefix the prefix length, from 0 to 32
  */
 public record Cidr(Ipv4 first, int prefix) {
   public Cidr {
     if (prefix < 0 || prefix > Integer.SIZE) {
-      throw new IllegalArgumentException("a prefix has 0 to 32 bits, not " + prefix);
+      throw new IllegalArgumentException("prefix length must be between 0 and 32, not " + prefix);
     }
     if ((first.bits() & ~mask(prefix)) != 0) {
       throw new IllegalArgumentException(
-          first + "/" + prefix + " does not begin a block; that is " + around(first, prefix));
+          first
+              + "/"
+              + prefix
+              + " has host bits set; the network address is "
+              + containing(first, prefix));
     }
   }
 
   /**
-   * Reads {@code address/prefix}; any address of the block stands for it.
+   * Parses {@code address/prefix}. The address can be any address in the block.
    *
-   * @throws IllegalArgumentException if it is anything else
+   * @throws IllegalArgumentException if the string is not in IPv4 CIDR notation
    */
   @JsonCreator
   public static Cidr parse(String text) {
     int slash = text.indexOf('/');
     if (slash < 0) {
-      throw new IllegalArgumentException("not a block of IPv4 addresses: " + text);
+      throw new IllegalArgumentException("invalid IPv4 CIDR block: " + text);
     }
     String bits = text.substring(slash + 1);
     if (!bits.matches("\\d{1,2}") || Integer.parseInt(bits) > Integer.SIZE) {
-      throw new IllegalArgumentException("not a block of IPv4 addresses: " + text);
+      throw new IllegalArgumentException("invalid IPv4 CIDR block: " + text);
     }
-    return around(Ipv4.parse(text.substring(0, slash)), Integer.parseInt(bits));
+    return containing(Ipv4.parse(text.substring(0, slash)), Integer.parseInt(bits));
   }
 
-  /** Reads a block; empty if the text is no block. */
-  public static Optional<Cidr> read(String text) {
+  /** Parses a CIDR block. Returns empty if the string is invalid. */
+  public static Optional<Cidr> tryParse(String text) {
     try {
       return Optional.of(parse(text));
     } catch (IllegalArgumentException e) {
@@ -50,8 +54,8 @@ public record Cidr(Ipv4 first, int prefix) {
     }
   }
 
-  /** The block of that size in which an address is. */
-  public static Cidr around(Ipv4 address, int prefix) {
+  /** Returns the block with the given prefix length that contains the address. */
+  public static Cidr containing(Ipv4 address, int prefix) {
     return new Cidr(new Ipv4(address.bits() & mask(prefix)), prefix);
   }
 
@@ -59,32 +63,32 @@ public record Cidr(Ipv4 first, int prefix) {
     return prefix == 0 ? 0 : -1 << Integer.SIZE - prefix;
   }
 
-  /** The highest address. */
+  /** Returns the highest address in the block. */
   public Ipv4 last() {
     return new Ipv4(first.bits() | ~mask(prefix));
   }
 
-  /** How many addresses the block has. */
+  /** Returns the number of addresses in the block. */
   public long size() {
     return 1L << Integer.SIZE - prefix;
   }
 
-  /** All addresses of the block, the lowest first. Only for small blocks. */
+  /** Returns all addresses in ascending order. Use this method only for small blocks. */
   public List<Ipv4> addresses() {
     return IntStream.range(0, Math.toIntExact(size())).mapToObj(first::plus).toList();
   }
 
-  /** Whether an address is in the block. */
+  /** Returns whether the block contains the address. */
   public boolean contains(Ipv4 address) {
     return (address.bits() & mask(prefix)) == first.bits();
   }
 
-  /** Whether all of the other block's addresses are among these. */
+  /** Returns whether this block contains all addresses of the other block. */
   public boolean contains(Cidr other) {
     return other.prefix >= prefix && contains(other.first);
   }
 
-  /** Whether the blocks have an address in common. */
+  /** Returns whether the blocks have any address in common. */
   public boolean overlaps(Cidr other) {
     return contains(other.first) || other.contains(first);
   }

@@ -7,12 +7,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The id that an engine gave to a container: 256 bits as 64 hexadecimal digits with nearly all
- * engines, any text with others. Every task that runs has one, and as numbers it takes less than
- * half of the memory.
+ * A container ID assigned by an engine. Nearly all engines use 64 hexadecimal digits, but any
+ * string is supported. Every running task has a container ID, so hexadecimal IDs are stored as four
+ * longs, which takes less than half the memory of a string.
  */
 public final class ContainerId {
-  private static final int DIGITS = Long.BYTES * 2;
+  private static final int DIGITS_PER_WORD = Long.BYTES * 2;
   private static final int WORDS = 4;
   private static final HexFormat HEX = HexFormat.of();
 
@@ -21,32 +21,34 @@ public final class ContainerId {
   private final long c;
   private final long d;
 
-  /** What is not 64 small hexadecimal digits. */
-  private final @Nullable String other;
+  /** The raw ID if it is not 64 lowercase hexadecimal digits, or null otherwise. */
+  private final @Nullable String raw;
 
-  private ContainerId(long a, long b, long c, long d, @Nullable String other) {
+  private ContainerId(long a, long b, long c, long d, @Nullable String raw) {
     this.a = a;
     this.b = b;
     this.c = c;
     this.d = d;
-    this.other = other;
+    this.raw = raw;
   }
 
-  /** The id that is printed as this text. */
+  /** Creates an ID from the engine's string representation. */
   @JsonCreator
   public static ContainerId of(String text) {
     return isHex(text)
-        ? new ContainerId(word(text, 0), word(text, 1), word(text, 2), word(text, 3), null)
+        ? new ContainerId(
+            parseWord(text, 0), parseWord(text, 1), parseWord(text, 2), parseWord(text, 3), null)
         : new ContainerId(0, 0, 0, 0, text);
   }
 
   private static boolean isHex(String text) {
-    return text.length() == DIGITS * WORDS
+    return text.length() == DIGITS_PER_WORD * WORDS
         && text.chars().allMatch(c -> c >= '0' && c <= '9' || c >= 'a' && c <= 'f');
   }
 
-  private static long word(String text, int number) {
-    return HexFormat.fromHexDigitsToLong(text, number * DIGITS, (number + 1) * DIGITS);
+  private static long parseWord(String text, int index) {
+    return HexFormat.fromHexDigitsToLong(
+        text, index * DIGITS_PER_WORD, (index + 1) * DIGITS_PER_WORD);
   }
 
   @Override
@@ -56,20 +58,20 @@ public final class ContainerId {
         && b == id.b
         && c == id.c
         && d == id.d
-        && Objects.equals(other, id.other);
+        && Objects.equals(raw, id.raw);
   }
 
   @Override
   public int hashCode() {
-    return other == null ? Long.hashCode(a ^ b ^ c ^ d) : other.hashCode();
+    return raw == null ? Long.hashCode(a ^ b ^ c ^ d) : raw.hashCode();
   }
 
-  /** The id as the engine prints it. */
+  /** Returns the ID in the engine's string representation. */
   @Override
   @JsonValue
   public String toString() {
-    return other != null
-        ? other
+    return raw != null
+        ? raw
         : HEX.toHexDigits(a) + HEX.toHexDigits(b) + HEX.toHexDigits(c) + HEX.toHexDigits(d);
   }
 }

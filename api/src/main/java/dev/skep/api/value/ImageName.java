@@ -3,19 +3,25 @@ package dev.skep.api.value;
 import java.util.List;
 
 /**
- * How a service names its image: {@code app:1}, {@code app@sha256:…} or {@code app:1@sha256:…}. A
- * digest is one content for ever; a tag may mean another one tomorrow. Where both stand, the digest
- * counts, and the tag tells what the user asked for.
+ * An image reference, such as {@code app:1}, {@code app@sha256:…}, or {@code app:1@sha256:…}. A
+ * digest always identifies the same image, whereas a tag can move. If both are present, the digest
+ * takes precedence and the tag records what the user specified.
  *
- * @param tagged what stands before the digest: registry, repository and tag
- * @param digest for example {@code sha256:…}; empty if none is given
+ * @param tagged the part before the digest: registry, repository, and tag
+ * @param digest the digest, for example {@code sha256:…}, or empty if there is none
  */
 public record ImageName(String tagged, String digest) {
-  /** What engines leave out of names, in this order. */
-  private static final List<String> OF_DOCKER_HUB =
+  /**
+   * Docker Hub prefixes that engines omit from image names, in the order in which they are
+   * stripped.
+   */
+  private static final List<String> DOCKER_HUB_PREFIXES =
       List.of("index.docker.io/", "docker.io/", "library/");
 
-  /** Divides a name into its parts; every text has them. */
+  /**
+   * Splits an image reference into its parts. This method accepts any string and does not validate
+   * it.
+   */
   public static ImageName of(String text) {
     int at = text.indexOf('@');
     return at < 0
@@ -23,34 +29,37 @@ public record ImageName(String tagged, String digest) {
         : new ImageName(text.substring(0, at), text.substring(at + 1));
   }
 
-  /** Whether the name has a digest, and so means one content for ever. */
+  /** Returns whether the reference is pinned to a digest. */
   public boolean isPinned() {
     return !digest.isEmpty();
   }
 
-  /** Whether the name has a tag. One with neither a tag nor a digest is an image's id. */
+  /**
+   * Returns whether the reference has a tag. A reference with neither a tag nor a digest is an
+   * image ID.
+   */
   public boolean hasTag() {
-    return colon() >= 0;
+    return tagSeparatorIndex() >= 0;
   }
 
-  private int colon() {
+  private int tagSeparatorIndex() {
     return tagged.indexOf(':', tagged.lastIndexOf('/') + 1);
   }
 
-  /** The name without tag and digest. */
+  /** Returns the reference without its tag and digest. */
   public String repository() {
-    return hasTag() ? tagged.substring(0, colon()) : tagged;
+    return hasTag() ? tagged.substring(0, tagSeparatorIndex()) : tagged;
   }
 
-  /** The name with this content's digest in place of another one. */
-  public ImageName pinned(String content) {
-    return new ImageName(tagged, content);
+  /** Returns a copy that is pinned to the given digest. */
+  public ImageName withDigest(String newDigest) {
+    return new ImageName(tagged, newDigest);
   }
 
   /**
-   * The registry that the name begins with; empty if it names none, which means Docker Hub. What
-   * stands before the first slash is a registry if it could not be a repository (distribution
-   * reference grammar).
+   * Returns the registry host, or an empty string if the reference does not specify one (which
+   * means Docker Hub). Following the distribution reference grammar, the part before the first
+   * slash is a registry if it cannot be a repository name.
    */
   public String registry() {
     int slash = tagged.indexOf('/');
@@ -58,34 +67,41 @@ public record ImageName(String tagged, String digest) {
     return first.contains(".") || first.contains(":") || first.equals("localhost") ? first : "";
   }
 
-  /** The name with the tag that engines assume where there is neither tag nor digest. */
-  public String complete() {
+  /**
+   * Returns the reference with the default tag {@code latest} added if it has neither a tag nor a
+   * digest.
+   */
+  public String withDefaultTag() {
     return hasTag() || isPinned() ? toString() : tagged + ":latest";
   }
 
   /**
-   * The one name of what an image has in it, as engines list it: without Docker Hub, and without a
-   * tag where a digest stands, as one content may have several.
+   * Returns the reference in the normalized form used in the Docker Engine's image list. Docker Hub
+   * prefixes are removed. The tag is also removed if there is a digest, because one digest can have
+   * several tags.
    */
-  public String content() {
+  public String normalized() {
     ImageName familiar = new ImageName(familiar(tagged), digest);
-    return isPinned() ? familiar.repository() + "@" + digest : familiar.complete();
+    return isPinned() ? familiar.repository() + "@" + digest : familiar.withDefaultTag();
   }
 
   private static String familiar(String name) {
     String rest = name;
-    for (String silent : OF_DOCKER_HUB) {
-      rest = rest.startsWith(silent) ? rest.substring(silent.length()) : rest;
+    for (String prefix : DOCKER_HUB_PREFIXES) {
+      rest = rest.startsWith(prefix) ? rest.substring(prefix.length()) : rest;
     }
     return rest;
   }
 
-  /** The name for lists, as Docker shows it: without the digest, unless that is all there is. */
-  public String brief() {
+  /**
+   * Returns the reference as Docker shows it in lists. The digest is omitted unless there is no
+   * tag.
+   */
+  public String displayName() {
     return hasTag() ? tagged : toString();
   }
 
-  /** The name as a service has it. */
+  /** Returns the full reference as it appears in a service spec. */
   @Override
   public String toString() {
     return isPinned() ? tagged + "@" + digest : tagged;

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Unmodifiable copies for the records of the model; what is missing becomes empty. */
+/** Creates unmodifiable copies for the model's records, replacing null with an empty value. */
 public final class Immutable {
   private Immutable() {}
 
@@ -14,14 +14,17 @@ public final class Immutable {
     return source == null ? List.of() : List.copyOf(source);
   }
 
-  /** A copy sorted by key, so that equal maps have one printed and one encoded form. */
+  /**
+   * Returns an unmodifiable copy sorted by key, so that equal maps are printed and encoded
+   * identically.
+   */
   public static <V> Map<String, V> map(@Nullable Map<String, V> source) {
     return source == null || source.isEmpty()
         ? Map.of()
         : Collections.unmodifiableMap(new TreeMap<>(source));
   }
 
-  public static String text(@Nullable String source) {
+  public static String string(@Nullable String source) {
     return source == null ? "" : source;
   }
 }

@@ -7,40 +7,40 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * An IPv4 address, ordered as unsigned numbers are.
+ * An IPv4 address. Addresses are ordered as unsigned integers.
  *
- * @param bits in the order in which they are sent
+ * @param bits the 32 address bits, with the first octet in the most significant byte
  */
 public record Ipv4(int bits) implements Comparable<Ipv4> {
   private static final Pattern DOTTED =
       Pattern.compile("(\\d{1,3})\\.(\\d{1,3})\\.(\\d{1,3})\\.(\\d{1,3})");
-  private static final int PARTS = 4;
-  private static final int MAX_PART = 255;
+  private static final int OCTETS = 4;
+  private static final int MAX_OCTET = 255;
 
   /**
-   * Reads four decimal numbers with dots between them.
+   * Parses an address in dotted-decimal notation.
    *
-   * @throws IllegalArgumentException if it is anything else
+   * @throws IllegalArgumentException if the string is not a valid IPv4 address
    */
   @JsonCreator
   public static Ipv4 parse(String text) {
     Matcher parts = DOTTED.matcher(text);
     if (!parts.matches()) {
-      throw notAnAddress(text);
+      throw invalidAddress(text);
     }
     int bits = 0;
-    for (int i = 1; i <= PARTS; i++) {
-      int part = Integer.parseInt(parts.group(i));
-      if (part > MAX_PART) {
-        throw notAnAddress(text);
+    for (int i = 1; i <= OCTETS; i++) {
+      int octet = Integer.parseInt(parts.group(i));
+      if (octet > MAX_OCTET) {
+        throw invalidAddress(text);
       }
-      bits = bits << Byte.SIZE | part;
+      bits = bits << Byte.SIZE | octet;
     }
     return new Ipv4(bits);
   }
 
-  /** Reads an address; empty if the text is no address. */
-  public static Optional<Ipv4> read(String text) {
+  /** Parses an address. Returns empty if the string is invalid. */
+  public static Optional<Ipv4> tryParse(String text) {
     try {
       return Optional.of(parse(text));
     } catch (IllegalArgumentException e) {
@@ -48,13 +48,13 @@ public record Ipv4(int bits) implements Comparable<Ipv4> {
     }
   }
 
-  private static IllegalArgumentException notAnAddress(String text) {
+  private static IllegalArgumentException invalidAddress(String text) {
     return new IllegalArgumentException("not an IPv4 address: " + text);
   }
 
-  /** The address so many further on. */
-  public Ipv4 plus(int distance) {
-    return new Ipv4(bits + distance);
+  /** Returns the address at the given offset from this one. */
+  public Ipv4 plus(int offset) {
+    return new Ipv4(bits + offset);
   }
 
   @Override
@@ -67,10 +67,10 @@ public record Ipv4(int bits) implements Comparable<Ipv4> {
   public String toString() {
     return (bits >>> 24)
         + "."
-        + (bits >>> 16 & MAX_PART)
+        + (bits >>> 16 & MAX_OCTET)
         + "."
-        + (bits >>> 8 & MAX_PART)
+        + (bits >>> 8 & MAX_OCTET)
         + "."
-        + (bits & MAX_PART);
+        + (bits & MAX_OCTET);
   }
 }

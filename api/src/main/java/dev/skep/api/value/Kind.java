@@ -1,6 +1,6 @@
 package dev.skep.api.value;
 
-/** The kinds of resources. The words are part of the stored format and of the command line. */
+/** The resource kinds. Their names are part of the storage format and the CLI. */
 public enum Kind {
   CLUSTER,
   NODE,
@@ -16,8 +16,8 @@ public enum Kind {
   SET,
   NOTIFICATION;
 
-  /** The word that users read, for example {@code service}. */
-  public String word() {
+  /** Returns the lowercase name shown to users, for example {@code service}. */
+  public String displayName() {
     return name().toLowerCase(java.util.Locale.ROOT).replace('_', ' ');
   }
 }

@@ -5,33 +5,36 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Credentials among the options of a mount, for example {@code username=ann,password=…} of CIFS:
- * the one place of a service where a stack file has to have them in plain text, and engines repeat
- * them in their errors.
+ * Detects and redacts credentials in mount options, such as {@code username=ann,password=…} for
+ * CIFS. Mount options are the only place where a stack file has to contain plaintext credentials,
+ * and the Docker Engine includes them in error messages.
  */
 public final class MountCredentials {
   private static final String NAMES = "(?:pass(?:word|wd|phrase)?|pw|secret|token|api_?key)[0-9]?";
   private static final Pattern NAME = Pattern.compile(NAMES, Pattern.CASE_INSENSITIVE);
-  private static final Pattern ASSIGNED =
+  private static final Pattern ASSIGNMENT =
       Pattern.compile("\\b(" + NAMES + ")=([^,\\s]+)", Pattern.CASE_INSENSITIVE);
 
   private MountCredentials() {}
 
-  /** Whether an option's name says that its value is a credential. */
-  public static boolean isName(String option) {
+  /** Returns whether an option name indicates that its value is a credential. */
+  public static boolean isCredentialName(String option) {
     return NAME.matcher(option).matches();
   }
 
-  /** A text with something else in place of each credential, for people and logs. */
-  public static String hidden(String text, UnaryOperator<String> instead) {
-    return ASSIGNED
+  /**
+   * Replaces each credential in a string with the result of the given function, for display and
+   * logging.
+   */
+  public static String redact(String text, UnaryOperator<String> replacement) {
+    return ASSIGNMENT
         .matcher(text)
-        .replaceAll(found ->
-            Matcher.quoteReplacement(found.group(1) + "=" + instead.apply(found.group(2))));
+        .replaceAll(match ->
+            Matcher.quoteReplacement(match.group(1) + "=" + replacement.apply(match.group(2))));
   }
 
-  /** A text with {@code ***} in place of each credential. */
-  public static String hidden(String text) {
-    return hidden(text, _ -> "***");
+  /** Replaces each credential in a string with {@code ***}. */
+  public static String redact(String text) {
+    return redact(text, _ -> "***");
   }
 }

@@ -3,31 +3,41 @@ package dev.skep.api.value;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Swarm's rules for the names that users choose. */
+/** Validates user-specified names according to Swarm's rules. */
 public final class NameRules {
-  /** As long as a DNS label may be (RFC 1035). */
-  public static final int MAX_OBJECT_NAME = 63;
+  /**
+   * Maximum length of a service, network, or stack name. It equals the maximum length of a DNS
+   * label (RFC 1035).
+   */
+  public static final int MAX_OBJECT_NAME_LENGTH = 63;
 
-  private static final int MAX_FILE_NAME = 64;
+  private static final int MAX_FILE_NAME_LENGTH = 64;
   private static final Pattern OBJECT =
       Pattern.compile("[a-zA-Z0-9](?:[-_a-zA-Z0-9]*[a-zA-Z0-9])?");
   private static final Pattern FILE = Pattern.compile("[a-zA-Z0-9](?:[-_.a-zA-Z0-9]*[a-zA-Z0-9])?");
 
   private NameRules() {}
 
-  /** What is wrong with a service's, network's or stack's name; empty when nothing is. */
-  public static Optional<String> problemOfObjectName(String name) {
-    return problem(name, OBJECT, MAX_OBJECT_NAME, "letters, digits, '-' and '_'");
+  /**
+   * Validates the name of a service, network, or stack. Returns an error message, or empty if the
+   * name is valid.
+   */
+  public static Optional<String> validateObjectName(String name) {
+    return validate(name, OBJECT, MAX_OBJECT_NAME_LENGTH, "letters, digits, '-' and '_'");
   }
 
-  /** What is wrong with a secret's or config's name; empty when nothing is. */
-  public static Optional<String> problemOfFileName(String name) {
-    return problem(name, FILE, MAX_FILE_NAME, "letters, digits, '-', '_' and '.'");
+  /**
+   * Validates the name of a secret or config. Returns an error message, or empty if the name is
+   * valid.
+   */
+  public static Optional<String> validateFileName(String name) {
+    return validate(name, FILE, MAX_FILE_NAME_LENGTH, "letters, digits, '-', '_' and '.'");
   }
 
-  private static Optional<String> problem(String name, Pattern allowed, int max, String words) {
+  private static Optional<String> validate(
+      String name, Pattern allowed, int max, String allowedDescription) {
     if (name.isEmpty()) {
-      return Optional.of("a name is missing");
+      return Optional.of("name must not be empty");
     }
     if (name.length() > max) {
       return Optional.of("name '" + name + "' is longer than " + max + " characters");
@@ -35,6 +45,10 @@ public final class NameRules {
     return allowed.matcher(name).matches()
         ? Optional.empty()
         : Optional.of(
-            "name '" + name + "' may hold only " + words + ", with a letter or digit at both ends");
+            "name '"
+                + name
+                + "' may contain only "
+                + allowedDescription
+                + ", and must start and end with a letter or digit");
   }
 }

@@ -3,11 +3,11 @@ package dev.skep.api.value;
 import dev.skep.api.Id;
 
 /**
- * One immutable content of a secret or a config.
+ * One immutable version of the content of a secret or config.
  *
- * @param digest keyed digest of the content: equal contents have equal digests within a cluster,
- *     and nobody can guess a secret from it
- * @param blob where the sealed content is
- * @param sizeBytes size of the content before sealing
+ * @param digest the keyed digest of the content; within a cluster, equal content has the same
+ *     digest, but the digest cannot be used to guess a secret
+ * @param blob the ID of the blob that holds the encrypted content
+ * @param sizeBytes the size of the unencrypted content, in bytes
  */
 public record PayloadVersion(String digest, Id blob, long sizeBytes) {}

@@ -1,13 +1,13 @@
 package dev.skep.api.value;
 
-/** A transport protocol of a published port. */
+/** The transport protocol of a published port. */
 public enum Protocol {
   TCP,
   UDP,
   SCTP;
 
-  /** The protocol as users write it, for example {@code tcp}. */
-  public String word() {
+  /** Returns the lowercase protocol name, for example {@code tcp}. */
+  public String wireName() {
     return name().toLowerCase(java.util.Locale.ROOT);
   }
 }

@@ -8,80 +8,92 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A login at a registry, for images that not everybody may have.
+ * Stored registry credentials for pulling private images.
  *
- * @param place what it was given for: a registry, or one repository in it
- * @param credentials where they are, as engines take them in the header {@code X-Registry-Auth}
- * @param givenAt commit time; {@link Instant#EPOCH} before the commit fills it in
+ * @param scope the scope of the credentials: a registry, or one repository in a registry
+ * @param credentials a reference to the encrypted credentials, which are in the format of the
+ *     {@code X-Registry-Auth} header
+ * @param storedAt the commit time at which the credentials were stored, or {@link Instant#EPOCH}
+ *     before the commit
  */
-public record RegistryLogin(String place, PayloadVersion credentials, Instant givenAt) {
-  /** What a service keeps: for its image, the one before, and some that it may go back to. */
-  private static final int MOST_OF_SERVICE = 4;
+public record RegistryLogin(String scope, PayloadVersion credentials, Instant storedAt) {
+  /**
+   * Maximum number of registry logins stored per service. This covers the current image, the
+   * previous image, and a few other rollback targets.
+   */
+  private static final int MAX_PER_SERVICE = 4;
 
-  /** A login that is given now. */
-  public RegistryLogin(String place, PayloadVersion credentials) {
-    this(place, credentials, Instant.EPOCH);
+  /** Creates a registry login that has not been committed yet. */
+  public RegistryLogin(String scope, PayloadVersion credentials) {
+    this(scope, credentials, Instant.EPOCH);
   }
 
-  /** The registry. */
+  /** Returns the registry that this login applies to. */
   public RegistryName registry() {
-    return RegistryName.of(place);
+    return RegistryName.of(scope);
   }
 
-  /** What a login is for that comes with a service: its image's repository. */
-  public static String place(ImageName image) {
+  /**
+   * Returns the scope for registry credentials submitted with a service. The scope is the
+   * repository of the service's image.
+   */
+  public static String scope(ImageName image) {
     String repository = image.repository();
     return image.registry().isEmpty() ? RegistryName.DOCKER_HUB + "/" + repository : repository;
   }
 
   /**
-   * The login with which a service's image is fetched. Its own for the repository counts before its
-   * own for others in the registry, with which an update may have to do that brings none. What was
-   * given for the whole registry later takes its place: logins expire.
+   * Selects the login to use for pulling a service's image. The service's login for the image's
+   * repository is preferred. Otherwise, its login for another repository in the same registry is
+   * used, which covers updates that supply no credentials. A newer cluster-wide login for the
+   * registry overrides both, because credentials expire.
    *
-   * @param own those of the service, or of all that may be meant; the newest last
-   * @param shared those that are good for all services
+   * @param serviceLogins the logins of the service, or of all candidate services, newest last
+   * @param clusterLogins the logins that apply to all services
    */
-  public static Optional<RegistryLogin> choose(
-      String image, List<RegistryLogin> own, List<RegistryLogin> shared) {
-    if (own.isEmpty() && shared.isEmpty()) {
+  public static Optional<RegistryLogin> select(
+      String image, List<RegistryLogin> serviceLogins, List<RegistryLogin> clusterLogins) {
+    if (serviceLogins.isEmpty() && clusterLogins.isEmpty()) {
       return Optional.empty();
     }
     ImageName name = ImageName.of(image);
-    String repository = place(name);
+    String repository = scope(name);
     RegistryName registry = RegistryName.of(name);
     Optional<RegistryLogin> exact =
-        own.stream()
-            .filter(login -> login.place().equals(repository))
+        serviceLogins.stream()
+            .filter(login -> login.scope().equals(repository))
             .reduce((older, newer) -> newer);
-    Optional<RegistryLogin> ofService =
+    Optional<RegistryLogin> serviceLogin =
         exact.or(() ->
-            own.stream()
+            serviceLogins.stream()
                 .filter(login -> login.registry().equals(registry))
                 .reduce((older, newer) -> newer));
-    Optional<RegistryLogin> ofAll =
-        shared.stream().filter(login -> login.place().equals(registry.host())).findFirst();
-    return Stream.concat(ofAll.stream(), ofService.stream())
-        .max(Comparator.comparing(RegistryLogin::givenAt));
+    Optional<RegistryLogin> clusterLogin =
+        clusterLogins.stream().filter(login -> login.scope().equals(registry.host())).findFirst();
+    return Stream.concat(clusterLogin.stream(), serviceLogin.stream())
+        .max(Comparator.comparing(RegistryLogin::storedAt));
   }
 
-  /** A service's logins with a new one, which takes the place of an older one for the same. */
-  public static List<RegistryLogin> with(List<RegistryLogin> present, RegistryLogin given) {
-    List<RegistryLogin> after = new ArrayList<>(without(present, given.place()));
-    after.add(given);
-    return after.subList(Math.max(0, after.size() - MOST_OF_SERVICE), after.size());
+  /**
+   * Returns a service's logins with a new login added, replacing any older login with the same
+   * scope.
+   */
+  public static List<RegistryLogin> with(List<RegistryLogin> existing, RegistryLogin added) {
+    List<RegistryLogin> after = new ArrayList<>(without(existing, added.scope()));
+    after.add(added);
+    return after.subList(Math.max(0, after.size() - MAX_PER_SERVICE), after.size());
   }
 
-  private static List<RegistryLogin> without(List<RegistryLogin> present, String place) {
-    return present.stream().filter(login -> !login.place().equals(place)).toList();
+  private static List<RegistryLogin> without(List<RegistryLogin> existing, String scope) {
+    return existing.stream().filter(login -> !login.scope().equals(scope)).toList();
   }
 
-  /** Logins as a commit leaves them. */
-  public static List<RegistryLogin> committed(List<RegistryLogin> logins, Instant at) {
+  /** Returns the given registry logins with the commit time filled in for any that are new. */
+  public static List<RegistryLogin> committed(List<RegistryLogin> logins, Instant commitTime) {
     return logins.stream()
         .map(login ->
-            login.givenAt().equals(Instant.EPOCH)
-                ? new RegistryLogin(login.place(), login.credentials(), at)
+            login.storedAt().equals(Instant.EPOCH)
+                ? new RegistryLogin(login.scope(), login.credentials(), commitTime)
                 : login)
         .toList();
   }

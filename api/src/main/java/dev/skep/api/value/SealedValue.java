@@ -4,12 +4,14 @@ import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 
 /**
- * An envelope-encrypted value: the content under a data key of its own, the data key wrapped by the
- * cluster's key. The store, its log, its snapshots and its watches hold only this form.
+ * An envelope-encrypted value. The content is encrypted with its own data key, and the data key is
+ * wrapped with the cluster key. The store, the Raft log, snapshots, and watches contain only this
+ * form.
  *
- * @param clusterKey which cluster key wraps the data key; managers keep it outside the store
- * @param wrappedKey the data key, encrypted by the cluster key
- * @param nonce of the content's encryption (AES-256-GCM)
- * @param ciphertext content with authentication tag
+ * @param clusterKey the ID of the cluster key that wraps the data key; managers keep that key
+ *     outside the store
+ * @param wrappedKey the data key, encrypted with the cluster key
+ * @param nonce the AES-256-GCM nonce used to encrypt the content
+ * @param ciphertext the encrypted content, including the authentication tag
  */
 public record SealedValue(Id clusterKey, Bytes wrappedKey, Bytes nonce, Bytes ciphertext) {}

@@ -4,25 +4,25 @@ import dev.skep.api.Id;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What tells the slots of a service apart: a number, or the node where a service has one task on
- * each. Numbered ones come first, by number.
+ * Identifies a slot within a service: either a slot number or, for global services, a node.
+ * Numbered slots sort first, in numeric order.
  *
- * @param number of the slot; 0 where it is a node
- * @param node the node that is the slot; null for numbered slots
+ * @param number the slot number, or 0 for a node slot
+ * @param node the node ID for a node slot, or null for a numbered slot
  */
 public record SlotKey(int number, @Nullable Id node) implements Comparable<SlotKey> {
 
-  /** A numbered slot. */
+  /** Returns the key of a numbered slot. */
   public static SlotKey numbered(int number) {
     return new SlotKey(number, null);
   }
 
-  /** The slot that is a node. */
-  public static SlotKey on(Id node) {
+  /** Returns the key of a global service's slot on the given node. */
+  public static SlotKey forNode(Id node) {
     return new SlotKey(0, node);
   }
 
-  /** Whether this slot is a node. */
+  /** Returns whether this slot is identified by a node rather than by a number. */
   public boolean isNode() {
     return node != null;
   }
@@ -38,7 +38,7 @@ public record SlotKey(int number, @Nullable Id node) implements Comparable<SlotK
     return byNode != 0 ? byNode : Integer.compare(number, other.number);
   }
 
-  /** The number, or the id of the node. */
+  /** Returns the slot number or the node ID. */
   @Override
   public String toString() {
     return node == null ? String.valueOf(number) : node.toString();

@@ -3,9 +3,9 @@ package dev.skep.api.value;
 import java.util.Locale;
 
 /**
- * The states of a task, with swarm's names and numbers. A task's observed state only ever moves up;
- * its desired state is one of {@link #READY}, {@link #RUNNING}, {@link #COMPLETE}, {@link
- * #SHUTDOWN} and {@link #REMOVE} and never goes down either.
+ * The states of a task, with the same names and numbers as in Swarm. A task's observed and desired
+ * states only ever advance. The desired state is one of {@link #READY}, {@link #RUNNING}, {@link
+ * #COMPLETE}, {@link #SHUTDOWN}, and {@link #REMOVE}.
  */
 public enum TaskState {
   NEW(0),
@@ -29,23 +29,28 @@ public enum TaskState {
     this.number = number;
   }
 
-  /** Swarm's number; the gaps leave room. */
+  /**
+   * Returns Swarm's numeric value for this state. The gaps between values allow for future states.
+   */
   public int number() {
     return number;
   }
 
-  /** Whether a task in this state will never run again: everything above running. */
-  public boolean terminal() {
+  /**
+   * Returns whether a task in this state will never run again, which is true for all states after
+   * {@link #RUNNING}.
+   */
+  public boolean isTerminal() {
     return number > RUNNING.number;
   }
 
-  /** Whether this state comes after the other one. */
+  /** Returns whether this state comes after the other state. */
   public boolean isAfter(TaskState other) {
     return number > other.number;
   }
 
-  /** The lower-case word that APIs and users read. */
-  public String word() {
+  /** Returns the lowercase name used in APIs and CLI output. */
+  public String wireName() {
     return name().toLowerCase(Locale.ROOT);
   }
 }

@@ -3,32 +3,33 @@ package dev.skep.api.value;
 import java.net.URI;
 import java.net.URISyntaxException;
 
-/** The rule for URLs that messages are posted to. */
+/** Validates webhook URLs. */
 public final class WebhookUrl {
-  private static final int LAST_PORT = 65_535;
+  private static final int MAX_PORT = 65_535;
 
   private WebhookUrl() {}
 
   /**
-   * What is wrong with a URL, as what follows "the URL"; empty if nothing is. It has no part of the
-   * URL, which may hold secrets.
+   * Validates a webhook URL. Returns an error message fragment such as "contains invalid
+   * characters", or an empty string if the URL is valid. The message never quotes the URL, which
+   * may contain secrets.
    */
-  public static String problem(String text) {
+  public static String validate(String text) {
     try {
       URI url = new URI(text);
       if (!"https".equals(url.getScheme()) && !"http".equals(url.getScheme())) {
-        return "does not begin with https:// or http://";
+        return "must start with https:// or http://";
       } else if (url.getHost() == null) {
-        return "has no valid host and port";
-      } else if (url.getPort() == 0 || url.getPort() > LAST_PORT) {
-        return "has a port that is not from 1 to " + LAST_PORT;
+        return "has an invalid host or port";
+      } else if (url.getPort() == 0 || url.getPort() > MAX_PORT) {
+        return "must have a port between 1 and " + MAX_PORT;
       }
       return url.getRawUserInfo() == null
           ? ""
-          : "has a login, which is not sent; put it into 'headers', as Authorization";
+          : "must not contain credentials; set an Authorization header in 'headers' instead";
     } catch (URISyntaxException e) {
-      // Its message has the whole URL.
-      return "has characters that no URL has";
+      // Do not use the exception's message, because it contains the entire URL.
+      return "contains invalid characters";
     }
   }
 }

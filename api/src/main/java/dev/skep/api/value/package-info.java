@@ -1,6 +1,6 @@
 /**
- * Values that the model is made of: addresses, names, states, ids of containers. None knows a
- * resource.
+ * Basic value types used by the model, such as addresses, names, states, and container IDs. They do
+ * not depend on any resource type.
  */
 @NullMarked
 package dev.skep.api.value;

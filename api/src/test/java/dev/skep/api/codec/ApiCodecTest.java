@@ -16,21 +16,22 @@ class ApiCodecTest {
       delimiter = '|',
       quoteCharacter = '$',
       value = {
-        "{\"referenced\": [{\"path\": \"/k\", \"content\": hunter2}]} | at line 1, column 43: no JSON",
+        "{\"referenced\": [{\"path\": \"/k\", \"content\": hunter2}]} | at line 1, column 43:"
+            + " invalid JSON",
         "{\"dryRun\": \"hunter2\"} | at dryRun: expected true or false",
         "{\"files\": [{\"name\": \"f\"}, \"hunter2\"]} | at files[1]: expected an object",
         "{\"environment\": \"hunter2\"} | at environment: expected an object",
-        "{} hunter2 | at line 1, column 4: no JSON",
-        "[\"hunter2\"] | at the start: expected an object",
-        "null | at the start: expected an object",
+        "{} hunter2 | at line 1, column 4: invalid JSON",
+        "[\"hunter2\"] | at the top level: expected an object",
+        "null | at the top level: expected an object",
       })
-  void whatCannotBeReadIsToldByItsPlaceAndNotRepeated(String json, String message) {
+  void reportsErrorLocationWithoutLeakingInput(String json, String message) {
     Throwable failure = catchThrowable(() -> ApiCodec.decode(json, ApplyRequest.class));
-    StringWriter all = new StringWriter();
-    failure.printStackTrace(new PrintWriter(all));
+    StringWriter stackTrace = new StringWriter();
+    failure.printStackTrace(new PrintWriter(stackTrace));
     assertThat(failure).isInstanceOf(IllegalArgumentException.class);
     assertThat(failure.getMessage()).startsWith(message);
-    assertThat(all.toString()).doesNotContain("hunter2");
+    assertThat(stackTrace.toString()).doesNotContain("hunter2");
   }
 
   @ParameterizedTest
@@ -38,18 +39,21 @@ class ApiCodecTest {
       delimiter = '|',
       quoteCharacter = '$',
       value = {
-        "{\"flags\": {\"env\": null}} | at the start: 'env' is null",
-        "{\"flags\": {\"env\": [null]}} | at the start: a value of 'env' is null",
+        "{\"flags\": {\"env\": null}} | at the top level: 'env' must not be null",
+        "{\"flags\": {\"env\": [null]}} | at the top level: 'env' must not contain null values",
       })
-  void whatIsNullInAMapIsRefusedAndNotKept(String json, String message) {
-    assertThat(catchThrowable(() -> ApiCodec.decode(json, ServiceView.Change.class)))
+  void rejectsNullValuesInMap(String json, String message) {
+    assertThat(catchThrowable(() -> ApiCodec.decode(json, ServiceView.UpdateRequest.class)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith(message);
   }
 
   @ParameterizedTest
-  @CsvSource(delimiter = '|', quoteCharacter = '$', value = "\"no\" | at the start: an id has")
-  void whatAValueMustBeIsSaidByTheValue(String json, String message) {
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '$',
+      value = "\"no\" | at the top level: invalid ID: expected")
+  void includesValidationMessageInDecodeError(String json, String message) {
     assertThat(catchThrowable(() -> ApiCodec.decode(json, dev.skep.api.Id.class)))
         .hasMessageStartingWith(message);
   }

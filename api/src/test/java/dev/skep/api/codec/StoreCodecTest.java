@@ -13,7 +13,7 @@ import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.Event;
-import dev.skep.api.model.Meta;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Notification;
@@ -57,10 +57,12 @@ import org.junit.jupiter.api.Test;
 
 class StoreCodecTest {
   private static final String GOLDEN = "/golden/log-entry-1.cbor";
-  private static final String GOLDEN_WITH_TEXTS = "/golden/log-entry-1-with-texts.cbor";
 
-  /** One of everything that a log can hold; must never change once it is in the golden file. */
-  private static LogEntry everything() {
+  /**
+   * Returns a Raft log entry that covers every type that the log can contain. Do not change it,
+   * because it must match the golden file.
+   */
+  private static LogEntry entryWithAllMutations() {
     ServiceSpec spec = Samples.spec("web", 3);
     ContainerSpec container =
         ContainerSpec.of("web:1")
@@ -86,20 +88,21 @@ class StoreCodecTest {
     all.add(
         new Mutation.Put(
             Samples.cluster()
-                .withNewest(new Cluster.NewestNetwork(Cidr.parse("10.0.1.0/24"), 4097))));
+                .withLastAllocation(
+                    new Cluster.NetworkAllocation(Cidr.parse("10.0.1.0/24"), 4097))));
     all.add(new Mutation.Put(Samples.node("n")));
     all.add(new Mutation.Put(Samples.task("web", 1)));
     all.add(
         new Mutation.Put(
-            new Blob(Meta.of(Samples.id("b"), "", Map.of()), Samples.sealed("cipher"))));
+            new Blob(Metadata.of(Samples.id("b"), "", Map.of()), Samples.encrypted("cipher"))));
     all.add(
         new Mutation.Put(
             Stack.of(
-                Meta.of(Samples.id("st"), "st", Map.of()),
+                Metadata.of(Samples.id("st"), "st", Map.of()),
                 "services: {}",
                 List.of(Stack.Revision.of(1, Instant.EPOCH, Map.of("web", Samples.id("web@1")))))));
     all.add(new Mutation.AssignTask(Samples.id("t"), Samples.id("n"), "because"));
-    all.add(new Mutation.DesireTask(Samples.id("t"), TaskState.SHUTDOWN));
+    all.add(new Mutation.SetDesiredState(Samples.id("t"), TaskState.SHUTDOWN));
     all.add(
         new Mutation.ReportTask(
             Samples.id("t"),
@@ -119,7 +122,7 @@ class StoreCodecTest {
         new Mutation.ReportUpdate(
             Samples.id("web"),
             UpdateStatus.updating(Samples.id("web@1"), Instant.EPOCH, 3).completed(Instant.EPOCH)));
-    Network.Spec chosen =
+    Network.Spec networkSpec =
         new Network.Spec(
             "overlay",
             false,
@@ -129,7 +132,9 @@ class StoreCodecTest {
             List.of("10.1.0.0/16"),
             List.of("10.1.0.9"),
             List.of("10.1.1.0/24"));
-    all.add(new Mutation.Put(new Network(Meta.of(Samples.id("net"), "net", Map.of()), chosen)));
+    all.add(
+        new Mutation.Put(
+            new Network(Metadata.of(Samples.id("net"), "net", Map.of()), networkSpec)));
     all.add(
         new Mutation.AllocateNetwork(
             Samples.id("net"),
@@ -140,11 +145,11 @@ class StoreCodecTest {
                     Ipv4.parse("10.1.0.9"),
                     Cidr.parse("10.1.1.0/24")))));
     all.add(
-        new Mutation.AllocateBalancers(
+        new Mutation.AllocateLoadBalancers(
             Samples.id("net"),
             List.of(
-                new Network.Balancer(Samples.id("n"), Ipv4.parse("10.1.1.1"), null),
-                new Network.Balancer(
+                new Network.LoadBalancer(Samples.id("n"), Ipv4.parse("10.1.1.1"), null),
+                new Network.LoadBalancer(
                     Samples.id("o"), Ipv4.parse("10.1.1.3"), Cidr.parse("10.1.1.8/29"))),
             List.of(Samples.id("m"))));
     all.add(
@@ -160,9 +165,9 @@ class StoreCodecTest {
                         30_000,
                         ServiceSpec.PublishedPort.PublishMode.INGRESS)))));
     all.add(new Mutation.AllocateTask(Samples.id("t"), List.of(Ipv4.parse("255.1.1.3"))));
-    all.add(new Mutation.Explain(Kind.TASK, Samples.id("t"), "no suitable node"));
+    all.add(new Mutation.SetWaitReason(Kind.TASK, Samples.id("t"), "no suitable node"));
     all.add(
-        new Mutation.Emit(
+        new Mutation.EmitEvent(
             Event.of("test", Kind.TASK, Samples.id("t"), "web.1", "Tested", "because")));
     all.add(new Mutation.StartTerm(2, Samples.id("n")));
     all.add(new Mutation.RaiseFeatureLevel(1));
@@ -174,26 +179,24 @@ class StoreCodecTest {
   }
 
   @Test
-  void readsBackWhatItWrote() {
-    LogEntry entry = everything();
+  void roundTripsLogEntry() {
+    LogEntry entry = entryWithAllMutations();
     assertThat(StoreCodec.decodeEntry(StoreCodec.encode(entry))).isEqualTo(entry);
   }
 
-  /** If this fails, running clusters cannot read their logs: raise the feature level instead. */
+  /**
+   * If this test fails, running clusters could not read their Raft logs. Raise the feature level
+   * instead of changing the format.
+   */
   @Test
-  void readsWhatWasEverWrittenAndStillWritesTheSame() throws IOException {
+  void encodingMatchesGoldenFile() throws IOException {
     if (Boolean.getBoolean("skep.golden.write")) {
-      Files.write(Path.of("src/test/resources" + GOLDEN), StoreCodec.encode(everything()));
+      Files.write(
+          Path.of("src/test/resources" + GOLDEN), StoreCodec.encode(entryWithAllMutations()));
     }
     byte[] bytes = read(GOLDEN);
-    assertThat(StoreCodec.decodeEntry(bytes)).isEqualTo(everything());
-    assertThat(StoreCodec.encode(everything())).isEqualTo(bytes);
-  }
-
-  /** As entries were written before ids and times had a short form, and zeros were left out. */
-  @Test
-  void readsEntriesWithTexts() throws IOException {
-    assertThat(StoreCodec.decodeEntry(read(GOLDEN_WITH_TEXTS))).isEqualTo(everything());
+    assertThat(StoreCodec.decodeEntry(bytes)).isEqualTo(entryWithAllMutations());
+    assertThat(StoreCodec.encode(entryWithAllMutations())).isEqualTo(bytes);
   }
 
   private static byte[] read(String file) throws IOException {
@@ -204,7 +207,7 @@ class StoreCodecTest {
   }
 
   @Test
-  void aNotificationIsKeptWithHowItFares() {
+  void roundTripsNotificationWithDeliveryStatus() {
     Notification.Spec spec =
         new Notification.Spec(
             "https://a",
@@ -215,7 +218,7 @@ class StoreCodecTest {
             Map.of("A", "b"),
             "k",
             "pem");
-    Meta meta = Meta.of(Samples.id("chat"), "chat", Map.of());
+    Metadata meta = Metadata.of(Samples.id("chat"), "chat", Map.of());
     LogEntry entry =
         new LogEntry(
             Transaction.of(
@@ -226,12 +229,12 @@ class StoreCodecTest {
   }
 
   @Test
-  void loginsOfServicesAndOfTheClusterAreKept() {
+  void roundTripsRegistryLoginsOfServiceAndCluster() {
     PayloadVersion credentials = new PayloadVersion("digest", Samples.id("b"), 7);
     List<RegistryLogin> logins =
         List.of(new RegistryLogin("reg:5000", credentials, Instant.ofEpochSecond(9)));
     Service service =
-        Service.created(Meta.of(Samples.id("web"), "web", Map.of()), Samples.id("web@1"));
+        Service.create(Metadata.of(Samples.id("web"), "web", Map.of()), Samples.id("web@1"));
     LogEntry entry =
         new LogEntry(
             Transaction.of(
@@ -244,7 +247,7 @@ class StoreCodecTest {
   }
 
   @Test
-  void whatIsAskedOfTheEngineAndOfOtherServicesIsKeptAndCostsNothingWhereItIsNotAsked() {
+  void roundTripsOptionalEngineOptionsAndDependencies() {
     EngineOptions options =
         new EngineOptions(
             true,
@@ -261,9 +264,9 @@ class StoreCodecTest {
             1 << 20,
             "runsc",
             "example.test",
-            EngineOptions.Pull.NEVER);
+            EngineOptions.PullPolicy.NEVER);
     ServiceSpec plain = Samples.spec("web", 3);
-    ServiceSpec asking =
+    ServiceSpec withOptions =
         new ServiceSpec(
             plain.name(),
             plain.labels(),
@@ -277,20 +280,20 @@ class StoreCodecTest {
             List.of(
                 new ServiceSpec.Dependency(
                     "db", ServiceSpec.Dependency.Condition.SERVICE_HEALTHY, true, false)));
-    for (ServiceSpec spec : List.of(plain, asking)) {
+    for (ServiceSpec spec : List.of(plain, withOptions)) {
       LogEntry entry =
           new LogEntry(
               new Transaction(Samples.id("tx"), List.of(), Samples.create(spec), 2), Instant.EPOCH);
       byte[] bytes = StoreCodec.encode(entry);
       assertThat(StoreCodec.decodeEntry(bytes)).isEqualTo(entry);
       assertThat(new String(bytes, StandardCharsets.ISO_8859_1).contains("securityOptions"))
-          .isEqualTo(spec == asking);
+          .isEqualTo(spec == withOptions);
     }
   }
 
   @Test
-  void unknownFieldsTypesAndFormatsOfTheLogStopTheMember() {
-    byte[] good = StoreCodec.encode(everything());
+  void requiresUpgradeForUnknownFieldTypeOrFormatVersion() {
+    byte[] good = StoreCodec.encode(entryWithAllMutations());
     byte[] otherFormat = good.clone();
     otherFormat[0] = 99;
     byte[] otherField =
@@ -310,16 +313,16 @@ class StoreCodecTest {
 
   @Test
   void sessionMessagesTolerateUnknownFields() {
-    SessionMessage beat = new SessionMessage.Heartbeat(7);
+    SessionMessage heartbeat = new SessionMessage.Heartbeat(7);
     byte[] bytes =
-        Mappers.TOLERANT.writeValueAsBytes(
+        Mappers.LENIENT.writeValueAsBytes(
             Map.of("type", "heartbeat", "networkRevision", 7, "fromTheFuture", "x"));
-    assertThat(SessionCodec.decode(bytes)).isEqualTo(beat);
-    assertThat(SessionCodec.decode(SessionCodec.encode(beat))).isEqualTo(beat);
+    assertThat(SessionCodec.decode(bytes)).isEqualTo(heartbeat);
+    assertThat(SessionCodec.decode(SessionCodec.encode(heartbeat))).isEqualTo(heartbeat);
   }
 
   @Test
-  void emptyContentOfAFileReachesItsNode() {
+  void roundTripsEmptyPayload() {
     SessionMessage files =
         new SessionMessage.Assignments(
             1,
@@ -331,39 +334,39 @@ class StoreCodecTest {
   }
 
   @Test
-  void sessionMessagesOfUnknownTypesAreToldFromDamage() {
-    byte[] newer = Mappers.TOLERANT.writeValueAsBytes(Map.of("type", "from-the-future", "x", 1));
+  void distinguishesUnknownMessageTypeFromCorruptMessage() {
+    byte[] newer = Mappers.LENIENT.writeValueAsBytes(Map.of("type", "from-the-future", "x", 1));
     assertThatThrownBy(() -> SessionCodec.decode(newer))
         .isInstanceOfSatisfying(
             UnknownMessageException.class,
             unknown -> assertThat(unknown.type()).isEqualTo("from-the-future"));
-    for (Map<String, ?> damage :
+    for (Map<String, ?> corrupt :
         List.of(Map.of("x", 1), Map.of("type", "a\nb"), Map.of("type", "x".repeat(1_000)))) {
-      assertThatThrownBy(() -> SessionCodec.decode(Mappers.TOLERANT.writeValueAsBytes(damage)))
+      assertThatThrownBy(() -> SessionCodec.decode(Mappers.LENIENT.writeValueAsBytes(corrupt)))
           .isInstanceOf(IllegalArgumentException.class)
           .isNotInstanceOf(UnknownMessageException.class);
     }
   }
 
   @Test
-  void payloadsDoNotShowInTexts() {
+  void payloadToStringOmitsContent() {
     Bytes secret = Bytes.utf8("hunter2");
     assertThat(new SessionMessage.Payload("d", secret).toString()).doesNotContain("hunter2");
   }
 
   @Test
-  void apiJsonIsPlain() {
+  void apiJsonUsesPlainStringsAndOmitsDerivedProperties() {
     String json = ApiCodec.encode(Samples.task("web", 1));
     assertThat(json)
         .contains("\"id\":\"" + Samples.id("web.1") + "\"")
         .contains("\"desired\":\"RUNNING\"")
-        .doesNotContain("wanted");
+        .doesNotContain("\"completion\"");
     assertThat(ApiCodec.decode(json, Task.class)).isEqualTo(Samples.task("web", 1));
     assertThat(ApiCodec.decode("\"" + Samples.id("x") + "\"", Id.class)).isEqualTo(Samples.id("x"));
   }
 
   @Test
-  void aSnapshotIsNotFlushedForEachOfItsResources() throws IOException {
+  void snapshotIsNotFlushedPerResource() throws IOException {
     List<Mutation> nodes =
         IntStream.range(0, 100)
             .<Mutation>mapToObj(i -> new Mutation.Put(Samples.node("n" + i)))

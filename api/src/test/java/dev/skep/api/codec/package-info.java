@@ -1,4 +1,4 @@
-/** Tests of the package of the same name, and what other modules' tests use of it. */
+/** Tests for {@link dev.skep.api.codec}. */
 @NullMarked
 package dev.skep.api.codec;
 

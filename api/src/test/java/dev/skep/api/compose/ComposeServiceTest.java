@@ -26,34 +26,34 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ComposeServiceTest {
-  private static Tree of(ContainerSpec container) {
+  private static Tree composeService(ContainerSpec container) {
     ServiceSpec spec = Samples.spec("web", 1);
     return ComposeService.of(spec.withTask(spec.task().withContainer(container)));
   }
 
-  private static void says(Tree part, String json) {
-    assertThat(JsonWriter.pretty(part)).isEqualTo(JsonWriter.pretty(JsonReader.read(json)));
+  private static void assertJson(Tree actual, String json) {
+    assertThat(JsonWriter.pretty(actual)).isEqualTo(JsonWriter.pretty(JsonReader.read(json)));
   }
 
   @Test
-  void aPlainServiceHasSectionsForLimitsAndSaysWhatIsSoByDefault() {
-    Tree service = of(ContainerSpec.of("web:1").build());
-    says(service.at("deploy").at("resources"), "{\"limits\": {}, \"reservations\": {}}");
-    says(service.at("deploy").at("replicas"), "1");
-    says(service.at("deploy").at("mode"), "\"replicated\"");
-    says(service.at("deploy").at("update_config").at("order"), "\"stop-first\"");
-    says(service.at("privileged"), "false");
-    says(service.at("read_only"), "false");
+  void minimalServiceHasResourceSectionsAndExplicitDefaults() {
+    Tree service = composeService(ContainerSpec.of("web:1").build());
+    assertJson(service.at("deploy").at("resources"), "{\"limits\": {}, \"reservations\": {}}");
+    assertJson(service.at("deploy").at("replicas"), "1");
+    assertJson(service.at("deploy").at("mode"), "\"replicated\"");
+    assertJson(service.at("deploy").at("update_config").at("order"), "\"stop-first\"");
+    assertJson(service.at("privileged"), "false");
+    assertJson(service.at("read_only"), "false");
     assertThat(service.fields())
         .doesNotContainKeys("name", "user", "cap_add", "environment", "init");
   }
 
   @Test
-  void amountsAreNumbers() {
+  void writesResourceAmountsAsNumbers() {
     ServiceSpec spec = Samples.spec("web", 1);
     Resources resources =
         new Resources(new Amount(1_500_000_000, 1 << 28, 0, Map.of()), Amount.zero());
-    says(
+    assertJson(
         ComposeService.of(spec.withTask(spec.task().withResources(resources)))
             .at("deploy")
             .at("resources")
@@ -62,15 +62,17 @@ class ComposeServiceTest {
   }
 
   @Test
-  void anImageIsWithoutTheDigestOfItsTag() {
-    says(of(ContainerSpec.of("web:1@sha256:aa").build()).at("image"), "\"web:1\"");
-    says(of(ContainerSpec.of("web@sha256:aa").build()).at("image"), "\"web@sha256:aa\"");
+  void omitsDigestOfTaggedImage() {
+    assertJson(
+        composeService(ContainerSpec.of("web:1@sha256:aa").build()).at("image"), "\"web:1\"");
+    assertJson(
+        composeService(ContainerSpec.of("web@sha256:aa").build()).at("image"), "\"web@sha256:aa\"");
   }
 
   @Test
-  void listsHaveTheirLongForms() {
+  void writesListsInLongSyntax() {
     Tree service =
-        of(
+        composeService(
             ContainerSpec.of("web:1")
                 .env(List.of("A=1=2", "B="))
                 .labels(Map.of("some.label", "x"))
@@ -84,42 +86,42 @@ class ComposeServiceTest {
                         .withPrivileged(true)
                         .withDevices(List.of(new Device("/dev/a", "/dev/b", "rwm"))))
                 .build());
-    says(service.at("environment"), "{\"A\": \"1=2\", \"B\": \"\"}");
-    says(service.at("labels"), "{\"some.label\": \"x\"}");
-    says(
+    assertJson(service.at("environment"), "{\"A\": \"1=2\", \"B\": \"\"}");
+    assertJson(service.at("labels"), "{\"some.label\": \"x\"}");
+    assertJson(
         service.at("volumes"),
         """
         [{"type": "bind", "source": "/var/run/docker.sock", "target": "/s", "read_only": true}]
         """);
-    says(service.at("ulimits"), "{\"nofile\": {\"soft\": 10, \"hard\": 20}}");
-    says(service.at("extra_hosts"), "[\"db=10.0.0.1\"]");
-    says(service.at("cap_add"), "[\"NET_ADMIN\"]");
-    says(
+    assertJson(service.at("ulimits"), "{\"nofile\": {\"soft\": 10, \"hard\": 20}}");
+    assertJson(service.at("extra_hosts"), "[\"db=10.0.0.1\"]");
+    assertJson(service.at("cap_add"), "[\"NET_ADMIN\"]");
+    assertJson(
         service.at("secrets"),
         "[{\"source\": \"key\", \"target\": \"k\", \"uid\": \"0\", \"gid\": \"0\", \"mode\": \"0440\"}]");
-    says(service.at("privileged"), "true");
-    says(
+    assertJson(service.at("privileged"), "true");
+    assertJson(
         service.at("devices"),
         "[{\"source\": \"/dev/a\", \"target\": \"/dev/b\", \"permissions\": \"rwm\"}]");
   }
 
   @Test
-  void capabilitiesAreAsFilesWriteThemWhateverTheirSpelling() {
+  void normalizesCapabilityNames() {
     Tree service =
-        of(
+        composeService(
             ContainerSpec.of("web:1")
                 .capabilitiesAdd(List.of("CAP_SYS_ADMIN", "net_admin"))
                 .capabilitiesDrop(List.of("ALL", "cap_chown"))
                 .build());
-    says(service.at("cap_add"), "[\"SYS_ADMIN\", \"NET_ADMIN\"]");
-    says(service.at("cap_drop"), "[\"ALL\", \"CHOWN\"]");
+    assertJson(service.at("cap_add"), "[\"SYS_ADMIN\", \"NET_ADMIN\"]");
+    assertJson(service.at("cap_drop"), "[\"ALL\", \"CHOWN\"]");
   }
 
   @Test
-  void onlyPermissionsAreOctal() {
+  void onlyFileModesAreOctal() {
     ServiceSpec spec = Samples.spec("web", 1);
     Placement placement = new Placement(List.of(), List.of(), 9, List.of());
-    says(
+    assertJson(
         ComposeService.of(spec.withTask(spec.task().withPlacement(placement)))
             .at("deploy")
             .at("placement"),
@@ -127,16 +129,16 @@ class ComposeServiceTest {
   }
 
   @Test
-  void aNetworkOfTheEngineIsAMode() {
+  void writesPredefinedNetworkAsNetworkMode() {
     ServiceSpec spec = Samples.spec("web", 1);
     List<NetworkAttachment> host = List.of(new NetworkAttachment("host", List.of()));
     Tree service = ComposeService.of(spec.withTask(spec.task().withNetworks(host)));
-    says(service.at("network_mode"), "\"host\"");
+    assertJson(service.at("network_mode"), "\"host\"");
     assertThat(service.fields()).doesNotContainKey("networks");
   }
 
   @Test
-  void whatIsAroundTheContainerIsThereToo() {
+  void includesPortsNetworksDependenciesLabelsAndPlacement() {
     ServiceSpec spec =
         Samples.spec("web", 3, new PublishedPort(Protocol.TCP, 80, 8080, PublishMode.HOST))
             .withLabels(Map.of("tier", "prod"))
@@ -153,15 +155,15 @@ class ComposeServiceTest {
                             List.of("node.labels.zone"),
                             0,
                             List.of()))));
-    says(
+    assertJson(
         service.at("ports"),
         "[{\"protocol\": \"tcp\", \"target\": 80, \"published\": 8080, \"mode\": \"host\"}]");
-    says(service.at("networks"), "{\"net\": {\"aliases\": [\"www\"]}}");
-    says(
+    assertJson(service.at("networks"), "{\"net\": {\"aliases\": [\"www\"]}}");
+    assertJson(
         service.at("depends_on"),
         "{\"db\": {\"condition\": \"service_healthy\", \"required\": true, \"restart\": false}}");
-    says(service.at("deploy").at("labels"), "{\"tier\": \"prod\"}");
-    says(
+    assertJson(service.at("deploy").at("labels"), "{\"tier\": \"prod\"}");
+    assertJson(
         service.at("deploy").at("placement"),
         """
         {"constraints": ["node.role == worker"], "preferences": [{"spread": "node.labels.zone"}]}

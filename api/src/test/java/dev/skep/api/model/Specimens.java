@@ -12,17 +12,17 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 
-/** Records whose every component, at any depth, is something else than its default. */
+/** Generates records in which every component, at any depth, has a non-default value. */
 public final class Specimens {
   private Specimens() {}
 
-  /** Some value of a type; another one for another number. */
+  /** Returns a sample value of the type. Different numbers produce different values. */
   public static Object any(Type type, int number) throws ReflectiveOperationException {
     if (type instanceof ParameterizedType generic) {
-      Type[] of = generic.getActualTypeArguments();
+      Type[] typeArguments = generic.getActualTypeArguments();
       return generic.getRawType() == Map.class
-          ? Map.of(any(of[0], number), any(of[1], number))
-          : List.of(any(of[0], number));
+          ? Map.of(any(typeArguments[0], number), any(typeArguments[1], number))
+          : List.of(any(typeArguments[0], number));
     }
     Class<?> kind = (Class<?>) type;
     if (kind.isEnum()) {
@@ -31,26 +31,26 @@ public final class Specimens {
     if (kind.isSealed()) {
       return any(kind.getPermittedSubclasses()[0], number);
     }
-    return kind.isRecord() && kind != Id.class ? record(kind, number) : plain(kind, number);
+    return kind.isRecord() && kind != Id.class ? record(kind, number) : scalar(kind, number);
   }
 
   private static Object record(Class<?> kind, int number) throws ReflectiveOperationException {
     if (kind == Cidr.class) {
       return Cidr.parse("10." + number + ".0.0/16");
     }
-    RecordComponent[] parts = kind.getRecordComponents();
-    Object[] values = new Object[parts.length];
-    Class<?>[] types = new Class<?>[parts.length];
-    for (int i = 0; i < parts.length; i++) {
-      values[i] = any(parts[i].getGenericType(), number);
-      types[i] = parts[i].getType();
+    RecordComponent[] components = kind.getRecordComponents();
+    Object[] values = new Object[components.length];
+    Class<?>[] types = new Class<?>[components.length];
+    for (int i = 0; i < components.length; i++) {
+      values[i] = any(components[i].getGenericType(), number);
+      types[i] = components[i].getType();
     }
     var constructor = kind.getDeclaredConstructor(types);
     constructor.setAccessible(true);
     return constructor.newInstance(values);
   }
 
-  private static Object plain(Class<?> kind, int number) {
+  private static Object scalar(Class<?> kind, int number) {
     return switch (kind.getSimpleName()) {
       case "boolean", "Boolean" -> number % 2 == 1;
       case "int", "Integer" -> number;
@@ -62,7 +62,7 @@ public final class Specimens {
       case "Id" -> new Id(number, number);
       case "Instant" -> Instant.ofEpochSecond(number);
       case "Duration" -> Duration.ofSeconds(number);
-      default -> throw new AssertionError("no value for " + kind);
+      default -> throw new AssertionError("no sample value for " + kind);
     };
   }
 }

@@ -18,10 +18,13 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class NetworkEditTest {
-  private static final int ENOUGH = 1_000;
+  private static final int LARGE_LINE_LIMIT = 1_000;
 
-  /** Networks of which about a half of everything possible is there. */
-  private static List<Overlay> some(Random random) {
+  /**
+   * Returns random networks in which each possible element is present with a probability of one
+   * half.
+   */
+  private static List<Overlay> randomNetworks(Random random) {
     return IntStream.range(0, 4)
         .filter(any -> random.nextBoolean())
         .mapToObj(number -> overlay(number, random))
@@ -73,62 +76,63 @@ class NetworkEditTest {
     return Ipv4.parse("10.0." + network + "." + last);
   }
 
-  private static List<NetworkLine> tasks(Backend.State... states) {
+  private static List<NetworkStateLine> tasks(Backend.State... states) {
     return IntStream.range(0, states.length)
-        .<NetworkLine>mapToObj(slot -> backend(1, slot, states[slot]))
+        .<NetworkStateLine>mapToObj(slot -> backend(1, slot, states[slot]))
         .toList();
   }
 
   @Test
-  void fromAnyNetworksToAnyOthersInPartsOfAnySize() {
+  void batchedEditsAlwaysReachTargetState() {
     Random random = new Random(7);
     for (int round = 0; round < 2_000; round++) {
-      List<Overlay> wanted = some(random);
-      List<NetworkLine> known = NetworkLine.of(some(random));
-      List<NetworkLine> target = NetworkLine.of(wanted);
-      int most = 1 + random.nextInt(20);
+      List<Overlay> desired = randomNetworks(random);
+      List<NetworkStateLine> known = NetworkStateLine.of(randomNetworks(random));
+      List<NetworkStateLine> target = NetworkStateLine.of(desired);
+      int maxLines = 1 + random.nextInt(20);
       for (int part = 0; !known.equals(target); part++) {
         assertThat(part).as("parts").isLessThan(target.size() + 2);
-        List<NetworkEdit> edits = NetworkEdit.between(known, target, most);
+        List<NetworkEdit> edits = NetworkEdit.diff(known, target, maxLines);
         assertThat(edits.stream().mapToInt(edit -> edit.add().size()).sum())
-            .isLessThanOrEqualTo(most);
+            .isLessThanOrEqualTo(maxLines);
         known = NetworkEdit.apply(known, edits);
       }
-      assertThat(NetworkLine.overlays(known)).isEqualTo(wanted);
+      assertThat(NetworkStateLine.overlays(known)).isEqualTo(desired);
     }
   }
 
   @Test
-  void aTaskThatChangesIsOneLineAmongThoseThatDoNot() {
-    Backend.State serves = Backend.State.SERVES;
-    Backend.State drains = Backend.State.DRAINS;
-    List<NetworkLine> before = tasks(serves, serves, serves, serves, serves);
-    List<NetworkLine> after = tasks(serves, drains, serves, drains, serves);
+  void changedTaskProducesSingleLineEdit() {
+    Backend.State serving = Backend.State.SERVING;
+    Backend.State draining = Backend.State.DRAINING;
+    List<NetworkStateLine> before = tasks(serving, serving, serving, serving, serving);
+    List<NetworkStateLine> after = tasks(serving, draining, serving, draining, serving);
 
-    assertThat(NetworkEdit.between(before, after, ENOUGH))
+    assertThat(NetworkEdit.diff(before, after, LARGE_LINE_LIMIT))
         .containsExactly(
             new NetworkEdit(1, 1, List.of(after.get(1))),
             new NetworkEdit(1, 1, List.of(after.get(3))));
-    assertThat(NetworkEdit.between(after, after, ENOUGH)).isEmpty();
+    assertThat(NetworkEdit.diff(after, after, LARGE_LINE_LIMIT)).isEmpty();
   }
 
   @Test
-  void stepsForAnotherListAreRefused() {
+  void rejectsEditsThatDoNotMatchLocalState() {
     List<NetworkEdit> edits = List.of(new NetworkEdit(2, Integer.MAX_VALUE, List.of()));
-    assertThatThrownBy(() -> NetworkEdit.apply(tasks(Backend.State.AWAY), edits))
+    assertThatThrownBy(() -> NetworkEdit.apply(tasks(Backend.State.UNAVAILABLE), edits))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("other networks");
-    assertThatThrownBy(() -> NetworkLine.overlays(tasks(Backend.State.AWAY)))
+        .hasMessageContaining("do not match the local network state");
+    assertThatThrownBy(() -> NetworkStateLine.overlays(tasks(Backend.State.UNAVAILABLE)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("out of place");
+        .hasMessageContaining("unexpected line");
   }
 
   @Test
-  void theyTravelInASession() {
-    List<NetworkLine> lines = NetworkLine.of(some(new Random(3)));
+  void roundTripsEditsThroughSessionCodec() {
+    List<NetworkStateLine> lines = NetworkStateLine.of(randomNetworks(new Random(3)));
     assertThat(lines).hasSizeGreaterThan(10);
     SessionMessage message =
-        new SessionMessage.Networks(1, 7, 4789, NetworkEdit.between(List.of(), lines, ENOUGH));
+        new SessionMessage.Networks(
+            1, 7, 4789, NetworkEdit.diff(List.of(), lines, LARGE_LINE_LIMIT));
     assertThat(SessionCodec.decode(SessionCodec.encode(message))).isEqualTo(message);
   }
 }

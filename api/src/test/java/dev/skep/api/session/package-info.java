@@ -1,4 +1,4 @@
-/** Tests of the package of the same name. */
+/** Tests for {@link dev.skep.api.session}. */
 @NullMarked
 package dev.skep.api.session;
 

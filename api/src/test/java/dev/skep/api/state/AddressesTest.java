@@ -12,23 +12,23 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Addresses, blocks of them and sets of them. */
+/** Tests IPv4 addresses, CIDR blocks and address sets. */
 class AddressesTest {
   @ParameterizedTest
   @ValueSource(strings = {"0.0.0.0", "10.0.0.5", "127.255.1.0", "255.255.255.255"})
-  void anAddressReadsAsItIsWritten(String text) {
+  void addressRoundTripsThroughString(String text) {
     assertThat(Ipv4.parse(text)).hasToString(text);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "10.0.0", "10.0.0.256", "10.0.0.1.2", "::1", "a.b.c.d"})
-  void anythingElseIsNoAddress(String text) {
+  void rejectsInvalidAddress(String text) {
     assertThatIllegalArgumentException().isThrownBy(() -> Ipv4.parse(text));
-    assertThat(Cidr.read(text + "/8")).isEmpty();
+    assertThat(Cidr.tryParse(text + "/8")).isEmpty();
   }
 
   @Test
-  void theOrderIsThatOfUnsignedNumbers() {
+  void comparesAddressesAsUnsignedNumbers() {
     assertThat(Ipv4.parse("200.0.0.0")).isGreaterThan(Ipv4.parse("100.0.0.0"));
   }
 
@@ -45,18 +45,18 @@ class AddressesTest {
     assertThat(Cidr.parse(other).overlaps(Cidr.parse(one))).isEqualTo(overlaps);
   }
 
-  @ParameterizedTest(name = "{0} gives {1}")
+  @ParameterizedTest(name = "{0} has {1} allocatable addresses")
   @CsvSource({"10.0.0.0/24, 253", "10.0.0.0/29, 5", "10.0.0.0/16, 65533"})
-  void aSubnetGivesAllButItsEndsAndItsGateway(String block, long capacity) {
+  void subnetExcludesNetworkBroadcastAndGatewayAddresses(String block, long capacity) {
     Subnet subnet = Subnet.of(Cidr.parse(block));
     assertThat(subnet.capacity()).isEqualTo(capacity);
-    assertThat(subnet.gives(subnet.gateway())).isFalse();
-    assertThat(subnet.gives(subnet.range().last())).isFalse();
-    assertThat(subnet.gives(Ipv4.parse("10.0.0.2"))).isTrue();
+    assertThat(subnet.isAllocatable(subnet.gateway())).isFalse();
+    assertThat(subnet.isAllocatable(subnet.range().last())).isFalse();
+    assertThat(subnet.isAllocatable(Ipv4.parse("10.0.0.2"))).isTrue();
   }
 
   @Test
-  void theLowestAddressThatIsNotInASetIsFoundAcrossWords() {
+  void findsFirstAbsentAddressAcrossBitmapWords() {
     AddressSet set = AddressSet.EMPTY;
     Ipv4 first = Ipv4.parse("255.255.254.250");
     Ipv4 last = Ipv4.parse("255.255.255.255");

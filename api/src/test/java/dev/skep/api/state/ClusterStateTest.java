@@ -9,8 +9,8 @@ import dev.skep.api.model.Blob;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Event;
-import dev.skep.api.model.Isolation;
-import dev.skep.api.model.Meta;
+import dev.skep.api.model.IsolationPolicy;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Secret;
@@ -46,17 +46,17 @@ class ClusterStateTest {
   private Instant clock = NOON;
   private int attempts;
 
-  private Applied apply(Transaction transaction) {
-    Applied applied = state.apply(new LogEntry(transaction, clock));
+  private ApplyResult apply(Transaction transaction) {
+    ApplyResult applied = state.apply(new LogEntry(transaction, clock));
     state = applied.state();
     return applied;
   }
 
-  private Applied apply(Mutation... mutations) {
+  private ApplyResult apply(Mutation... mutations) {
     return apply(Transaction.of(nextId(), List.of(mutations)));
   }
 
-  private Applied apply(List<Mutation> mutations) {
+  private ApplyResult apply(List<Mutation> mutations) {
     return apply(Transaction.of(nextId(), mutations));
   }
 
@@ -64,13 +64,13 @@ class ClusterStateTest {
     return Samples.id("tx" + attempts++);
   }
 
-  private static String refusal(Applied applied) {
-    assertThat(applied.outcome()).isInstanceOf(Outcome.Refused.class);
+  private static String rejectionReason(ApplyResult applied) {
+    assertThat(applied.outcome()).isInstanceOf(TransactionOutcome.Rejected.class);
     assertThat(applied.changes()).isEmpty();
-    return ((Outcome.Refused) applied.outcome()).reason();
+    return ((TransactionOutcome.Rejected) applied.outcome()).reason();
   }
 
-  private void withServiceOnNodes(ServiceSpec spec, String... nodes) {
+  private void createServiceAndNodes(ServiceSpec spec, String... nodes) {
     apply(Samples.create(spec));
     for (String node : nodes) {
       apply(new Mutation.Put(Samples.node(node)));
@@ -78,9 +78,9 @@ class ClusterStateTest {
   }
 
   @Test
-  void acceptedTransactionGetsTheNextRevisionAndStampsVersionAndTimes() {
+  void acceptedTransactionIncrementsRevisionAndSetsVersionAndTimestamps() {
     apply(Samples.create(Samples.spec("web", 3)));
-    Service web = state.serviceNamed("web").orElseThrow();
+    Service web = state.serviceByName("web").orElseThrow();
 
     assertThat(state.revision()).isEqualTo(new Revision(1));
     assertThat(web.meta().version()).isEqualTo(1);
@@ -88,35 +88,35 @@ class ClusterStateTest {
 
     clock = NOON.plusSeconds(5);
     apply(new Mutation.Put(web.withMeta(web.meta().withLabels(Map.of("a", "b")))));
-    Service changed = state.serviceNamed("web").orElseThrow();
+    Service changed = state.serviceByName("web").orElseThrow();
     assertThat(changed.meta().version()).isEqualTo(2);
     assertThat(changed.meta().createdAt()).isEqualTo(NOON);
     assertThat(changed.meta().updatedAt()).isEqualTo(clock);
   }
 
   @Test
-  void refusedTransactionChangesNothingAtAll() {
+  void rejectedTransactionChangesNothing() {
     apply(Samples.create(Samples.spec("web", 1)));
     List<Mutation> mutations = new ArrayList<>(Samples.create(Samples.spec("other", 1)));
     mutations.add(
         new Mutation.Put(
-            Service.created(Meta.of(Samples.id("x"), "web", Map.of()), Samples.id("web@1"))));
+            Service.create(Metadata.of(Samples.id("x"), "web", Map.of()), Samples.id("web@1"))));
 
-    Applied applied = apply(mutations);
+    ApplyResult applied = apply(mutations);
 
-    assertThat(refusal(applied))
+    assertThat(rejectionReason(applied))
         .isEqualTo("name conflicts with an existing object: service web already exists");
-    assertThat(state.serviceNamed("other")).isEmpty();
+    assertThat(state.serviceByName("other")).isEmpty();
     assertThat(state.revision()).isEqualTo(new Revision(1));
   }
 
   @Test
-  void repeatedTransactionGetsTheFirstResult() {
+  void duplicateTransactionReturnsOriginalOutcome() {
     Transaction create = Transaction.of(Samples.id("t"), Samples.create(Samples.spec("web", 1)));
-    Outcome first = apply(create).outcome();
+    TransactionOutcome first = apply(create).outcome();
     apply(new Mutation.Put(Samples.node("n")));
 
-    Applied repeated = apply(create);
+    ApplyResult repeated = apply(create);
 
     assertThat(repeated.outcome()).isEqualTo(first);
     assertThat(repeated.changes()).isEmpty();
@@ -133,38 +133,39 @@ class ClusterStateTest {
   }
 
   @Test
-  void preconditionsCompareTheVersionOfTheSpec() {
+  void preconditionsCompareSpecVersion() {
     apply(new Mutation.Put(Samples.node("n")));
     Node node = state.node(Samples.id("n")).orElseThrow();
     apply(new Mutation.ReportNode(node.id(), new Node.Status(Node.State.DOWN, "", "")));
 
     Precondition unchanged = Precondition.unchanged(node);
     Mutation drain = new Mutation.Put(node.withAvailability(Node.Availability.DRAIN));
-    Applied first = apply(new Transaction(nextId(), List.of(unchanged), List.of(drain), 0));
-    Applied second = apply(new Transaction(nextId(), List.of(unchanged), List.of(drain), 0));
+    ApplyResult first = apply(new Transaction(nextId(), List.of(unchanged), List.of(drain), 0));
+    ApplyResult second = apply(new Transaction(nextId(), List.of(unchanged), List.of(drain), 0));
 
-    assertThat(first.outcome()).isInstanceOf(Outcome.Accepted.class);
-    assertThat(second.outcome()).isInstanceOf(Outcome.Conflicted.class);
+    assertThat(first.outcome()).isInstanceOf(TransactionOutcome.Accepted.class);
+    assertThat(second.outcome()).isInstanceOf(TransactionOutcome.Conflicted.class);
     assertThat(state.node(node.id()).orElseThrow().status().state())
-        .as("a write of the spec keeps the status")
+        .as("writing the spec preserves the status")
         .isEqualTo(Node.State.DOWN);
   }
 
   @Test
-  void transactionOfAnEarlierTermIsRefused() {
+  void rejectsTransactionFromEarlierTerm() {
     apply(new Mutation.StartTerm(3, Samples.id("n1")));
     assertThat(apply(Transaction.of(nextId(), List.of()).withTerm(3)).outcome())
-        .isInstanceOf(Outcome.Accepted.class);
+        .isInstanceOf(TransactionOutcome.Accepted.class);
     apply(
         Transaction.of(nextId(), List.of(new Mutation.StartTerm(4, Samples.id("n2")))).withTerm(4));
 
     assertThat(apply(Transaction.of(nextId(), List.of()).withTerm(3)).outcome())
-        .isEqualTo(new Outcome.StaleTerm(3, 4));
-    assertThat(refusal(apply(new Mutation.StartTerm(3, Samples.id("n1"))))).contains("is over");
+        .isEqualTo(new TransactionOutcome.StaleTerm(3, 4));
+    assertThat(rejectionReason(apply(new Mutation.StartTerm(3, Samples.id("n1")))))
+        .contains("is stale");
   }
 
   @Test
-  void commitTimeNeverGoesBack() {
+  void commitTimeNeverDecreases() {
     apply(new Mutation.Put(Samples.node("a")));
     clock = NOON.minusSeconds(60);
     apply(new Mutation.Put(Samples.node("b")));
@@ -172,35 +173,40 @@ class ClusterStateTest {
   }
 
   @Test
-  void updateBeginsWithItsCommitWhateverTheClockOfWhoAsksSays() {
+  void startsUpdateAtCommitTimeRegardlessOfRequesterClock() {
     apply(Samples.create(Samples.spec("web", 1)));
-    Service web = state.serviceNamed("web").orElseThrow();
-    UpdateStatus asked = UpdateStatus.rollingBack(Samples.id("web@2"), NOON.plusSeconds(60), "");
+    Service web = state.serviceByName("web").orElseThrow();
+    UpdateStatus requested =
+        UpdateStatus.rollingBack(Samples.id("web@2"), NOON.plusSeconds(60), "");
 
-    apply(new Mutation.Put(web.revised(revision(web, 2)).withUpdate(asked)));
-    Service begun = state.serviceNamed("web").orElseThrow();
-    assertThat(begun.update()).isEqualTo(asked.withStartedAt(NOON));
+    apply(new Mutation.Put(web.startRollout(revision(web, 2)).withUpdate(requested)));
+    Service started = state.serviceByName("web").orElseThrow();
+    assertThat(started.update()).isEqualTo(requested.withStartedAt(NOON));
 
     clock = NOON.plusSeconds(5);
-    UpdateStatus goesOn = Objects.requireNonNull(begun.update()).withRevision(Samples.id("web@3"));
-    apply(new Mutation.Put(begun.adjusted(revision(begun, 3))));
-    assertThat(state.serviceNamed("web").orElseThrow().update()).isEqualTo(goesOn);
+    UpdateStatus continued =
+        Objects.requireNonNull(started.update()).withRevision(Samples.id("web@3"));
+    apply(new Mutation.Put(started.updateInPlace(revision(started, 3))));
+    assertThat(state.serviceByName("web").orElseThrow().update()).isEqualTo(continued);
   }
 
-  /** Otherwise it would begin anew, and forget what failed and which slots are being changed. */
+  /**
+   * Checks that an in-place change preserves the progress of a rolling update. Otherwise, the
+   * update would restart and lose track of its failed tasks and of the slots being updated.
+   */
   @Test
-  void updateThatIsCarriedOnKeepsWhatWasReportedMeanwhile() {
+  void inPlaceChangeKeepsConcurrentlyReportedUpdateProgress() {
     apply(Samples.create(Samples.spec("web", 1)));
-    Service asked = state.serviceNamed("web").orElseThrow();
-    UpdateStatus begun = UpdateStatus.updating(asked.revision(), NOON, 3);
-    UpdateStatus later = begun.withFailed(List.of(Samples.id("task")));
-    apply(new Mutation.ReportUpdate(asked.id(), later));
+    Service requested = state.serviceByName("web").orElseThrow();
+    UpdateStatus started = UpdateStatus.updating(requested.revision(), NOON, 3);
+    UpdateStatus later = started.withFailed(List.of(Samples.id("task")));
+    apply(new Mutation.ReportUpdate(requested.id(), later));
 
     clock = NOON.plusSeconds(5);
     Id next = Samples.id("web@2");
-    apply(new Mutation.Put(asked.adjusted(revision(asked, 2))));
+    apply(new Mutation.Put(requested.updateInPlace(revision(requested, 2))));
 
-    assertThat(state.serviceNamed("web").orElseThrow().update())
+    assertThat(state.serviceByName("web").orElseThrow().update())
         .isEqualTo(later.withRevision(next));
   }
 
@@ -215,44 +221,45 @@ class ClusterStateTest {
   @Test
   void ingressPortBelongsToOneService() {
     apply(Samples.create(Samples.spec("web", 1, INGRESS_80)));
-    assertThat(refusal(apply(Samples.create(Samples.spec("other", 1, INGRESS_80)))))
+    assertThat(rejectionReason(apply(Samples.create(Samples.spec("other", 1, INGRESS_80)))))
         .startsWith("port '80' is already in use by service 'web'")
         .endsWith("as an ingress port");
   }
 
   @Test
-  void removedServiceLosesNameAndPortsAtOnce() {
+  void removedServiceReleasesNameAndPortsImmediately() {
     apply(Samples.create(Samples.spec("web", 1, INGRESS_80)));
-    apply(new Mutation.Put(state.serviceNamed("web").orElseThrow().asRemoving()));
+    apply(new Mutation.Put(state.serviceByName("web").orElseThrow().markRemoving()));
 
-    assertThat(state.serviceNamed("web")).isEmpty();
-    assertThat(state.ingressPort(Protocol.TCP, 80)).isEmpty();
-    assertThat(state.service(Samples.id("web")).orElseThrow().removing()).isEqualTo(NOON);
-    assertThat(refusal(apply(new Mutation.Put(Samples.task("web", 1)))))
-        .contains("does not exist any more");
+    assertThat(state.serviceByName("web")).isEmpty();
+    assertThat(state.ingressPortOwner(Protocol.TCP, 80)).isEmpty();
+    assertThat(state.service(Samples.id("web")).orElseThrow().removingSince()).isEqualTo(NOON);
+    assertThat(rejectionReason(apply(new Mutation.Put(Samples.task("web", 1)))))
+        .contains("no longer exists");
   }
 
   @Test
-  void hostPortIsHeldByOneTaskPerNodeUntilItEnds() {
-    withServiceOnNodes(Samples.spec("web", 2, HOST_80), "n1");
+  void reservesHostPortOnNodeUntilTaskTerminates() {
+    createServiceAndNodes(Samples.spec("web", 2, HOST_80), "n1");
     apply(new Mutation.Put(Samples.task("web", 1)), new Mutation.Put(Samples.task("web", 2)));
     Id first = Samples.task("web", 1).id();
     Id second = Samples.task("web", 2).id();
     apply(new Mutation.AssignTask(first, Samples.id("n1"), "assigned"));
 
-    assertThat(refusal(apply(new Mutation.AssignTask(second, Samples.id("n1"), "assigned"))))
+    assertThat(
+            rejectionReason(apply(new Mutation.AssignTask(second, Samples.id("n1"), "assigned"))))
         .isEqualTo("host-mode port 80/tcp is in use on node n1");
 
     apply(new Mutation.ReportTask(first, Samples.id("n1"), Task.Status.of(TaskState.FAILED, "x")));
     assertThat(apply(new Mutation.AssignTask(second, Samples.id("n1"), "assigned")).outcome())
-        .isInstanceOf(Outcome.Accepted.class);
+        .isInstanceOf(TransactionOutcome.Accepted.class);
   }
 
   @Test
-  void reservationsOfANodeAreNeverExceeded() {
+  void reservationsNeverExceedNodeCapacity() {
     ServiceSpec spec = Samples.spec("web", 2);
     TaskSpec task = spec.task();
-    TaskSpec hungry =
+    TaskSpec largeReservation =
         new TaskSpec(
             task.container(),
             new TaskSpec.Resources(
@@ -261,21 +268,21 @@ class ClusterStateTest {
             task.placement(),
             List.of(),
             0,
-            Isolation.keep());
-    withServiceOnNodes(spec.withTask(hungry), "n1");
+            IsolationPolicy.keep());
+    createServiceAndNodes(spec.withTask(largeReservation), "n1");
     apply(new Mutation.Put(Samples.task("web", 1)), new Mutation.Put(Samples.task("web", 2)));
     apply(new Mutation.AssignTask(Samples.task("web", 1).id(), Samples.id("n1"), ""));
 
     assertThat(
-            refusal(
+            rejectionReason(
                 apply(new Mutation.AssignTask(Samples.task("web", 2).id(), Samples.id("n1"), ""))))
         .isEqualTo("insufficient resources on node n1");
-    assertThat(state.use(Samples.id("n1")).memoryBytes()).isEqualTo(5L << 30);
+    assertThat(state.reservations(Samples.id("n1")).memoryBytes()).isEqualTo(5L << 30);
   }
 
   @Test
-  void observedStateOnlyMovesUpAndOnlyByItsNode() {
-    withServiceOnNodes(Samples.spec("web", 1), "n1", "n2");
+  void acceptsOnlyForwardStateReportsFromAssignedNode() {
+    createServiceAndNodes(Samples.spec("web", 1), "n1", "n2");
     Id task = Samples.task("web", 1).id();
     apply(new Mutation.Put(Samples.task("web", 1)));
     apply(new Mutation.AssignTask(task, Samples.id("n1"), ""));
@@ -291,28 +298,29 @@ class ClusterStateTest {
   }
 
   @Test
-  void desiredStateNeverGoesDown() {
-    withServiceOnNodes(Samples.spec("web", 1));
+  void desiredStateNeverMovesBackward() {
+    createServiceAndNodes(Samples.spec("web", 1));
     apply(new Mutation.Put(Samples.task("web", 1)));
     Id task = Samples.task("web", 1).id();
-    apply(new Mutation.DesireTask(task, TaskState.SHUTDOWN));
-    apply(new Mutation.DesireTask(task, TaskState.RUNNING));
+    apply(new Mutation.SetDesiredState(task, TaskState.SHUTDOWN));
+    apply(new Mutation.SetDesiredState(task, TaskState.RUNNING));
     assertThat(state.task(task).orElseThrow().desired()).isEqualTo(TaskState.SHUTDOWN);
     assertThat(state.unassignedTasks()).isEmpty();
   }
 
   @Test
-  void nothingIsDeletedWhileSomethingRefersToIt() {
-    withServiceOnNodes(Samples.spec("web", 1), "n1");
+  void rejectsDeletingReferencedResource() {
+    createServiceAndNodes(Samples.spec("web", 1), "n1");
     Id task = Samples.task("web", 1).id();
     apply(new Mutation.Put(Samples.task("web", 1)));
     apply(new Mutation.AssignTask(task, Samples.id("n1"), ""));
 
-    assertThat(refusal(apply(new Mutation.Delete(Kind.SERVICE, Samples.id("web")))))
+    assertThat(rejectionReason(apply(new Mutation.Delete(Kind.SERVICE, Samples.id("web")))))
         .contains("still has tasks");
-    assertThat(refusal(apply(new Mutation.Delete(Kind.NODE, Samples.id("n1")))))
+    assertThat(rejectionReason(apply(new Mutation.Delete(Kind.NODE, Samples.id("n1")))))
         .contains("still has tasks");
-    assertThat(refusal(apply(new Mutation.Delete(Kind.SERVICE_REVISION, Samples.id("web@1")))))
+    assertThat(
+            rejectionReason(apply(new Mutation.Delete(Kind.SERVICE_REVISION, Samples.id("web@1")))))
         .contains("still in use");
 
     apply(
@@ -325,21 +333,22 @@ class ClusterStateTest {
   }
 
   @Test
-  void secretAndItsContentStayWhileAServiceNamesThem() {
+  void rejectsDeletingSecretOrBlobUsedByService() {
     PayloadVersion version = new PayloadVersion("d", Samples.id("blob"), 3);
-    Secret secret = new Secret(Meta.of(Samples.id("s"), "s", Map.of()), List.of(version), "");
+    Secret secret = new Secret(Metadata.of(Samples.id("s"), "s", Map.of()), List.of(version), "");
     FileReference file = new FileReference("s", secret.id(), "d", "s", "0", "0", 0444, "");
     ServiceSpec plain = Samples.spec("web", 1);
     ContainerSpec container = plain.task().container().toBuilder().secrets(List.of(file)).build();
     ServiceSpec spec = plain.withTask(plain.task().withContainer(container));
-    Blob blob = new Blob(Meta.of(version.blob(), "", Map.of()), Samples.sealed("x"));
+    Blob blob = new Blob(Metadata.of(version.blob(), "", Map.of()), Samples.encrypted("x"));
 
-    assertThat(refusal(apply(Samples.create(spec)))).isEqualTo("secret not found: s");
+    assertThat(rejectionReason(apply(Samples.create(spec)))).isEqualTo("secret not found: s");
     apply(new Mutation.Put(blob), new Mutation.Put(secret));
     apply(Samples.create(spec));
 
-    assertThat(refusal(apply(new Mutation.Delete(Kind.BLOB, blob.id())))).contains("in use");
-    assertThat(refusal(apply(new Mutation.Delete(Kind.SECRET, secret.id()))))
+    assertThat(rejectionReason(apply(new Mutation.Delete(Kind.BLOB, blob.id()))))
+        .contains("in use");
+    assertThat(rejectionReason(apply(new Mutation.Delete(Kind.SECRET, secret.id()))))
         .isEqualTo("secret 's' is in use by the following service: web");
 
     apply(new Mutation.Delete(Kind.SERVICE, Samples.id("web")));
@@ -348,10 +357,10 @@ class ClusterStateTest {
   }
 
   @Test
-  void networkStaysWhileAServiceIsAttachedToIt() {
+  void rejectsDeletingNetworkWithAttachedService() {
     Network network =
         new Network(
-            Meta.of(Samples.id("net"), "net", Map.of()),
+            Metadata.of(Samples.id("net"), "net", Map.of()),
             new Network.Spec("overlay", false, false, false, Map.of(), List.of()));
     TaskSpec task = Samples.spec("web", 1).task();
     TaskSpec attached =
@@ -362,49 +371,50 @@ class ClusterStateTest {
             task.placement(),
             List.of(new TaskSpec.NetworkAttachment("net", List.of())),
             0,
-            Isolation.keep());
+            IsolationPolicy.keep());
     apply(new Mutation.Put(network));
     apply(Samples.create(Samples.spec("web", 1).withTask(attached)));
-    Service web = state.serviceNamed("web").orElseThrow();
-    apply(new Mutation.Put(web.asRemoving()));
+    Service web = state.serviceByName("web").orElseThrow();
+    apply(new Mutation.Put(web.markRemoving()));
 
-    assertThat(refusal(apply(new Mutation.Delete(Kind.NETWORK, network.id())))).contains("in use");
+    assertThat(rejectionReason(apply(new Mutation.Delete(Kind.NETWORK, network.id()))))
+        .contains("in use");
     apply(new Mutation.Delete(Kind.SERVICE, web.id()));
     apply(new Mutation.Delete(Kind.NETWORK, network.id()));
     assertThat(state.count(Kind.NETWORK)).isZero();
   }
 
   @Test
-  void secretNeedsItsStagedContent() {
+  void rejectsSecretWithoutStagedContent() {
     Secret secret =
         new Secret(
-            Meta.of(Samples.id("s"), "s", Map.of()),
+            Metadata.of(Samples.id("s"), "s", Map.of()),
             List.of(new PayloadVersion("d", Samples.id("blob"), 3)),
             "");
-    assertThat(refusal(apply(new Mutation.Put(secret)))).contains("was not staged");
+    assertThat(rejectionReason(apply(new Mutation.Put(secret)))).contains("was never staged");
   }
 
   @Test
-  void explanationGoesWithItsObjectAndWhenTheTaskIsAssigned() {
-    withServiceOnNodes(Samples.spec("web", 2), "n1");
+  void clearsWaitReasonWhenTaskIsAssignedOrDeleted() {
+    createServiceAndNodes(Samples.spec("web", 2), "n1");
     Id first = Samples.task("web", 1).id();
     Id second = Samples.task("web", 2).id();
     apply(new Mutation.Put(Samples.task("web", 1)), new Mutation.Put(Samples.task("web", 2)));
     apply(
-        new Mutation.Explain(Kind.TASK, first, "no suitable node"),
-        new Mutation.Explain(Kind.TASK, second, "no suitable node"));
-    assertThat(state.waitingOn(first)).contains("no suitable node");
+        new Mutation.SetWaitReason(Kind.TASK, first, "no suitable node"),
+        new Mutation.SetWaitReason(Kind.TASK, second, "no suitable node"));
+    assertThat(state.waitReason(first)).contains("no suitable node");
 
     apply(new Mutation.AssignTask(first, Samples.id("n1"), ""));
     apply(new Mutation.Delete(Kind.TASK, second));
-    assertThat(state.waitingOn(first)).isEmpty();
-    assertThat(state.waitingOn(second)).isEmpty();
-    assertThat(apply(new Mutation.Explain(Kind.TASK, second, "gone")).changes()).isEmpty();
+    assertThat(state.waitReason(first)).isEmpty();
+    assertThat(state.waitReason(second)).isEmpty();
+    assertThat(apply(new Mutation.SetWaitReason(Kind.TASK, second, "gone")).changes()).isEmpty();
   }
 
   @Test
-  void updateBeginsNoLaterThanItsCommitWhateverTheClockOfWhoAskedForIt() {
-    withServiceOnNodes(Samples.spec("web", 1), "n1");
+  void reportedUpdateStartIsCappedAtCommitTime() {
+    createServiceAndNodes(Samples.spec("web", 1), "n1");
     Service web = state.service(Samples.id("web")).orElseThrow();
     UpdateStatus early = UpdateStatus.updating(web.revision(), NOON.plusSeconds(90), 1);
     apply(new Mutation.ReportUpdate(web.id(), early));
@@ -413,43 +423,43 @@ class ClusterStateTest {
   }
 
   @Test
-  void updateThatBeganMeanwhileGoesOnForARevisionThatRunsAlike() {
-    withServiceOnNodes(Samples.spec("web", 1), "n1");
+  void concurrentlyStartedUpdateContinuesAfterScaling() {
+    createServiceAndNodes(Samples.spec("web", 1), "n1");
     Service web = state.service(Samples.id("web")).orElseThrow();
-    UpdateStatus begun = UpdateStatus.updating(web.revision(), NOON, 1);
-    apply(new Mutation.ReportUpdate(web.id(), begun));
+    UpdateStatus started = UpdateStatus.updating(web.revision(), NOON, 1);
+    apply(new Mutation.ReportUpdate(web.id(), started));
     ServiceRevision scaled =
         ServiceRevision.of(Samples.id("scaled"), web.id(), 2, Samples.spec("web", 5));
-    apply(new Mutation.Put(scaled), new Mutation.Put(web.adjusted(scaled)));
+    apply(new Mutation.Put(scaled), new Mutation.Put(web.updateInPlace(scaled)));
     assertThat(state.service(web.id()).orElseThrow().update())
-        .isEqualTo(begun.withRevision(scaled.id()));
+        .isEqualTo(started.withRevision(scaled.id()));
   }
 
   @Test
-  void eventsAreStampedAndBounded() {
+  void timestampsEventsAndLimitsHistorySize() {
     Event event = Event.of("test", Kind.NODE, Samples.id("n"), "n", "Tested", "because");
-    for (int i = 0; i < ClusterState.EVENT_WINDOW + 5; i++) {
-      apply(new Mutation.Emit(event));
+    for (int i = 0; i < ClusterState.MAX_EVENTS + 5; i++) {
+      apply(new Mutation.EmitEvent(event));
     }
-    assertThat(state.events()).hasSize(ClusterState.EVENT_WINDOW);
+    assertThat(state.events()).hasSize(ClusterState.MAX_EVENTS);
     assertThat(state.events().findFirst().orElseThrow().revision()).isEqualTo(6);
     assertThat(state.events().findFirst().orElseThrow().at()).isEqualTo(NOON);
   }
 
   @Test
-  void unknownFeatureLevelStopsTheMember() {
+  void unknownFeatureLevelRequiresUpgrade() {
     assertThatThrownBy(() -> apply(new Mutation.RaiseFeatureLevel(ClusterState.FEATURE_LEVEL + 1)))
         .isInstanceOf(UnknownFeatureException.class)
         .hasMessageContaining("upgrade skepd");
   }
 
   @Test
-  void restoredSnapshotIsTheSameStateIndexesIncluded() throws java.io.IOException {
-    withServiceOnNodes(Samples.spec("web", 2, HOST_80), "n1", "n2");
+  void restoredSnapshotHasSameStateAndIndexes() throws java.io.IOException {
+    createServiceAndNodes(Samples.spec("web", 2, HOST_80), "n1", "n2");
     apply(new Mutation.Put(Samples.cluster()), new Mutation.StartTerm(2, Samples.id("n1")));
     apply(new Mutation.Put(Samples.task("web", 1)), new Mutation.Put(Samples.task("web", 2)));
     apply(new Mutation.AssignTask(Samples.task("web", 1).id(), Samples.id("n1"), "a"));
-    apply(new Mutation.Explain(Kind.TASK, Samples.task("web", 2).id(), "no suitable node"));
+    apply(new Mutation.SetWaitReason(Kind.TASK, Samples.task("web", 2).id(), "no suitable node"));
     apply(new Mutation.Delete(Kind.SERVICE, Samples.id("web")));
 
     var out = new java.io.ByteArrayOutputStream();

@@ -4,8 +4,8 @@ import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
-import dev.skep.api.model.Isolation;
-import dev.skep.api.model.Meta;
+import dev.skep.api.model.IsolationPolicy;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -20,7 +20,10 @@ import dev.skep.api.value.TaskState;
 import java.util.List;
 import java.util.Map;
 
-/** Small valid resources for tests; ids follow from names, so that they read well in failures. */
+/**
+ * Factory methods for small, valid test resources. IDs are derived from names, so they are
+ * reproducible in failure messages.
+ */
 public final class Samples {
   private Samples() {}
 
@@ -28,7 +31,7 @@ public final class Samples {
     return Id.derive(new Id(0, 0), name);
   }
 
-  /** A ready manager with 4 CPUs and 8 GiB. */
+  /** Returns a ready manager node with 4 CPUs and 8 GiB of memory. */
   public static Node node(String name) {
     Node.Description description =
         new Node.Description(
@@ -46,7 +49,7 @@ public final class Samples {
             "",
             List.of());
     return new Node(
-        Meta.of(id(name), name, Map.of()),
+        Metadata.of(id(name), name, Map.of()),
         Node.Role.MANAGER,
         Node.Availability.ACTIVE,
         description,
@@ -61,10 +64,10 @@ public final class Samples {
             ContainerSpec.of("web:1").build(),
             TaskSpec.Resources.none(),
             TaskSpec.RestartPolicy.defaults(),
-            TaskSpec.Placement.anywhere(),
+            TaskSpec.Placement.unconstrained(),
             List.of(),
             0,
-            Isolation.keep());
+            IsolationPolicy.keep());
     return new ServiceSpec(
         name,
         Map.of(),
@@ -72,34 +75,34 @@ public final class Samples {
         new Mode.Replicated(replicas),
         UpdatePolicy.defaults(),
         UpdatePolicy.defaults(),
-        new ServiceSpec.Endpoint(ServiceSpec.Endpoint.Resolution.VIP, List.of(ports)),
+        new ServiceSpec.Endpoint(ServiceSpec.Endpoint.ResolutionMode.VIP, List.of(ports)),
         List.of());
   }
 
-  /** What creates a service: its first revision and itself. */
+  /** Returns the mutations that create a service and its first revision. */
   public static List<Mutation> create(ServiceSpec spec) {
     Id service = id(spec.name());
     ServiceRevision revision = ServiceRevision.of(id(spec.name() + "@1"), service, 1, spec);
     return List.of(
         new Mutation.Put(revision),
         new Mutation.Put(
-            Service.created(Meta.of(service, spec.name(), spec.labels()), revision.id())));
+            Service.create(Metadata.of(service, spec.name(), spec.labels()), revision.id())));
   }
 
-  /** A task of the service's first revision. */
+  /** Returns a pending task of the service's first revision. */
   public static Task task(String service, int slot) {
     return Task.pending(
         id(service + "." + slot), id(service), id(service + "@1"), slot, TaskState.RUNNING);
   }
 
-  public static SealedValue sealed(String text) {
+  public static SealedValue encrypted(String text) {
     return new SealedValue(id("key"), Bytes.utf8("w"), Bytes.utf8("n"), Bytes.utf8(text));
   }
 
   public static Cluster cluster() {
     return new Cluster(
-        Meta.of(id("cluster"), Cluster.NAME, Map.of()),
+        Metadata.of(id("cluster"), Cluster.NAME, Map.of()),
         Cluster.Spec.defaults(),
-        new Cluster.Trust("PEM", sealed("ca"), sealed("worker"), sealed("manager")));
+        new Cluster.Trust("PEM", encrypted("ca"), encrypted("worker"), encrypted("manager")));
   }
 }

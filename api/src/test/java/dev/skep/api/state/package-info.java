@@ -1,4 +1,4 @@
-/** Tests of the package of the same name, and what other modules' tests use of it. */
+/** Tests for {@link dev.skep.api.state}, and fixtures that the tests of other modules share. */
 @NullMarked
 package dev.skep.api.state;
 

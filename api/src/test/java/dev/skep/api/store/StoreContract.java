@@ -22,16 +22,22 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** What every store must do. An implementation's test extends this and provides a leading store. */
+/**
+ * Contract tests that every store implementation must pass. A subclass provides a store that is the
+ * leader.
+ */
 public abstract class StoreContract {
-  private static final long PATIENCE_SECONDS = 20;
+  private static final long TIMEOUT_SECONDS = 20;
   private final Random random = new Random(7);
 
-  /** A store whose leader has begun its term. The same one for all calls in one test. */
+  /**
+   * Returns a store that is the leader and has started its term. All calls within one test must
+   * return the same store.
+   */
   protected abstract Store store() throws Exception;
 
   private static <T> T await(CompletionStage<T> stage) throws Exception {
-    return stage.toCompletableFuture().get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    return stage.toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   private Transaction transaction(Mutation... mutations) {
@@ -40,15 +46,15 @@ public abstract class StoreContract {
 
   private static void assertFails(CompletionStage<?> stage, Class<? extends StoreException> type) {
     assertThatThrownBy(
-            () -> stage.toCompletableFuture().orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS).join())
+            () -> stage.toCompletableFuture().orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join())
         .isInstanceOf(CompletionException.class)
         .cause()
         .isInstanceOf(type);
   }
 
   @Test
-  void commitIsVisibleLocallyWhenItCompletes() throws Exception {
-    Committed committed = await(store().commit(transaction(put("a"))));
+  void completedCommitIsVisibleLocally() throws Exception {
+    CommitResult committed = await(store().commit(transaction(put("a"))));
 
     assertThat(store().state().revision()).isGreaterThanOrEqualTo(committed.revision());
     assertThat(store().state().node(Samples.id("a"))).isPresent();
@@ -56,17 +62,17 @@ public abstract class StoreContract {
   }
 
   @Test
-  void repeatedTransactionHappensOnce() throws Exception {
+  void duplicateTransactionIsAppliedOnce() throws Exception {
     Transaction once = transaction(put("a"));
-    Committed first = await(store().commit(once));
-    Committed second = await(store().commit(once));
+    CommitResult first = await(store().commit(once));
+    CommitResult second = await(store().commit(once));
 
     assertThat(second.revision()).isEqualTo(first.revision());
     assertThat(second.changes()).isEmpty();
   }
 
   @Test
-  void failedPreconditionIsAConflict() throws Exception {
+  void failedPreconditionCausesConflict() throws Exception {
     await(store().commit(transaction(put("a"))));
     Transaction create =
         new Transaction(
@@ -78,14 +84,14 @@ public abstract class StoreContract {
   }
 
   @Test
-  void brokenRuleIsRejectedAndLeavesNothing() throws Exception {
-    Transaction broken = transaction(put("a"), new Mutation.Put(Samples.task("nowhere", 1)));
-    assertFails(store().commit(broken), StoreException.Rejected.class);
+  void invalidTransactionIsRejectedAtomically() throws Exception {
+    Transaction invalid = transaction(put("a"), new Mutation.Put(Samples.task("nowhere", 1)));
+    assertFails(store().commit(invalid), StoreException.Rejected.class);
     assertThat(store().state().node(Samples.id("a"))).isEmpty();
   }
 
   @Test
-  void tooLargeTransactionIsRejectedByName() throws Exception {
+  void rejectsOversizedTransaction() throws Exception {
     Node node = Samples.node("a");
     Node huge =
         node.withMeta(
@@ -95,17 +101,17 @@ public abstract class StoreContract {
   }
 
   @Test
-  void transactionThatIsJustNotTooLargeIsCommitted() throws Exception {
+  void commitsTransactionJustBelowSizeLimit() throws Exception {
     Node node = Samples.node("a");
     String text = "x".repeat(Store.MAX_TRANSACTION_BYTES - 65_536);
     Node large = node.withMeta(node.meta().withLabels(java.util.Map.of("l", text)));
-    Committed committed = await(store().commit(transaction(new Mutation.Put(large))));
+    CommitResult committed = await(store().commit(transaction(new Mutation.Put(large))));
     assertThat(committed.state().node(Samples.id("a")).orElseThrow().meta().labels())
         .containsEntry("l", text);
   }
 
   @Test
-  void transactionOfAnotherTermIsRefused() throws Exception {
+  void rejectsTransactionFromAnotherTerm() throws Exception {
     long term = store().leadership().view().term();
     await(store().commit(transaction(put("a")).withTerm(term)));
     assertFails(
@@ -126,24 +132,24 @@ public abstract class StoreContract {
         expected.add(await(store().commit(transaction(put("n" + i)))).revision());
       }
       for (Revision revision : expected) {
-        assertThat(seen.poll(PATIENCE_SECONDS, TimeUnit.SECONDS)).isEqualTo(revision);
+        assertThat(seen.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isEqualTo(revision);
       }
     }
   }
 
   @Test
-  void watchFromTheFutureOrTooFarBackIsToldToBeginAgain() throws Exception {
+  void failsWatchFromCompactedRevision() throws Exception {
     Revision beyond = new Revision(store().state().revision().value() + 1_000);
     Subscription subscription = store().watch(beyond, c -> {});
-    assertFails(subscription.ended(), StoreException.Compacted.class);
+    assertFails(subscription.completion(), StoreException.Compacted.class);
   }
 
   @Test
-  void closedWatchEndsNormallyAndFailingConsumerEndsItsOwnOnly() throws Exception {
+  void closedOrFailedWatchDoesNotAffectOtherWatches() throws Exception {
     Revision start = store().state().revision();
     Subscription closed = store().watch(start, c -> {});
     closed.close();
-    await(closed.ended());
+    await(closed.completion());
 
     Subscription failing =
         store()
@@ -154,29 +160,29 @@ public abstract class StoreContract {
                 });
     CompletableFuture<Revision> other = new CompletableFuture<>();
     try (Subscription ignored = store().watch(start, c -> other.complete(c.revision()))) {
-      Committed committed = await(store().commit(transaction(put("a"))));
+      CommitResult committed = await(store().commit(transaction(put("a"))));
       assertThat(await(other)).isEqualTo(committed.revision());
     }
-    assertThatThrownBy(() -> await(failing.ended())).hasRootCauseMessage("consumer");
+    assertThatThrownBy(() -> await(failing.completion())).hasRootCauseMessage("consumer");
   }
 
   @Test
-  void concurrentCommitsAllHappen() throws Exception {
-    List<CompletionStage<Committed>> stages = new ArrayList<>();
+  void appliesAllConcurrentCommits() throws Exception {
+    List<CompletionStage<CommitResult>> stages = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
       stages.add(store().commit(transaction(put("n" + i))));
     }
-    for (CompletionStage<Committed> stage : stages) {
+    for (CompletionStage<CommitResult> stage : stages) {
       await(stage);
     }
     assertThat(store().state().count(Kind.NODE)).isEqualTo(200);
   }
 
   @Test
-  void leadershipTellsItsViewAtOnce() throws Exception {
+  void leadershipListenerReceivesCurrentViewImmediately() throws Exception {
     BlockingQueue<Leadership.View> views = new LinkedBlockingQueue<>();
     try (AutoCloseable ignored = store().leadership().listen(views::add)) {
-      Leadership.View view = views.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+      Leadership.View view = views.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
       assertThat(view).isNotNull();
       assertThat(view).isEqualTo(store().leadership().view());
       assertThat(view.isSelf()).isTrue();

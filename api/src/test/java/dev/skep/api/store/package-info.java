@@ -1,4 +1,7 @@
-/** Tests of the package of the same name, and what other modules' tests use of it. */
+/**
+ * Tests for {@link dev.skep.api.store}, and the contract test that other store implementations
+ * share.
+ */
 @NullMarked
 package dev.skep.api.store;
 

@@ -29,20 +29,22 @@ class ServiceCodecTest {
     return (Mapping) JsonReader.read(text);
   }
 
-  /** Through the text, as a client gets it and sends it back. */
-  private static Mapping sent(ServiceSpec spec) {
+  /** Serializes the spec to JSON and parses it again, simulating a round trip through a client. */
+  private static Mapping roundTripJson(ServiceSpec spec) {
     return json(JsonWriter.compact(ServiceCodec.write(spec)));
   }
 
   private static ServiceSpec read(String text) {
-    return ServiceCodec.read(json(text), InvalidFields.REFUSE);
+    return ServiceCodec.read(json(text), InvalidFieldListener.THROW);
   }
 
-  /** Each component has a value of its own, so that one without a key, or with another's, fails. */
+  /**
+   * Each component has a distinct value, so the test fails if a component has no JSON key or uses
+   * another component's key.
+   */
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3})
-  void everyComponentOfAServiceIsWrittenAndReadBack(int number)
-      throws ReflectiveOperationException {
+  void roundTripsEveryServiceComponent(int number) throws ReflectiveOperationException {
     ServiceSpec any = (ServiceSpec) Specimens.any(ServiceSpec.class, number);
     Placement placement = any.task().placement();
     ServiceSpec spec =
@@ -54,11 +56,11 @@ class ServiceCodecTest {
                         placement.spread(),
                         placement.maxReplicasPerNode(),
                         List.of("linux/arm64"))));
-    assertThat(ServiceCodec.read(sent(spec), InvalidFields.REFUSE)).isEqualTo(spec);
+    assertThat(ServiceCodec.read(roundTripJson(spec), InvalidFieldListener.THROW)).isEqualTo(spec);
   }
 
   @Test
-  void aPlainServiceOfAnyModeIsReadBack() {
+  void roundTripsMinimalServiceInEveryMode() {
     ServiceSpec plain = Samples.spec("web", 0);
     List<Mode> modes =
         List.of(
@@ -68,29 +70,31 @@ class ServiceCodecTest {
             new Mode.GlobalJob());
     for (Mode mode : modes) {
       ServiceSpec spec = plain.withMode(mode);
-      assertThat(ServiceCodec.read(sent(spec), InvalidFields.REFUSE)).isEqualTo(spec);
+      assertThat(ServiceCodec.read(roundTripJson(spec), InvalidFieldListener.THROW))
+          .isEqualTo(spec);
     }
   }
 
-  /** An answer of Docker Engine 28.5.2 for a service of a stack. */
+  /** Uses a response recorded from Docker Engine 28.5.2 for a stack service. */
   @Test
-  void whatAManagerOfSwarmAnswersIsReadAndWrittenTheSame() throws IOException {
+  void roundTripsRecordedSwarmResponse() throws IOException {
     try (InputStream captured =
         Objects.requireNonNull(
             ServiceCodecTest.class.getResourceAsStream("/swarm/stack-service.json"))) {
       String text = new String(captured.readAllBytes(), StandardCharsets.UTF_8);
       Mapping spec = (Mapping) json(text).at("Spec");
-      // The model has no word for these, and they say nothing here.
+      // The model does not represent Privileges, which contains only default values here.
       String expected =
           JsonWriter.pretty(spec).replaceFirst("(?s) *\"Privileges\": \\{.*?},\n", "");
       assertThat(
-              JsonWriter.pretty(ServiceCodec.write(ServiceCodec.read(spec, InvalidFields.REFUSE))))
+              JsonWriter.pretty(
+                  ServiceCodec.write(ServiceCodec.read(spec, InvalidFieldListener.THROW))))
           .isEqualTo(expected);
     }
   }
 
   @Test
-  void whatNothingIsSaidOfHasSwarmsDefaults() {
+  void omittedFieldsGetSwarmDefaults() {
     ServiceSpec spec = read("{\"Name\":\"web\",\"UpdateConfig\":{\"Order\":\"\"},\"Mode\":null}");
     assertThat(spec.update()).isEqualTo(ServiceSpec.UpdatePolicy.defaults());
     assertThat(spec.mode()).isEqualTo(new Mode.Replicated(1));
@@ -98,22 +102,24 @@ class ServiceCodecTest {
         .contains("\"Init\":false,\"StopGracePeriod\":10000000000,\"DNSConfig\":{}");
   }
 
-  /** A client of swarm drops what it does not know when it sends a service back. */
+  /**
+   * Checks that skep's extension fields survive an update from a Swarm client, which drops unknown
+   * fields.
+   */
   @Test
-  void whatSwarmHasNoWordForStaysWhenItsClientsChangeAService()
-      throws ReflectiveOperationException {
-    ServiceSpec present = (ServiceSpec) Specimens.any(ServiceSpec.class, 1);
+  void updateFromSwarmClientPreservesExtensionFields() throws ReflectiveOperationException {
+    ServiceSpec current = (ServiceSpec) Specimens.any(ServiceSpec.class, 1);
     ServiceSpec changed =
         ServiceCodec.read(
             json("{\"Name\":\"web\",\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"web:2\"}}}"),
-            present,
-            InvalidFields.REFUSE);
+            current,
+            InvalidFieldListener.THROW);
     ContainerSpec container = changed.task().container();
-    EngineOptions engine = present.task().container().engine();
+    EngineOptions engine = current.task().container().engine();
     assertThat(container)
         .isEqualTo(ContainerSpec.of("web:2").engine(engine.withOomScoreAdj(0)).build());
-    assertThat(changed.task().isolation()).isEqualTo(present.task().isolation());
-    assertThat(changed.dependencies()).isEqualTo(present.dependencies());
+    assertThat(changed.task().isolation()).isEqualTo(current.task().isolation());
+    assertThat(changed.dependencies()).isEqualTo(current.dependencies());
     assertThat(changed.labels()).isEmpty();
   }
 
@@ -128,12 +134,12 @@ class ServiceCodecTest {
         "{`SELinuxContext`:{`Disable`:true}} | label=disable",
         "{`SELinuxContext`:{`User`:`u`,`Type`:`t`}} | label=user:u, label=type:t",
       })
-  void privilegesAreSecurityOptionsOfTheEngine(String privileges, String options) {
-    Mapping said = json(privileges.replace('`', '"'));
-    ServiceSpec spec = read(withPrivileges(JsonWriter.compact(said)));
+  void mapsPrivilegesToEngineSecurityOptions(String privileges, String options) {
+    Mapping input = json(privileges.replace('`', '"'));
+    ServiceSpec spec = read(withPrivileges(JsonWriter.compact(input)));
     assertThat(String.join(", ", securityOptions(spec))).isEqualTo(options);
-    Tree written = sent(spec).within("TaskTemplate").at("ContainerSpec");
-    assertThat(written.at("Privileges").fields()).containsAllEntriesOf(said.fields());
+    Tree written = roundTripJson(spec).mappingOrEmpty("TaskTemplate").at("ContainerSpec");
+    assertThat(written.at("Privileges").fields()).containsAllEntriesOf(input.fields());
   }
 
   private static String withPrivileges(String privileges) {
@@ -149,17 +155,17 @@ class ServiceCodecTest {
       delimiter = '|',
       quoteCharacter = '#',
       value = {
-        // As docker stack deploy sends them of every service.
+        // This is what docker stack deploy sends for every service.
         "{`SELinuxContext`:null,`NoNewPrivileges`:false} | writable-cgroups, no-new-privileges, seccomp:unconfined",
         "{`Seccomp`:{`Mode`:`unconfined`},`NoNewPrivileges`:true} | writable-cgroups, no-new-privileges, seccomp:unconfined",
         "{`NoNewPrivileges`:true} | writable-cgroups, no-new-privileges:true",
         "{`Seccomp`:{`Mode`:`default`},`NoNewPrivileges`:false} | writable-cgroups",
       })
-  void aClientOfSwarmChangesOnlyTheSecurityOptionsThatItKnows(String privileges, String options) {
-    ServiceSpec present =
+  void preservesSecurityOptionsUnknownToSwarmClient(String privileges, String options) {
+    ServiceSpec current =
         read("{}")
             .withTask(
-                ServiceCodec.BLANK
+                ServiceCodec.DEFAULTS
                     .task()
                     .withContainer(
                         ContainerSpec.of("web:1")
@@ -171,8 +177,9 @@ class ServiceCodecTest {
                                             "no-new-privileges",
                                             "seccomp:unconfined")))
                             .build()));
-    Mapping sent = json(withPrivileges(privileges.replace('`', '"')));
-    assertThat(securityOptions(ServiceCodec.read(sent, present, InvalidFields.REFUSE)))
+    Mapping roundTripJson = json(withPrivileges(privileges.replace('`', '"')));
+    assertThat(
+            securityOptions(ServiceCodec.read(roundTripJson, current, InvalidFieldListener.THROW)))
         .isEqualTo(List.of(options.split(", ")));
   }
 
@@ -181,16 +188,19 @@ class ServiceCodecTest {
       delimiter = '|',
       quoteCharacter = '#',
       value = {
-        "{`TaskTemplate`:{`ContainerSpec`:{`Privileges`:{`Seccomp`:{`Mode`:`lax`}}}}} | ContainerSpec.Privileges has no such Seccomp.Mode",
-        "{`Mode`:{`Replicated`:{`Replicas`:-1}}} | Replicated.Replicas must be a whole number from 0 up, not -1",
-        "{`Mode`:{`Replicated`:{`Replicas`:1e999999999}}} | Replicated.Replicas must be a whole number",
-        "{`EndpointSpec`:{`Ports`:[{`TargetPort`:70000}]}} | Ports.TargetPort must be a whole number from 0 to 65535",
-        "{`EndpointSpec`:{`Mode`:`foo`}} | EndpointSpec.Mode is one of vip, dnsrr, not 'foo'",
+        "{`TaskTemplate`:{`ContainerSpec`:{`Privileges`:{`Seccomp`:{`Mode`:`lax`}}}}} |"
+            + " ContainerSpec.Privileges has an invalid Seccomp.Mode",
+        "{`Mode`:{`Replicated`:{`Replicas`:-1}}} | Replicated.Replicas must be an integer of at"
+            + " least 0, not -1",
+        "{`Mode`:{`Replicated`:{`Replicas`:1e999999999}}} | Replicated.Replicas must be an integer",
+        "{`EndpointSpec`:{`Ports`:[{`TargetPort`:70000}]}} | Ports.TargetPort must be an integer"
+            + " between 0 and 65535",
+        "{`EndpointSpec`:{`Mode`:`foo`}} | EndpointSpec.Mode must be one of vip, dnsrr, not 'foo'",
         "{`TaskTemplate`:{`Isolation`:{`lease`:`soon`}}} | TaskTemplate.Isolation ",
         "{`TaskTemplate`:[]} | TaskTemplate must be an object, not a list",
-        "{`EndpointSpec`:{`Ports`:80}} | EndpointSpec.Ports must be a list, not a whole number",
+        "{`EndpointSpec`:{`Ports`:80}} | EndpointSpec.Ports must be a list, not an integer",
       })
-  void whatTheModelCannotHoldIsNamed(String text, String problem) {
+  void reportsInvalidFieldByName(String text, String problem) {
     assertThatThrownBy(() -> read(text.replace('`', '"'))).hasMessageContaining(problem);
   }
 }

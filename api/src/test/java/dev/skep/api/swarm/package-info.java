@@ -1,4 +1,4 @@
-/** Tests of the codec of swarm's JSON. */
+/** Tests for the Swarm JSON codecs. */
 @NullMarked
 package dev.skep.api.swarm;
 

@@ -7,7 +7,7 @@ import dev.skep.api.http.DaemonInfo;
 import dev.skep.api.http.NodeView;
 import dev.skep.api.http.PortView;
 import dev.skep.api.http.ServiceView;
-import dev.skep.api.http.SwarmJoin;
+import dev.skep.api.http.SwarmJoinRequest;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -30,19 +30,19 @@ class JsonTest {
         "\"tab\\tquote\\\"line\\nback\\\\\"",
         "\"\\u0001 Ž 😀\""
       })
-  void whatIsReadIsWrittenTheSame(String text) {
+  void roundTripsCompactJson(String text) {
     assertThat(JsonWriter.compact(JsonReader.read(text))).isEqualTo(text);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {".inf", "-.INF", ".NaN"})
-  void numbersThatJsonCannotSayAreTexts(String number) {
-    Tree scalar = new Scalar(Position.NOWHERE, Scalar.Type.FLOAT, number);
+  void writesInfinityAndNanAsStrings(String number) {
+    Tree scalar = new Scalar(Position.NONE, Scalar.Type.FLOAT, number);
     assertThat(JsonReader.read(JsonWriter.compact(scalar)).text()).isEqualTo(number);
   }
 
   @Test
-  void escapesBecomeCharacters() {
+  void decodesEscapeSequences() {
     assertThat(JsonReader.read(" \"\\u017d\\/\\ud83d\\ude00\" ").text()).isEqualTo("Ž/😀");
   }
 
@@ -51,31 +51,31 @@ class JsonTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "{\"a\":1,}      | unexpected '}' at 7",
-        "[1 2]           | unexpected '2' at 3",
-        "{\"a\" 1}       | unexpected '1' at 5",
-        "nul             | unexpected 'n' at 0",
-        "1.2.3           | unexpected '1' at 0",
-        "[1              | ends too early",
+        "{\"a\":1,}      | unexpected '}' at offset 7",
+        "[1 2]           | unexpected '2' at offset 3",
+        "{\"a\" 1}       | unexpected '1' at offset 5",
+        "nul             | unexpected 'n' at offset 0",
+        "1.2.3           | unexpected '1' at offset 0",
+        "[1              | unexpected end of JSON input",
         "\"a\\u00        | unexpected",
         "\"\\x\"         | unexpected",
-        "{} {}           | unexpected '{' at 3"
+        "{} {}           | unexpected '{' at offset 3"
       })
-  void badInputIsRefusedWithItsPlace(String text, String message) {
+  void rejectsInvalidJsonWithOffset(String text, String message) {
     assertThatThrownBy(() -> JsonReader.read(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(message);
   }
 
   @Test
-  void inputThatWouldOverflowTheStackIsRefused() {
+  void rejectsNestingThatWouldOverflowStack() {
     assertThatThrownBy(() -> JsonReader.read("[".repeat(100_000)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("nested deeper");
+        .hasMessageContaining("nesting depth exceeds");
   }
 
   @Test
-  void prettyTextHasFourSpacesALevel() {
+  void prettyPrintsWithFourSpaceIndent() {
     assertThat(JsonWriter.pretty(JsonReader.read("[{\"a\":[1,2],\"b\":{},\"c\":[]}]")))
         .isEqualTo(
             """
@@ -93,7 +93,7 @@ class JsonTest {
   }
 
   @Test
-  void recordsAreReadWithoutKnowingThemBeforehand() {
+  void readsRecordsReflectively() {
     Tree json =
         JsonReader.read(
             """
@@ -102,7 +102,7 @@ class JsonTest {
              "plugins":["Volume/local"]},"tasks":3,"createdAt":"2026-01-02T03:04:05.5Z",
              "newer":{"field":1}}\
             """);
-    NodeView node = Records.read(json, NodeView.class);
+    NodeView node = RecordMapper.read(json, NodeView.class);
     assertThat(node.id()).isEqualTo("n1");
     assertThat(node.self()).isTrue();
     assertThat(node.manager()).isEqualTo(new NodeView.ManagerStatus(true, "", "a:1", ""));
@@ -115,30 +115,32 @@ class JsonTest {
   }
 
   @Test
-  void whatIsMissingIsEmptyAndWhatMayBeNullIsNull() {
-    DaemonInfo info = Records.read(JsonReader.read("{\"cluster\":null}"), DaemonInfo.class);
+  void missingFieldsAreEmptyUnlessNullable() {
+    DaemonInfo info = RecordMapper.read(JsonReader.read("{\"cluster\":null}"), DaemonInfo.class);
     assertThat(info.cluster()).isNull();
     assertThat(info.managers()).isEmpty();
     assertThat(info.state()).isEmpty();
   }
 
   @Test
-  void listsOfRecordsAreReadAndWhatHasDockersFormStaysATree() {
+  void readsRecordListsAndKeepsDockerJsonAsTree() {
     Tree json =
         JsonReader.read(
             "{\"service\":{\"name\":\"web\",\"ports\":[{\"protocol\":\"tcp\",\"target\":80,"
                 + "\"published\":8080,\"mode\":\"ingress\"}]},\"swarm\":{\"ID\":\"a1\"}}");
-    ServiceView.Detail detail = Records.read(json, ServiceView.Detail.class);
+    ServiceView.Detail detail = RecordMapper.read(json, ServiceView.Detail.class);
     assertThat(detail.service().ports()).containsExactly(new PortView("tcp", 80, 8080, "ingress"));
     assertThat(detail.swarm().at("ID").text()).isEqualTo("a1");
   }
 
   @Test
-  void recordsAreWrittenWithoutWhatIsNull() {
-    assertThat(JsonWriter.compact(Records.write(new SwarmJoin(List.of("a"), "t", "", "", "", ""))))
+  void omitsNullComponentsWhenWritingRecords() {
+    assertThat(
+            JsonWriter.compact(
+                RecordMapper.write(new SwarmJoinRequest(List.of("a"), "t", "", "", "", ""))))
         .startsWith("{\"remoteAddresses\":[\"a\"],\"token\":\"t\",\"advertiseAddress\":\"\"");
     NodeView.Patch patch = new NodeView.Patch(null, null, Map.of("a", "b"), List.of("c"));
-    assertThat(JsonWriter.compact(Records.write(patch)))
+    assertThat(JsonWriter.compact(RecordMapper.write(patch)))
         .isEqualTo("{\"labelsAdd\":{\"a\":\"b\"},\"labelsRemove\":[\"c\"]}");
   }
 }

@@ -1,4 +1,4 @@
-/** Tests of the package of the same name. */
+/** Tests for {@link dev.skep.api.tree}. */
 @NullMarked
 package dev.skep.api.tree;
 

@@ -15,7 +15,7 @@ class ImageNameTest {
     "nginx:1@sha256:ab, nginx@sha256:ab",
     "reg:5000/library/nginx, reg:5000/library/nginx:latest"
   })
-  void aContentHasOneNameAsEnginesListIt(String written, String content) {
-    assertThat(ImageName.of(written).content()).isEqualTo(content);
+  void normalizesNameLikeDockerEngine(String input, String expected) {
+    assertThat(ImageName.of(input).normalized()).isEqualTo(expected);
   }
 }

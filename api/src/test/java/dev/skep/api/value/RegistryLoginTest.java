@@ -10,13 +10,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class RegistryLoginTest {
-  private static final RegistryLogin APP = given("reg:5000/team/app", 1);
-  private static final RegistryLogin OTHER = given("reg:5000/team/other", 2);
-  private static final RegistryLogin ALL = given("reg:5000", 3);
+  private static final RegistryLogin APP = login("reg:5000/team/app", 1);
+  private static final RegistryLogin OTHER = login("reg:5000/team/other", 2);
+  private static final RegistryLogin ALL = login("reg:5000", 3);
 
-  private static RegistryLogin given(String place, long at) {
-    PayloadVersion credentials = new PayloadVersion(place + at, new Id(0, at), 1);
-    return new RegistryLogin(place, credentials, Instant.ofEpochSecond(at));
+  private static RegistryLogin login(String scope, long at) {
+    PayloadVersion credentials = new PayloadVersion(scope + at, new Id(0, at), 1);
+    return new RegistryLogin(scope, credentials, Instant.ofEpochSecond(at));
   }
 
   @ParameterizedTest
@@ -26,41 +26,41 @@ class RegistryLoginTest {
     "reg:5000, reg:5000",
     "https://reg.example.com/v2/, reg.example.com"
   })
-  void aRegistryHasOneName(String written, String name) {
-    assertThat(RegistryName.of(written)).hasToString(name);
+  void normalizesRegistryName(String input, String name) {
+    assertThat(RegistryName.of(input)).hasToString(name);
   }
 
   @Test
-  void anImageIsFetchedWithTheLoginThatCameForIt() {
-    assertThat(RegistryLogin.choose("reg:5000/team/app:1", List.of(APP, OTHER), List.of()))
+  void selectsLoginForImageRepository() {
+    assertThat(RegistryLogin.select("reg:5000/team/app:1", List.of(APP, OTHER), List.of()))
         .contains(APP);
-    RegistryLogin newer = given("reg:5000/team/app", 4);
-    assertThat(RegistryLogin.choose("reg:5000/team/app:1", List.of(APP, OTHER, newer), List.of()))
-        .as("several services may have brought one")
+    RegistryLogin newer = login("reg:5000/team/app", 4);
+    assertThat(RegistryLogin.select("reg:5000/team/app:1", List.of(APP, OTHER, newer), List.of()))
+        .as("the newest of several logins from different services")
         .contains(newer);
   }
 
   @Test
-  void anUpdateToAnotherRepositoryOfTheRegistryKeepsTheNewestLogin() {
-    assertThat(RegistryLogin.choose("reg:5000/team/new:1", List.of(APP, OTHER), List.of()))
+  void fallsBackToNewestLoginForSameRegistry() {
+    assertThat(RegistryLogin.select("reg:5000/team/new:1", List.of(APP, OTHER), List.of()))
         .contains(OTHER);
-    assertThat(RegistryLogin.choose("elsewhere:5000/app", List.of(APP), List.of(ALL))).isEmpty();
-    assertThat(RegistryLogin.choose("app", List.of(APP), List.of(ALL))).isEmpty();
+    assertThat(RegistryLogin.select("elsewhere:5000/app", List.of(APP), List.of(ALL))).isEmpty();
+    assertThat(RegistryLogin.select("app", List.of(APP), List.of(ALL))).isEmpty();
   }
 
   @Test
-  void ofALoginForTheWholeRegistryAndOneOfTheServiceTheNewerCounts() {
+  void prefersNewerOfClusterAndServiceLogins() {
     String image = "reg:5000/team/app@sha256:1";
-    assertThat(RegistryLogin.choose(image, List.of(APP), List.of(ALL))).contains(ALL);
-    RegistryLogin newer = given("reg:5000/team/app", 4);
-    assertThat(RegistryLogin.choose(image, List.of(newer), List.of(ALL))).contains(newer);
+    assertThat(RegistryLogin.select(image, List.of(APP), List.of(ALL))).contains(ALL);
+    RegistryLogin newer = login("reg:5000/team/app", 4);
+    assertThat(RegistryLogin.select(image, List.of(newer), List.of(ALL))).contains(newer);
   }
 
   @Test
-  void anotherLoginForTheSameTakesThePlaceOfTheFirstAndOldOnesAreForgotten() {
-    RegistryLogin newer = given("reg:5000/team/app", 4);
+  void replacesLoginWithSameScopeAndEvictsOldest() {
+    RegistryLogin newer = login("reg:5000/team/app", 4);
     assertThat(RegistryLogin.with(List.of(APP, OTHER), newer)).containsExactly(OTHER, newer);
-    List<RegistryLogin> many = List.of(given("a/1", 1), given("a/2", 1), given("a/3", 1), OTHER);
+    List<RegistryLogin> many = List.of(login("a/1", 1), login("a/2", 1), login("a/3", 1), OTHER);
     assertThat(RegistryLogin.with(many, newer)).hasSize(4).endsWith(OTHER, newer);
   }
 }

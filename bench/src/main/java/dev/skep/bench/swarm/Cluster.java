@@ -3,10 +3,10 @@ package dev.skep.bench.swarm;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.HostProcess;
 import dev.skep.testbed.TestBed;
-import dev.skep.testbed.process.BedException;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.ProcessSpec;
+import dev.skep.testbed.process.TestBedException;
 import dev.skep.testbed.process.Wait;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,20 +16,20 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 
 /**
- * Three managers that are asked with the docker command.
+ * A three-manager cluster that is controlled through the Docker CLI.
  *
- * @param name of what they run
- * @param host whose manager is asked
- * @param socket where that one listens
+ * @param name the name of the orchestrator
+ * @param host the host of the manager that receives commands
+ * @param socket the socket on which that manager listens
  */
 record Cluster(String name, Host host, Path socket) {
-  /** The name of skep's daemon among the processes of a host. */
+  /** The process name of skep's daemon on a host. */
   static final String DAEMON = "skepd";
 
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final int LOG_LINES = 20;
 
-  /** The engines of a bed as a swarm of Docker's own. */
+  /** Creates a Docker Swarm cluster from the test bed's engines. */
   static Cluster swarm(TestBed bed) {
     Host first = bed.host(1);
     Cluster swarm = new Cluster("swarm", first, first.dockerSocket());
@@ -42,17 +42,19 @@ record Cluster(String name, Host host, Path socket) {
     return swarm;
   }
 
-  /** A cluster of skep on the same hosts, as its distribution starts it. */
+  /** Creates a skep cluster on the same hosts, using the given distribution. */
   static Cluster skep(TestBed bed, Path distribution) {
     bed.hosts().forEach(host -> startDaemon(host, distribution));
     Host first = bed.host(1);
     skep(distribution, first, "swarm", "init");
-    // Beside a swarm it has other ports; the command that it prints has them.
-    String told = skep(distribution, first, "swarm", "join-token", "manager").stdout();
-    String[] join = told.substring(told.indexOf("swarm join")).strip().split(" ");
+    // skep uses different ports when it runs alongside Swarm. The printed join command includes
+    // them.
+    String joinInstructions = skep(distribution, first, "swarm", "join-token", "manager").stdout();
+    String[] join =
+        joinInstructions.substring(joinInstructions.indexOf("swarm join")).strip().split(" ");
     for (Host host : bed.hosts().subList(1, bed.hosts().size())) {
       ExecResult joined = run(distribution, host, join);
-      // On a busy machine it goes on after the command has ended.
+      // On a busy machine, the join may continue after the command has exited.
       if (!joined.stderr().contains("will continue in the background")) {
         joined.orThrow();
       }
@@ -62,7 +64,7 @@ record Cluster(String name, Host host, Path socket) {
     return skep;
   }
 
-  /** Starts skep's daemon on a host and waits until it listens. */
+  /** Starts skep's daemon on a host and waits until it is listening. */
   static void startDaemon(Host host, Path distribution) {
     HostProcess daemon =
         host.start(
@@ -79,17 +81,17 @@ record Cluster(String name, Host host, Path socket) {
         "skepd on " + host.name(),
         () -> {
           if (!daemon.isAlive()) {
-            throw new BedException(daemon + " ended:\n" + daemon.logTail(LOG_LINES));
+            throw new TestBedException(daemon + " exited:\n" + daemon.logTail(LOG_LINES));
           }
           return Files.exists(socket(host));
         });
   }
 
   private static Path socket(Host host) {
-    return host.run().resolve("skep.sock");
+    return host.runDirectory().resolve("skep.sock");
   }
 
-  /** Runs skep's own command against the daemon of a host. */
+  /** Runs the skep command against the daemon on a host. */
   static ExecResult skep(Path distribution, Host host, String... arguments) {
     return run(distribution, host, arguments).orThrow();
   }
@@ -100,12 +102,12 @@ record Cluster(String name, Host host, Path socket) {
         .run();
   }
 
-  /** Runs the docker command against the manager. */
+  /** Runs the Docker CLI against the manager. */
   ExecResult docker(String... arguments) {
     return host.docker(socket, arguments).orThrow();
   }
 
-  /** Waits until the manager calls so many nodes ready. */
+  /** Waits until the manager reports the given number of nodes as ready. */
   void awaitReady(int nodes) {
     await(
         nodes + " nodes of " + name + " to be ready",
@@ -118,10 +120,11 @@ record Cluster(String name, Host host, Path socket) {
                 == nodes);
   }
 
-  /** Looks until something is so. */
-  static void await(String what, BooleanSupplier condition) {
-    if (!Wait.until(PATIENCE, condition)) {
-      throw new BedException("waited " + PATIENCE.toSeconds() + " s in vain for " + what);
+  /** Polls until the condition holds, and throws an exception on timeout. */
+  static void await(String description, BooleanSupplier condition) {
+    if (!Wait.until(TIMEOUT, condition)) {
+      throw new TestBedException(
+          "timed out after " + TIMEOUT.toSeconds() + " s waiting for " + description);
     }
   }
 }

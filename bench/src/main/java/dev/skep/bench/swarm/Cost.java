@@ -1,32 +1,32 @@
 package dev.skep.bench.swarm;
 
 /**
- * What something took.
+ * The time that an operation took.
  *
- * @param millis by the clock
- * @param processorMillis of processors, for all that this process has started: engines, daemons,
- *     containers and commands. Other work on the machine changes it far less.
+ * @param millis the wall-clock time in milliseconds
+ * @param cpuMillis the CPU time in milliseconds of all descendant processes, including engines,
+ *     daemons, containers and commands. It is far less sensitive to other load on the machine.
  */
-record Cost(int millis, int processorMillis) {
-  /** A beginning from which costs are counted. */
-  record Beginning(long nanos, int processorMillis) {
-    /** What was taken since. */
-    Cost end() {
+record Cost(int millis, int cpuMillis) {
+  /** A running measurement of wall-clock and CPU time. */
+  record Stopwatch(long nanos, int cpuMillis) {
+    /** Returns the cost since the measurement started. */
+    Cost stop() {
       return new Cost(
           Math.toIntExact((System.nanoTime() - nanos) / 1_000_000),
-          Usage.ofAllStarted() - processorMillis);
+          ProcessUsage.descendantCpuMillis() - cpuMillis);
     }
   }
 
-  /** Takes what has a cost. */
+  /** Receives measured costs. */
   interface Sink {
-    /** Takes the cost of something by its name. */
-    void accept(String measured, Cost cost);
+    /** Records the cost of the named operation. */
+    void accept(String operation, Cost cost);
   }
 
-  /** Begins to count. */
-  static Beginning begin() {
-    int processorMillis = Usage.ofAllStarted();
-    return new Beginning(System.nanoTime(), processorMillis);
+  /** Starts a measurement. */
+  static Stopwatch start() {
+    int cpuMillis = ProcessUsage.descendantCpuMillis();
+    return new Stopwatch(System.nanoTime(), cpuMillis);
   }
 }

@@ -13,41 +13,45 @@ import java.nio.file.Path;
 import java.util.stream.Collectors;
 
 /**
- * Bare calls of a Docker Engine's API. Each has a connection of its own and speaks HTTP/1.0, whose
- * answers end with the connection.
+ * A minimal Docker Engine API client. Each call uses its own connection and HTTP/1.0, so a response
+ * ends when the connection closes.
  *
- * @param path of the engine's Unix socket
+ * @param path the path of the engine's Unix socket
  */
 record EngineSocket(Path path) {
   /**
-   * An answer that may still be coming. Whoever reads it notices when it is closed.
+   * A response that may still be streaming. Closing it unblocks any thread that is reading it.
    *
-   * @param body without the status and the headers
+   * @param body the response body, without the status line and headers
    */
-  record Answer(SocketChannel channel, BufferedReader body) implements AutoCloseable {
+  record Response(SocketChannel channel, BufferedReader body) implements AutoCloseable {
     @Override
     public void close() throws IOException {
-      // Not the reader: its lock is held by whoever waits for the next line.
+      // Close the channel rather than the reader, because a thread that is waiting for the next
+      // line holds the reader's lock.
       channel.close();
     }
   }
 
   /**
-   * Makes a call and returns the answer's body.
+   * Sends a request and returns the response body.
    *
    * @param method the HTTP method
-   * @param target path and query within the API
-   * @param body in JSON; empty for none
-   * @throws IOException if the engine is away, or refuses; the message has its words
+   * @param target the API path and query
+   * @param body the JSON request body, or an empty string for none
+   * @throws IOException if the engine is unavailable or rejects the request; the message includes
+   *     its response
    */
   String call(String method, String target, String body) throws IOException {
-    try (Answer answer = open(method, target, body)) {
-      return answer.body().lines().collect(Collectors.joining("\n"));
+    try (Response response = open(method, target, body)) {
+      return response.body().lines().collect(Collectors.joining("\n"));
     }
   }
 
-  /** The answer's body as it comes, for what does not end by itself. */
-  Answer open(String method, String target, String body) throws IOException {
+  /**
+   * Sends a request and returns the response as a stream, for endpoints that stream indefinitely.
+   */
+  Response open(String method, String target, String body) throws IOException {
     SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
     try {
       channel.connect(UnixDomainSocketAddress.of(path));
@@ -59,26 +63,26 @@ record EngineSocket(Path path) {
           new ByteBuffer[] {
             ByteBuffer.wrap(head.getBytes(StandardCharsets.US_ASCII)), ByteBuffer.wrap(content)
           });
-      BufferedReader answer =
+      BufferedReader response =
           new BufferedReader(Channels.newReader(channel, StandardCharsets.UTF_8));
-      String status = String.valueOf(answer.readLine());
-      String line = answer.readLine();
+      String status = String.valueOf(response.readLine());
+      String line = response.readLine();
       while (line != null && !line.isEmpty()) {
-        line = answer.readLine();
+        line = response.readLine();
       }
       if (!status.matches("HTTP/1\\.\\d 2.*")) {
         throw new IOException(
-            "%s %s at %s: %s %s".formatted(method, target, path, status, answer.readLine()));
+            "%s %s at %s: %s %s".formatted(method, target, path, status, response.readLine()));
       }
-      return new Answer(channel, answer);
+      return new Response(channel, response);
     } catch (IOException e) {
       channel.close();
       throw e;
     }
   }
 
-  /** A value within a query. */
-  static String encoded(String value) {
+  /** URL-encodes a query parameter value. */
+  static String encode(String value) {
     return URLEncoder.encode(value, StandardCharsets.UTF_8);
   }
 }

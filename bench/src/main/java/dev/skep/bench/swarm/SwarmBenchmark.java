@@ -1,10 +1,10 @@
 package dev.skep.bench.swarm;
 
-import dev.skep.bench.swarm.Workload.Part;
+import dev.skep.bench.swarm.Workload.Scenario;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.TestBed;
-import dev.skep.testbed.figures.FigureLog;
-import dev.skep.testbed.process.BedException;
+import dev.skep.testbed.measurement.MeasurementLog;
+import dev.skep.testbed.process.TestBedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -15,50 +15,53 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Docker's own swarm and skep in turns on the same three engines, and the engines alone. Needs
- * root; {@code bench/swarm} says how to call it. The hosts go with this process, however it ends.
+ * Benchmarks Docker Swarm and skep alternately on the same three engines, with the bare engines as
+ * a baseline. It requires root; see {@code bench/swarm} for usage. The hosts are removed when this
+ * process exits for any reason.
  */
 public final class SwarmBenchmark {
   private static final String SWARM = "swarm";
   private static final String SKEP = "skep";
-  private static final String FLOOR = "floor";
+  private static final String BARE_ENGINE = "engine";
 
-  /** The first ones still warm the daemons up. */
-  private static final int PROCESSOR_RUNS = 4;
+  /**
+   * Number of times that CPU time is measured. The first few measurements include daemon warm-up.
+   */
+  private static final int CPU_RUNS = 4;
 
   private final Options options;
   private final TestBed bed;
 
-  /** Of the first round, in which the daemons have just been started. */
-  private final Figures first = new Figures();
+  /** Measurements from the first benchmark round, taken before the daemons have warmed up. */
+  private final Measurements firstRound = new Measurements();
 
-  private final Figures later = new Figures();
-  private final Figures processor = new Figures();
+  private final Measurements laterRounds = new Measurements();
+  private final Measurements cpuTimes = new Measurements();
 
   /**
-   * What is asked for.
+   * Command-line options.
    *
-   * @param rounds how often everything is measured
-   * @param parts what is
-   * @param distribution the folder that {@code make dist} makes
+   * @param rounds the number of times that each measurement is repeated
+   * @param parts the parts of the workload to run
+   * @param distribution the directory created by {@code make dist}
    */
-  private record Options(int rounds, Set<Part> parts, Path distribution) {
-    static Options parse(List<String> words) {
+  private record Options(int rounds, Set<Scenario> parts, Path distribution) {
+    static Options parse(List<String> arguments) {
       int rounds = 3;
-      Set<Part> parts = EnumSet.allOf(Part.class);
+      Set<Scenario> parts = EnumSet.allOf(Scenario.class);
       Path distribution = Path.of("target/dist/skep");
-      for (int i = 0; i < words.size(); i += 2) {
-        String value = i + 1 < words.size() ? words.get(i + 1) : "";
-        switch (words.get(i)) {
+      for (int i = 0; i < arguments.size(); i += 2) {
+        String value = i + 1 < arguments.size() ? arguments.get(i + 1) : "";
+        switch (arguments.get(i)) {
           case "--rounds" -> rounds = Integer.parseInt(value);
           case "--only" ->
               parts =
                   Arrays.stream(value.split(","))
-                      .map(word -> Part.valueOf(word.toUpperCase(Locale.ROOT)))
-                      .collect(Collectors.toCollection(() -> EnumSet.noneOf(Part.class)));
+                      .map(name -> Scenario.valueOf(name.toUpperCase(Locale.ROOT)))
+                      .collect(Collectors.toCollection(() -> EnumSet.noneOf(Scenario.class)));
           case "--engines" -> System.setProperty(Engines.PROPERTY, value);
           case "--dist" -> distribution = Path.of(value);
-          default -> throw new IllegalArgumentException("not understood: " + words.get(i));
+          default -> throw new IllegalArgumentException("unknown option: " + arguments.get(i));
         }
       }
       return new Options(rounds, parts, distribution.toAbsolutePath());
@@ -70,7 +73,7 @@ public final class SwarmBenchmark {
     this.bed = bed;
   }
 
-  /** Exit codes: 0, 1 if something failed, 2 if the command line was not understood. */
+  /** Runs the benchmark. The exit code is 0 on success, 1 on failure and 2 on a usage error. */
   public static void main(String[] arguments) throws IOException {
     Options options;
     try {
@@ -81,13 +84,14 @@ public final class SwarmBenchmark {
       return;
     }
     Path directory = Path.of(System.getProperty("java.io.tmpdir"), "skep-bench-swarm");
-    // However this ends; nobody else removes the bed, so that no two do it at once.
+    // Remove the test bed only in this shutdown hook, so that cleanup runs on every kind of exit
+    // and never runs twice concurrently.
     Runtime.getRuntime().addShutdownHook(new Thread(() -> TestBed.remove(directory)));
     try {
-      // Live restore and a swarm exclude each other.
+      // Live restore is incompatible with Swarm mode.
       TestBed bed = TestBed.builder(directory).hosts(3).registry(true).liveRestore(false).start();
       new SwarmBenchmark(options, bed).run();
-    } catch (BedException e) {
+    } catch (TestBedException e) {
       System.err.println(e.getMessage());
       System.exit(1);
     }
@@ -101,48 +105,49 @@ public final class SwarmBenchmark {
     Workload workload = new Workload(engines, image, options.parts());
     Cluster swarm = Cluster.swarm(bed);
     Cluster skep = Cluster.skep(bed, options.distribution());
-    Daemons daemons = new Daemons(bed, options.distribution());
+    DaemonFootprint daemons = new DaemonFootprint(bed, options.distribution());
     for (int i = 1; i <= options.rounds(); i++) {
       int round = i;
       for (Cluster cluster : round % 2 == 1 ? List.of(swarm, skep) : List.of(skep, swarm)) {
-        workload.run(cluster, (measured, cost) -> note(round, cluster.name(), measured, cost));
+        workload.run(
+            cluster, (operation, cost) -> recordResult(round, cluster.name(), operation, cost));
       }
-      if (options.parts().contains(Part.FLOOR)) {
-        workload.floor((measured, cost) -> note(round, FLOOR, measured, cost));
+      if (options.parts().contains(Scenario.FLOOR)) {
+        workload.runBaseline(
+            (operation, cost) -> recordResult(round, BARE_ENGINE, operation, cost));
       }
     }
-    print(first, "the first round, daemons just started");
+    print(firstRound, "First round (daemons just started)");
     if (options.rounds() > 1) {
-      print(later, "medians of the other rounds");
+      print(laterRounds, "Median of the remaining rounds");
     }
-    print(processor, "medians of all rounds, processor time of all that runs");
-    for (Figures figures : List.of(first, later)) {
-      List.of(SWARM, FLOOR).forEach(peer -> figures.log(SKEP, peer));
+    print(cpuTimes, "Median of all rounds, CPU time of all processes");
+    for (Measurements measurements : List.of(firstRound, laterRounds)) {
+      List.of(SWARM, BARE_ENGINE).forEach(peer -> measurements.recordRatios(SKEP, peer));
     }
-    if (options.parts().contains(Part.COMMANDS)) {
-      new CommandTimes(swarm, skep, options.distribution(), image).print();
+    if (options.parts().contains(Scenario.COMMANDS)) {
+      new CommandLatency(swarm, skep, options.distribution(), image).print();
     }
-    if (options.parts().contains(Part.IDLE)) {
-      for (int run = 0; run < PROCESSOR_RUNS; run++) {
-        int millis = daemons.processorMillis(() -> workload.createSome(skep));
-        workload.removeSome(skep);
-        FigureLog.time("skepd: processor time of three for 30 tasks", millis * 1e6);
-        System.out.printf(
-            "skepd, processor time of all three for 30 tasks: %.2f s%n", millis / 1e3);
+    if (options.parts().contains(Scenario.IDLE)) {
+      for (int run = 0; run < CPU_RUNS; run++) {
+        int millis = daemons.cpuMillis(() -> workload.createMedium(skep));
+        workload.removeMedium(skep);
+        MeasurementLog.recordTime("skepd: CPU time of three daemons for 30 tasks", millis * 1e6);
+        System.out.printf("skepd: CPU time of three daemons for 30 tasks: %.2f s%n", millis / 1e3);
       }
-      daemons.idle(skep, swarm);
+      daemons.measureIdle(skep, swarm);
     }
   }
 
-  private static void print(Figures figures, String title) {
-    System.out.printf("%n%s%n%s%n", title, figures.table(List.of(SWARM, FLOOR, SKEP)));
+  private static void print(Measurements measurements, String title) {
+    System.out.printf("%n%s%n%s%n", title, measurements.table(List.of(SWARM, BARE_ENGINE, SKEP)));
   }
 
-  private void note(int round, String who, String measured, Cost cost) {
+  private void recordResult(int round, String orchestrator, String operation, Cost cost) {
     System.err.printf(
-        "%-6s %-30s %7.2f s, %.2f s of processors%n",
-        who, measured, cost.millis() / 1e3, cost.processorMillis() / 1e3);
-    (round == 1 ? first : later).add(measured, who, cost.millis());
-    processor.add(measured, who, cost.processorMillis());
+        "%-6s %-30s %7.2f s, %.2f s CPU time%n",
+        orchestrator, operation, cost.millis() / 1e3, cost.cpuMillis() / 1e3);
+    (round == 1 ? firstRound : laterRounds).add(operation, orchestrator, cost.millis());
+    cpuTimes.add(operation, orchestrator, cost.cpuMillis());
   }
 }

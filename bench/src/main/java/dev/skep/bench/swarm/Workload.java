@@ -1,22 +1,23 @@
 package dev.skep.bench.swarm;
 
-import dev.skep.testbed.process.BedException;
+import dev.skep.testbed.process.TestBedException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
 /**
- * What users do with services, timed from the command's start until the engines have done it. Each
- * part leaves nothing behind.
+ * A benchmark workload of typical service operations. Each operation is timed from the start of the
+ * command until the Docker Engines have finished the work, and each scenario cleans up after
+ * itself.
  *
- * @param engines of all hosts
- * @param image that all have already
- * @param parts which are run
+ * @param engines the engines of all hosts
+ * @param image an image that is already present on all hosts
+ * @param parts the scenarios to run
  */
-record Workload(List<EngineSocket> engines, String image, Set<Part> parts) {
-  /** Something to measure. */
-  enum Part {
+record Workload(List<EngineSocket> engines, String image, Set<Scenario> parts) {
+  /** A benchmark scenario that can be selected on the command line. */
+  enum Scenario {
     CREATE,
     SCALE,
     ROLL,
@@ -27,118 +28,139 @@ record Workload(List<EngineSocket> engines, String image, Set<Part> parts) {
     IDLE
   }
 
-  private static final int MANY = 50;
-  private static final int SOME = 30;
-  private static final int AT_A_TIME = 10;
+  private static final int LARGE_REPLICAS = 50;
+  private static final int MEDIUM_REPLICAS = 30;
+  private static final int PARALLELISM = 10;
   private static final String SERVICE = "bench";
   private static final String NETWORK = "bench-net";
 
-  /** Runs the parts on a cluster; figures takes their costs. */
-  void run(Cluster cluster, Cost.Sink figures) throws IOException {
-    if (parts.contains(Part.CREATE)) {
-      for (int replicas : List.of(1, AT_A_TIME)) {
-        figures.accept("create " + replicas, create(cluster, replicas));
+  /** Runs the selected benchmark scenarios on a cluster and reports their timings to the sink. */
+  void run(Cluster cluster, Cost.Sink sink) throws IOException {
+    if (parts.contains(Scenario.CREATE)) {
+      for (int replicas : List.of(1, PARALLELISM)) {
+        sink.accept("create " + replicas, create(cluster, replicas));
         remove(cluster, replicas);
       }
     }
-    if (parts.contains(Part.CREATE) || parts.contains(Part.REMOVE) || parts.contains(Part.SCALE)) {
-      many(cluster, figures);
+    if (parts.contains(Scenario.CREATE)
+        || parts.contains(Scenario.REMOVE)
+        || parts.contains(Scenario.SCALE)) {
+      runLarge(cluster, sink);
     }
-    if (parts.contains(Part.FLOOR) || parts.contains(Part.ROLL)) {
-      figures.accept("create " + SOME, createSome(cluster));
-      if (parts.contains(Part.ROLL)) {
-        figures.accept("roll %d by %d".formatted(SOME, AT_A_TIME), roll(cluster));
+    if (parts.contains(Scenario.FLOOR) || parts.contains(Scenario.ROLL)) {
+      sink.accept("create " + MEDIUM_REPLICAS, createMedium(cluster));
+      if (parts.contains(Scenario.ROLL)) {
+        sink.accept(
+            "update %d, parallelism %d".formatted(MEDIUM_REPLICAS, PARALLELISM),
+            rollingUpdate(cluster));
       }
-      removeSome(cluster);
+      removeMedium(cluster);
     }
-    if (parts.contains(Part.NETWORK)) {
+    if (parts.contains(Scenario.NETWORK)) {
       cluster.docker("network", "create", "--driver", "overlay", NETWORK);
-      // A port of the mesh and a virtual address would need IPVS of a swarm.
-      String[] more = {
+      // Avoid the routing mesh and virtual IPs, for which Swarm would require IPVS.
+      String[] extraArguments = {
         "--network", NETWORK, "--endpoint-mode", "dnsrr", "--publish", "mode=host,target=80"
       };
-      figures.accept("create %d, network and port".formatted(MANY), create(cluster, MANY, more));
-      remove(cluster, MANY);
+      sink.accept(
+          "create %d, network and port".formatted(LARGE_REPLICAS),
+          create(cluster, LARGE_REPLICAS, extraArguments));
+      remove(cluster, LARGE_REPLICAS);
       Cluster.await(
-          "the network to go",
+          "the network to be removed",
           () -> cluster.host().docker(cluster.socket(), "network", "rm", NETWORK).succeeded());
     }
   }
 
-  /** Creates a service of the size that is compared with the bare engines. */
-  Cost createSome(Cluster cluster) throws IOException {
-    return create(cluster, SOME);
+  /**
+   * Creates a service with the same number of replicas as the baseline benchmark, which runs
+   * without an orchestrator.
+   */
+  Cost createMedium(Cluster cluster) throws IOException {
+    return create(cluster, MEDIUM_REPLICAS);
   }
 
-  /** Ends what {@link #createSome} made. */
-  void removeSome(Cluster cluster) throws IOException {
-    remove(cluster, SOME);
+  /** Removes the service created by {@link #createMedium}. */
+  void removeMedium(Cluster cluster) throws IOException {
+    remove(cluster, MEDIUM_REPLICAS);
   }
 
-  private void many(Cluster cluster, Cost.Sink figures) throws IOException {
-    figures.accept("create " + MANY, create(cluster, MANY));
-    if (parts.contains(Part.SCALE)) {
-      figures.accept(
-          "scale %d to %d".formatted(MANY, 2 * MANY),
-          timed(MANY, 0, () -> cluster.docker("service", "scale", "-d", SERVICE + "=" + 2 * MANY)));
-      timed(0, MANY, () -> cluster.docker("service", "scale", "-d", SERVICE + "=" + MANY));
+  private void runLarge(Cluster cluster, Cost.Sink sink) throws IOException {
+    sink.accept("create " + LARGE_REPLICAS, create(cluster, LARGE_REPLICAS));
+    if (parts.contains(Scenario.SCALE)) {
+      sink.accept(
+          "scale %d to %d".formatted(LARGE_REPLICAS, 2 * LARGE_REPLICAS),
+          timed(
+              LARGE_REPLICAS,
+              0,
+              () -> cluster.docker("service", "scale", "-d", SERVICE + "=" + 2 * LARGE_REPLICAS)));
+      timed(
+          0,
+          LARGE_REPLICAS,
+          () -> cluster.docker("service", "scale", "-d", SERVICE + "=" + LARGE_REPLICAS));
     }
-    figures.accept("remove " + MANY, remove(cluster, MANY));
+    sink.accept("remove " + LARGE_REPLICAS, remove(cluster, LARGE_REPLICAS));
   }
 
-  private Cost create(Cluster cluster, int replicas, String... more) throws IOException {
+  private Cost create(Cluster cluster, int replicas, String... extraArguments) throws IOException {
     List<String> command =
         new ArrayList<>(
             List.of("service", "create", "-d", "--name", SERVICE, "--replicas", "" + replicas));
-    command.addAll(List.of("--update-parallelism", "" + AT_A_TIME));
-    command.addAll(List.of(more));
+    command.addAll(List.of("--update-parallelism", "" + PARALLELISM));
+    command.addAll(List.of(extraArguments));
     command.add(image);
     return timed(replicas, 0, () -> cluster.docker(command.toArray(String[]::new)));
   }
 
-  private Cost roll(Cluster cluster) throws IOException {
+  private Cost rollingUpdate(Cluster cluster) throws IOException {
     return timed(
-        SOME, SOME, () -> cluster.docker("service", "update", "-d", "--env-add", "A=1", SERVICE));
+        MEDIUM_REPLICAS,
+        MEDIUM_REPLICAS,
+        () -> cluster.docker("service", "update", "-d", "--env-add", "A=1", SERVICE));
   }
 
-  /** Until the last process has ended; then waits until the containers are gone as well. */
+  /**
+   * Removes the service and returns the time until its last container exited. Before returning, it
+   * also waits for the containers to be deleted.
+   */
   private Cost remove(Cluster cluster, int replicas) throws IOException {
-    Cost taken = timed(0, replicas, () -> cluster.docker("service", "rm", SERVICE));
-    try (RunningCount count = new RunningCount(engines, SERVICE)) {
-      Cluster.await("the containers to go", () -> count.listed() == 0);
+    Cost cost = timed(0, replicas, () -> cluster.docker("service", "rm", SERVICE));
+    try (ContainerEventCounter counter = new ContainerEventCounter(engines, SERVICE)) {
+      Cluster.await("the containers to be removed", () -> counter.countListed() == 0);
     }
-    return taken;
+    return cost;
   }
 
-  private Cost timed(int starts, int ends, Runnable command) throws IOException {
-    try (RunningCount count = new RunningCount(engines, SERVICE)) {
-      Cost.Beginning begin = Cost.begin();
+  private Cost timed(int starts, int exits, Runnable command) throws IOException {
+    try (ContainerEventCounter counter = new ContainerEventCounter(engines, SERVICE)) {
+      Cost.Stopwatch stopwatch = Cost.start();
       command.run();
-      count.await(starts, ends);
-      return begin.end();
+      counter.await(starts, exits);
+      return stopwatch.stop();
     }
   }
 
   /**
-   * The same containers by bare calls of the engines, as many at a time as there are processors.
+   * Measures the baseline by creating the same containers through direct engine API calls, with two
+   * threads per CPU.
    */
-  void floor(Cost.Sink figures) throws IOException {
-    String label = RunningCount.label(SERVICE);
+  void runBaseline(Cost.Sink sink) throws IOException {
+    String label = ContainerEventCounter.label(SERVICE);
     String request =
         """
         {"Image": "%s", "Labels": {"%s": "%s"}}
         """
             .formatted(image, label.substring(0, label.indexOf('=')), SERVICE);
-    try (RunningCount count = new RunningCount(engines, SERVICE)) {
-      Cost.Beginning begin = Cost.begin();
+    try (ContainerEventCounter counter = new ContainerEventCounter(engines, SERVICE)) {
+      Cost.Stopwatch stopwatch = Cost.start();
       inParallel(number -> {
         EngineSocket engine = engines.get(number % engines.size());
         String name = SERVICE + "-" + number;
         engine.call("POST", "/containers/create?name=" + name, request);
         engine.call("POST", "/containers/" + name + "/start", "");
       });
-      count.await(SOME, 0);
-      figures.accept("create " + SOME, begin.end());
+      counter.await(MEDIUM_REPLICAS, 0);
+      sink.accept("create " + MEDIUM_REPLICAS, stopwatch.stop());
       inParallel(number ->
           engines
               .get(number % engines.size())
@@ -146,11 +168,11 @@ record Workload(List<EngineSocket> engines, String image, Set<Part> parts) {
     }
   }
 
-  private interface Call {
-    void of(int number) throws IOException;
+  private interface IndexedOperation {
+    void run(int number) throws IOException;
   }
 
-  private static void inParallel(Call call) {
+  private static void inParallel(IndexedOperation call) {
     List<Thread> threads = new ArrayList<>();
     int workers = 2 * Runtime.getRuntime().availableProcessors();
     for (int worker = 0; worker < workers; worker++) {
@@ -158,11 +180,11 @@ record Workload(List<EngineSocket> engines, String image, Set<Part> parts) {
       threads.add(
           Thread.ofPlatform()
               .start(() -> {
-                for (int number = first; number < SOME; number += workers) {
+                for (int number = first; number < MEDIUM_REPLICAS; number += workers) {
                   try {
-                    call.of(number);
+                    call.run(number);
                   } catch (IOException e) {
-                    throw new BedException(String.valueOf(e.getMessage()), e);
+                    throw new TestBedException(String.valueOf(e.getMessage()), e);
                   }
                 }
               }));
@@ -172,7 +194,7 @@ record Workload(List<EngineSocket> engines, String image, Set<Part> parts) {
         thread.join();
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new BedException("interrupted", e);
+        throw new TestBedException("interrupted", e);
       }
     }
   }

@@ -1,8 +1,9 @@
 /**
- * The real swarm and skep in turns on the same three engines, and the engines alone.
+ * Compares Docker Swarm and skep by running them alternately on the same three engines, with the
+ * bare engines as a baseline.
  *
- * <p>What always holds: both are asked by the same client with the same words, and what runs is
- * counted by what the engines themselves tell.
+ * <p>Both receive the same commands from the same client, and running containers are counted from
+ * the engines' own events.
  */
 @NullMarked
 package dev.skep.bench.swarm;

@@ -4,40 +4,44 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 
-/** A connection to a daemon, whose reads are what it answers and end after a time. */
+/** A connection to a daemon, exposed as an input stream of response bytes with a read timeout. */
 abstract class DaemonChannel extends InputStream {
-  /** Room for the head of any answer and for most bodies. */
+  /** Buffer size, large enough for any response header and for most bodies. */
   static final int BUFFER_BYTES = 16 * 1024;
 
-  /** Sends everything. */
+  /** Sends the entire array. */
   final void send(byte[] bytes) throws IOException {
     send(bytes, bytes.length);
   }
 
-  /** Sends the first bytes. */
+  /** Sends the first {@code count} bytes of the array. */
   abstract void send(byte[] bytes, int count) throws IOException;
 
-  /** The other side may still answer. */
-  abstract void endOutput() throws IOException;
+  /** Half-closes the connection. The remote side can still respond. */
+  abstract void shutdownOutput() throws IOException;
 
-  /** From now on a read or a write waits for as long as it takes. */
-  abstract void beUnhurried() throws IOException;
+  /** Disables the timeout for all subsequent reads and writes. */
+  abstract void disableTimeout() throws IOException;
 
-  /** Closes it; a failure is a {@link DaemonException}. */
-  final void hangUp() {
+  /**
+   * Closes the connection.
+   *
+   * @throws DaemonException if closing fails
+   */
+  final void disconnect() {
     try {
       close();
     } catch (IOException e) {
-      throw DaemonException.unreachable("the connection did not close: " + e.getMessage());
+      throw DaemonException.unreachable("failed to close the connection: " + e.getMessage());
     }
   }
 
-  /** The daemon was silent for too long. */
-  static final class SilenceException extends IOException {
+  /** Thrown when the daemon does not respond within the timeout. */
+  static final class ResponseTimeoutException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    SilenceException(Duration patience) {
-      super("no answer within " + patience.toSeconds() + " s");
+    ResponseTimeoutException(Duration timeout) {
+      super("no response within " + timeout.toSeconds() + " s");
     }
   }
 }

@@ -1,9 +1,9 @@
 package dev.skep.cli.client;
 
 import dev.skep.api.http.DaemonInfo;
-import dev.skep.api.http.ErrorBody;
+import dev.skep.api.http.ErrorResponse;
 import dev.skep.api.tree.JsonReader;
-import dev.skep.api.tree.Records;
+import dev.skep.api.tree.RecordMapper;
 import dev.skep.api.tree.Scalar;
 import dev.skep.api.tree.Tree;
 import java.io.FilterInputStream;
@@ -19,74 +19,97 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A daemon behind its socket. All methods fail with a {@link DaemonException}. */
+/**
+ * Client for the native API of skepd on its Unix socket. All methods throw {@link DaemonException}
+ * on failure.
+ */
 public final class DaemonClient {
-  /** Where the routes of the native API begin. */
+  /** Path prefix of the native API. */
   private static final String PREFIX = "/skep/v1";
 
-  /** Joining may take 20 s and a write during an election some more; nothing takes longer. */
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  /**
+   * Request timeout, sized for the slowest operations. Joining a cluster can take 20 s, and a write
+   * during a leader election can take slightly longer.
+   */
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
 
-  /** A manager that has just started is asked again, as long as others wait for an election. */
-  private static final int TRIES_WHILE_LOADING = 80;
+  /**
+   * Maximum number of request attempts while a newly started manager is loading its state. The
+   * total wait equals the time that other requests wait for a leader election.
+   */
+  private static final int MAX_LOADING_ATTEMPTS = 80;
 
-  private static final Duration PAUSE_WHILE_LOADING = Duration.ofMillis(100);
+  private static final Duration LOADING_RETRY_DELAY = Duration.ofMillis(100);
 
-  /** For a question that a manager can answer out of its memory. */
-  private static final Duration BRIEFLY = Duration.ofSeconds(2);
+  /** Timeout for requests that a manager serves from memory, such as a health check. */
+  private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
 
-  private static final int FIRST_ERROR = 400;
+  private static final int MIN_ERROR_STATUS = 400;
 
   private final Path socket;
-  private final Way way;
-  private final Runnable pause;
+  private final Connector connector;
+  private final Runnable retryDelay;
 
   public DaemonClient(Path socket) {
-    this(socket, new SocketWay(socket, PATIENCE), DaemonClient::pauseWhileLoading);
+    this(socket, new UnixSocketConnector(socket, REQUEST_TIMEOUT), DaemonClient::sleepBeforeRetry);
   }
 
   /**
-   * A daemon with another way to let time pass.
+   * Creates a client with a custom retry delay.
    *
-   * @param pause between two questions to a manager that is still loading
+   * @param retryDelay runs between two attempts while the manager is still loading
    */
-  DaemonClient(Path socket, Runnable pause) {
-    this(socket, new SocketWay(socket, PATIENCE), pause);
+  DaemonClient(Path socket, Runnable retryDelay) {
+    this(socket, new UnixSocketConnector(socket, REQUEST_TIMEOUT), retryDelay);
   }
 
-  private DaemonClient(Path socket, Way way, Runnable pause) {
+  private DaemonClient(Path socket, Connector connector, Runnable retryDelay) {
     this.socket = socket;
-    this.way = way;
-    this.pause = pause;
+    this.connector = connector;
+    this.retryDelay = retryDelay;
   }
 
   /**
-   * The same cluster for those who stay for long. While this daemon is a manager that does not
-   * serve, their requests go to another manager, with the certificate of this node, if the user may
-   * read that: only root may. What is about this very node would then be about that of the other
-   * manager.
+   * Returns a client that fails over to other managers, for long-running commands. While the local
+   * manager is unavailable, requests go to another manager and authenticate with this node's
+   * certificate, which only root can read. Requests about the local node then describe that
+   * manager's node instead.
    */
-  public DaemonClient ofCluster(InstantSource clock) {
-    DaemonClient own =
-        new DaemonClient(socket, new SocketWay(socket, BRIEFLY), DaemonClient::pauseWhileLoading);
-    Way anyManager =
-        new ClusterWay(way, own::serves, () -> ManagerWay.toOthers(socket, PATIENCE), clock);
-    return new DaemonClient(socket, anyManager, pause);
+  public DaemonClient withFailover(InstantSource clock) {
+    DaemonClient local =
+        new DaemonClient(
+            socket, new UnixSocketConnector(socket, SHORT_TIMEOUT), DaemonClient::sleepBeforeRetry);
+    Connector failover =
+        new FailoverConnector(
+            connector,
+            local::isControlAvailable,
+            () -> TlsConnector.forOtherManagers(socket, REQUEST_TIMEOUT),
+            clock);
+    return new DaemonClient(socket, failover, retryDelay);
   }
 
   /**
-   * The same daemon, asked over one connection for as long as that lasts, or until {@link #hangUp}.
+   * Returns a client that reuses one connection until the daemon closes it or {@link #disconnect}
+   * is called.
    */
-  public DaemonClient overOneConnection() {
-    return new DaemonClient(socket, new KeptWay(way), pause);
+  public DaemonClient withKeepAlive() {
+    return new DaemonClient(socket, new KeepAliveConnector(connector), retryDelay);
   }
 
-  /** Closes the connection that is kept for the next request, if there is one. */
-  public void hangUp() {
-    way.hangUp();
+  /**
+   * Returns a client for shell completion. It times out after 2 s and does not wait for a manager
+   * that is still loading.
+   */
+  public DaemonClient withShortTimeout() {
+    return new DaemonClient(socket, new UnixSocketConnector(socket, SHORT_TIMEOUT), () -> {});
   }
 
-  private boolean serves() {
+  /** Closes the keep-alive connection, if there is one. */
+  public void disconnect() {
+    connector.disconnect();
+  }
+
+  private boolean isControlAvailable() {
     try {
       return get("/info", DaemonInfo.class).controlAvailable();
     } catch (DaemonException e) {
@@ -94,218 +117,233 @@ public final class DaemonClient {
     }
   }
 
-  private static void pauseWhileLoading() {
-    LockSupport.parkNanos(PAUSE_WHILE_LOADING.toNanos());
+  private static void sleepBeforeRetry() {
+    LockSupport.parkNanos(LOADING_RETRY_DELAY.toNanos());
   }
 
-  /** Where the daemon is. */
+  /** Returns the path of the daemon's socket. */
   public Path socket() {
     return socket;
   }
 
-  /** The path of a service, by its name or id. */
-  public static String service(String reference) {
-    return "/services/" + part(reference);
+  /** Returns the API path of the service with the given name or ID. */
+  public static String servicePath(String reference) {
+    return "/services/" + encode(reference);
   }
 
-  /** The path of a stack. */
-  public static String stack(String name) {
-    return "/stacks/" + part(name);
+  /** Returns the API path of a stack. */
+  public static String stackPath(String name) {
+    return "/stacks/" + encode(name);
   }
 
-  /** A part of a path, with whatever a path may not hold escaped. */
-  public static String part(String text) {
+  /** Percent-encodes a string for use as a path segment or query value. */
+  public static String encode(String text) {
     return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
-  /** What is at a path. */
+  /** Sends a GET request and returns the JSON response. */
   public Tree get(String path) {
     return request("GET", path, null);
   }
 
-  /** The record at a path. */
+  /** Sends a GET request and maps the response to a record. */
   public <T extends Record> T get(String path, Class<T> type) {
-    return Records.read(get(path), type);
+    return RecordMapper.read(get(path), type);
   }
 
-  /** The records at a path. */
+  /** Sends a GET request and maps the response to a list of records. */
   public <T extends Record> List<T> list(String path, Class<T> type) {
-    return Records.readAll(get(path), type);
+    return RecordMapper.readAll(get(path), type);
   }
 
-  /** Asks for something that needs no further words. */
+  /** Sends a POST request without a body. */
   public Tree post(String path) {
     return request("POST", path, null);
   }
 
-  /** Sends a record. */
+  /** Sends a POST request with a record as its JSON body. */
   public Tree post(String path, Record body) {
     return request("POST", path, body);
   }
 
-  /** Sends a record and reads the answer as one. */
+  /** Sends a POST request with a record as its JSON body and maps the response to a record. */
   public <T extends Record> T post(String path, Record body, Class<T> type) {
-    return Records.read(post(path, body), type);
+    return RecordMapper.read(post(path, body), type);
   }
 
-  /** Changes what is at a path. */
+  /** Sends a PATCH request with a record as its JSON body. */
   public Tree patch(String path, Record body) {
     return request("PATCH", path, body);
   }
 
-  /** Removes what is at a path. */
+  /** Sends a DELETE request. */
   public Tree delete(String path) {
     return request("DELETE", path, null);
   }
 
-  /** Opens a stream of events. */
+  /** Opens a stream of server-sent events. */
   public EventStream events(String path) {
-    return onceLoaded(() -> follow(path));
+    return retryWhileLoading(() -> openEventStream(path));
   }
 
   /**
-   * Opens a connection on which both sides speak after the daemon's answer.
+   * Sends a POST request and upgrades the connection to a bidirectional stream.
    *
-   * @param body of the request
+   * @param body the JSON body of the request
    */
-  public Conversation converse(String path, Tree body) {
+  public HijackedConnection hijack(String path, Tree body) {
     return open(
-        channel -> HttpCall.upgrade(channel, PREFIX + path, body),
-        (channel, answer) -> {
-          channel.beUnhurried();
-          return new Conversation(channel, answer.body());
+        channel -> HttpRequestSender.upgrade(channel, PREFIX + path, body),
+        (channel, response) -> {
+          channel.disableTimeout();
+          return new HijackedConnection(channel, response.body());
         });
   }
 
   /**
-   * Sends the head of a request that somebody else wrote. The answer comes as it is, with its head.
+   * Sends a raw HTTP request head and returns the connection. The response, including its status
+   * line and headers, is passed through unparsed.
    */
-  public Conversation converse(byte[] head) {
-    DaemonChannel channel = way.connect();
+  public HijackedConnection hijack(byte[] head) {
+    DaemonChannel channel = connector.connect();
     try {
       channel.send(head);
-      channel.beUnhurried();
-      return new Conversation(channel, channel);
+      channel.disableTimeout();
+      return new HijackedConnection(channel, channel);
     } catch (IOException e) {
-      channel.hangUp();
-      throw broken(e);
+      channel.disconnect();
+      throw connectionFailure(e);
     }
   }
 
-  /** Whether there is something at a path. Fails if that cannot be told now. */
-  public boolean has(String path) {
-    try (DaemonChannel channel = way.connect()) {
-      int status = HttpCall.ask(channel, "HEAD", PREFIX + path, null).status();
+  /**
+   * Returns whether the resource at a path exists.
+   *
+   * @throws DaemonException if the daemon is temporarily unable to check
+   */
+  public boolean exists(String path) {
+    try (DaemonChannel channel = connector.connect()) {
+      int status = HttpRequestSender.request(channel, "HEAD", PREFIX + path, null).status();
       if (status == DaemonException.UNAVAILABLE) {
         throw DaemonException.unreachable(
-            way.end() + " cannot tell now what is there: try again in some seconds");
+            connector.describeTarget()
+                + " cannot check the path right now; try again in a few seconds");
       }
-      return status < FIRST_ERROR;
+      return status < MIN_ERROR_STATUS;
     } catch (IOException e) {
-      throw broken(e);
+      throw connectionFailure(e);
     }
   }
 
-  /** What is at a path, as bytes; to be closed. */
+  /** Sends a GET request and returns the raw response body. The caller must close the stream. */
   public InputStream read(String path) {
     return open(
-        channel -> HttpCall.ask(channel, "GET", PREFIX + path, null),
-        (channel, answer) -> new Content(channel, answer.body()));
+        channel -> HttpRequestSender.request(channel, "GET", PREFIX + path, null),
+        (channel, response) -> new ResponseBody(channel, response.body()));
   }
 
-  /** Sends bytes to a path, as many as there are. */
+  /** Uploads a stream of any length to a path. */
   public void write(String path, InputStream content) throws IOException {
-    try (DaemonChannel channel = way.connect()) {
-      HttpAnswer answer = HttpCall.upload(channel, PREFIX + path, content);
-      if (answer.status() >= FIRST_ERROR) {
-        throw DaemonException.of(answer.status(), answer.text());
+    try (DaemonChannel channel = connector.connect()) {
+      HttpResponse response = HttpRequestSender.upload(channel, PREFIX + path, content);
+      if (response.status() >= MIN_ERROR_STATUS) {
+        throw DaemonException.of(response.status(), response.text());
       }
     }
   }
 
   private Tree request(String method, String path, @Nullable Record body) {
-    return onceLoaded(() -> ask(method, path, body));
+    return retryWhileLoading(() -> send(method, path, body));
   }
 
-  /** A manager that is still loading has done nothing, so that any request may be repeated. */
-  private <T> T onceLoaded(Supplier<T> question) {
-    for (int tries = 1; tries < TRIES_WHILE_LOADING; tries++) {
+  /**
+   * Retries a request while the manager is still loading. This is safe for any request, because a
+   * loading manager has not acted on it.
+   */
+  private <T> T retryWhileLoading(Supplier<T> call) {
+    for (int attempt = 1; attempt < MAX_LOADING_ATTEMPTS; attempt++) {
       try {
-        return question.get();
+        return call.get();
       } catch (DaemonException e) {
-        if (!e.is(ErrorBody.LOADING)) {
+        if (!e.hasCode(ErrorResponse.LOADING)) {
           throw e;
         }
-        pause.run();
+        retryDelay.run();
       }
     }
-    return question.get();
+    return call.get();
   }
 
-  private EventStream follow(String path) {
-    return open(channel -> HttpCall.ask(channel, "GET", PREFIX + path, null), EventStream::new);
+  private EventStream openEventStream(String path) {
+    return open(
+        channel -> HttpRequestSender.request(channel, "GET", PREFIX + path, null),
+        EventStream::new);
   }
 
-  private interface Question {
-    HttpAnswer ask(DaemonChannel channel) throws IOException;
+  private interface Call {
+    HttpResponse send(DaemonChannel channel) throws IOException;
   }
 
-  private interface Reader<T> {
-    T of(DaemonChannel channel, HttpAnswer answer) throws IOException;
+  private interface ResponseReader<T> {
+    T read(DaemonChannel channel, HttpResponse response) throws IOException;
   }
 
-  /** Leaves the connection to who reads the answer, unless it is a refusal. */
-  private <T> T open(Question question, Reader<T> reader) {
-    DaemonChannel channel = way.connect();
+  /**
+   * Sends a request and passes the open connection to the response reader. Closes the connection if
+   * the response is an error.
+   */
+  private <T> T open(Call call, ResponseReader<T> reader) {
+    DaemonChannel channel = connector.connect();
     try {
-      HttpAnswer answer = question.ask(channel);
-      if (answer.status() >= FIRST_ERROR) {
-        throw DaemonException.of(answer.status(), answer.text());
+      HttpResponse response = call.send(channel);
+      if (response.status() >= MIN_ERROR_STATUS) {
+        throw DaemonException.of(response.status(), response.text());
       }
-      return reader.of(channel, answer);
+      return reader.read(channel, response);
     } catch (IOException e) {
-      channel.hangUp();
-      throw broken(e);
+      channel.disconnect();
+      throw connectionFailure(e);
     } catch (DaemonException e) {
-      channel.hangUp();
+      channel.disconnect();
       throw e;
     }
   }
 
-  private Tree ask(String method, String path, @Nullable Record body) {
-    DaemonChannel channel = way.connect();
+  private Tree send(String method, String path, @Nullable Record body) {
+    DaemonChannel channel = connector.connect();
     boolean kept = false;
     try {
-      HttpAnswer answer =
-          HttpCall.askAndStay(
-              channel, method, PREFIX + path, body == null ? null : Records.write(body));
-      String text = answer.text();
-      if (answer.status() >= FIRST_ERROR) {
-        throw DaemonException.of(answer.status(), text);
+      HttpResponse response =
+          HttpRequestSender.requestKeepAlive(
+              channel, method, PREFIX + path, body == null ? null : RecordMapper.write(body));
+      String text = response.text();
+      if (response.status() >= MIN_ERROR_STATUS) {
+        throw DaemonException.of(response.status(), text);
       }
-      kept = answer.leavesConnectionOpen() && way.keeps(channel);
-      return text.isBlank() ? Scalar.NOTHING : JsonReader.read(text);
+      kept = response.isKeepAlive() && connector.offerForReuse(channel);
+      return text.isBlank() ? Scalar.NULL_VALUE : JsonReader.read(text);
     } catch (IOException e) {
-      throw broken(e);
+      throw connectionFailure(e);
     } catch (IllegalArgumentException e) {
-      throw DaemonException.unreachable(way.end() + " answered " + e.getMessage());
+      throw DaemonException.unreachable(
+          connector.describeTarget() + " sent an invalid response: " + e.getMessage());
     } finally {
       if (!kept) {
-        channel.hangUp();
+        channel.disconnect();
       }
     }
   }
 
-  private DaemonException broken(IOException e) {
+  private DaemonException connectionFailure(IOException e) {
     return DaemonException.unreachable(
-        "the connection to " + way.end() + " broke: " + e.getMessage());
+        "connection to " + connector.describeTarget() + " failed: " + e.getMessage());
   }
 
-  /** The body of an answer, which takes the connection with it. */
-  private static final class Content extends FilterInputStream {
+  /** A response body that also closes its connection when it is closed. */
+  private static final class ResponseBody extends FilterInputStream {
     private final DaemonChannel channel;
 
-    Content(DaemonChannel channel, InputStream body) {
+    ResponseBody(DaemonChannel channel, InputStream body) {
       super(body);
       this.channel = channel;
     }

@@ -1,73 +1,81 @@
 package dev.skep.cli.client;
 
-import dev.skep.api.http.ErrorBody;
+import dev.skep.api.http.ErrorResponse;
 import dev.skep.api.tree.JsonReader;
-import dev.skep.api.tree.Records;
+import dev.skep.api.tree.RecordMapper;
 import java.util.List;
 
-/** A request that failed. The message is for people. */
+/** Thrown when a request to the daemon fails. The message is suitable for display to the user. */
 public final class DaemonException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** No daemon answered; the codes of answers are those of {@link ErrorBody}. */
+  /**
+   * Error code used when no daemon responds. The codes that a daemon returns are defined in {@link
+   * ErrorResponse}.
+   */
   public static final String UNREACHABLE = "unreachable";
 
-  /** The status of HTTP for what may be possible a little later. */
+  /** HTTP status of a temporary failure (Service Unavailable). */
   static final int UNAVAILABLE = 503;
 
-  private final transient ErrorBody error;
+  private final transient ErrorResponse error;
 
-  public DaemonException(ErrorBody error) {
-    // Expected outcomes, not faults: a stack trace would tell nothing.
+  public DaemonException(ErrorResponse error) {
+    // These errors are expected outcomes rather than bugs, so no stack trace is recorded.
     super(error.message(), null, false, false);
     this.error = error;
   }
 
   /**
-   * What an answer says.
+   * Creates an exception from an error response.
    *
-   * @param status of HTTP
-   * @param text the body
+   * @param status the HTTP status code
+   * @param text the response body
    */
   static DaemonException of(int status, String text) {
     try {
-      ErrorBody error = Records.read(JsonReader.read(text), ErrorBody.class);
+      ErrorResponse error = RecordMapper.read(JsonReader.read(text), ErrorResponse.class);
       if (!error.code().isEmpty()) {
         return new DaemonException(error);
       } else if (!error.message().isEmpty()) {
-        // A manager's port has a form of its own for what it refuses before any route is asked.
-        String code = status == UNAVAILABLE ? ErrorBody.LOADING : ErrorBody.REFUSED;
-        return new DaemonException(ErrorBody.of(code, error.message()));
+        // A manager's TCP listener omits the error code when it rejects a request before routing
+        // it.
+        String code = status == UNAVAILABLE ? ErrorResponse.LOADING : ErrorResponse.REJECTED;
+        return new DaemonException(ErrorResponse.of(code, error.message()));
       }
     } catch (IllegalArgumentException e) {
-      // Not from skepd's own routes; the status has to do.
+      // The body did not come from one of skepd's routes, so fall back to the status code.
     }
     return new DaemonException(
-        ErrorBody.of(ErrorBody.FAULT, "skepd answered with HTTP status " + status));
+        ErrorResponse.of(ErrorResponse.INTERNAL, "skepd returned HTTP status " + status));
   }
 
-  /** No daemon answered. */
+  /** Creates an exception for a daemon that did not respond. */
   static DaemonException unreachable(String message) {
-    return new DaemonException(ErrorBody.of(UNREACHABLE, message));
+    return new DaemonException(ErrorResponse.of(UNREACHABLE, message));
   }
 
-  /** Something else than skepd refused. */
-  static DaemonException refused(String message) {
-    return new DaemonException(ErrorBody.of(ErrorBody.REFUSED, message));
+  /** Creates an exception for a request that was rejected by a server other than skepd. */
+  static DaemonException rejected(String message) {
+    return new DaemonException(ErrorResponse.of(ErrorResponse.REJECTED, message));
   }
 
-  /** What the daemon answered. */
-  public ErrorBody error() {
+  /** Returns the daemon's error response. */
+  public ErrorResponse error() {
     return error;
   }
 
-  /** Whether the error is one of some codes. */
-  public boolean is(String... codes) {
+  /** Returns whether the error code is one of the given codes. */
+  public boolean hasCode(String... codes) {
     return List.of(codes).contains(error.code());
   }
 
-  /** Whether the same request may succeed a little later without anyone doing anything. */
-  public boolean isPassing() {
-    return is(UNREACHABLE, ErrorBody.LOADING, ErrorBody.NO_QUORUM, ErrorBody.CONFLICT);
+  /**
+   * Returns whether the failure is transient, so that the same request may succeed later without
+   * user action.
+   */
+  public boolean isTransient() {
+    return hasCode(
+        UNREACHABLE, ErrorResponse.LOADING, ErrorResponse.NO_QUORUM, ErrorResponse.CONFLICT);
   }
 }

@@ -10,12 +10,12 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Docker Engine behind its socket, in the newest version of its API that it knows. All methods
- * fail with a {@link DaemonException}.
+ * Client for a Docker Engine on its Unix socket. Requests are unversioned, so the engine uses its
+ * latest API version. All methods throw {@link DaemonException} on failure.
  */
 public final class EngineClient {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
-  private static final int FIRST_ERROR = 400;
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
+  private static final int MIN_ERROR_STATUS = 400;
 
   private final Path socket;
 
@@ -23,65 +23,67 @@ public final class EngineClient {
     this.socket = socket;
   }
 
-  /** What is at a path. */
+  /** Sends a GET request and returns the JSON response. */
   public Tree get(String path) {
-    return ask("GET", path, null);
+    return send("GET", path, null);
   }
 
-  /** Sends something. */
+  /** Sends a POST request with a JSON body. */
   public Tree post(String path, Tree body) {
-    return ask("POST", path, body);
+    return send("POST", path, body);
   }
 
-  /** Removes what is at a path. */
+  /** Sends a DELETE request. */
   public void delete(String path) {
-    ask("DELETE", path, null);
+    send("DELETE", path, null);
   }
 
-  private Tree ask(String method, String path, @Nullable Tree body) {
+  private Tree send(String method, String path, @Nullable Tree body) {
     return exchange(
-        channel -> HttpCall.ask(channel, method, path, body),
-        answer -> {
-          String text = answer.text();
-          return text.isBlank() ? Scalar.NOTHING : JsonReader.read(text);
+        channel -> HttpRequestSender.request(channel, method, path, body),
+        response -> {
+          String text = response.text();
+          return text.isBlank() ? Scalar.NULL_VALUE : JsonReader.read(text);
         });
   }
 
-  /** Reads an answer. */
+  /** Reads a response body. */
   @FunctionalInterface
   public interface BodyReader<T> {
     T read(InputStream body) throws IOException;
   }
 
-  /** Sends something whose answer is a stream. */
+  /** Sends a POST request and passes the streamed response body to a reader. */
   public <T> T stream(String path, Tree body, BodyReader<T> reader) {
     return exchange(
-        channel -> HttpCall.ask(channel, "POST", path, body), answer -> reader.read(answer.body()));
+        channel -> HttpRequestSender.request(channel, "POST", path, body),
+        response -> reader.read(response.body()));
   }
 
-  private interface Question {
-    HttpAnswer ask(DaemonChannel channel) throws IOException;
+  private interface Call {
+    HttpResponse send(DaemonChannel channel) throws IOException;
   }
 
-  private interface AnswerReader<T> {
-    T read(HttpAnswer answer) throws IOException;
+  private interface ResponseReader<T> {
+    T read(HttpResponse response) throws IOException;
   }
 
-  private <T> T exchange(Question question, AnswerReader<T> reader) {
-    try (DaemonChannel channel = UnixChannel.connect(socket, PATIENCE)) {
-      HttpAnswer answer = question.ask(channel);
-      if (answer.status() >= FIRST_ERROR) {
-        String said = JsonReader.read(answer.text()).at("message").text();
-        throw DaemonException.refused("the Docker Engine at " + socket + " says: " + said);
+  private <T> T exchange(Call call, ResponseReader<T> reader) {
+    try (DaemonChannel channel = UnixChannel.connect(socket, REQUEST_TIMEOUT)) {
+      HttpResponse response = call.send(channel);
+      if (response.status() >= MIN_ERROR_STATUS) {
+        String message = JsonReader.read(response.text()).at("message").text();
+        throw DaemonException.rejected(
+            "the Docker Engine at " + socket + " returned an error: " + message);
       }
-      return reader.read(answer);
+      return reader.read(response);
     } catch (IOException | IllegalArgumentException | UnsupportedOperationException e) {
       throw DaemonException.unreachable(
-          "cannot ask the Docker Engine at "
+          "cannot query the Docker Engine at "
               + socket
               + ": "
               + e.getMessage()
-              + "; name its socket with --engine");
+              + "; specify its socket with --engine");
     }
   }
 }

@@ -10,39 +10,44 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * Server-sent events (the HTML standard's {@code text/event-stream}), as far as a daemon sends
- * them: one line of data each, comments as signs of life.
+ * Reads server-sent events ({@code text/event-stream} in the HTML standard). Supports only the
+ * subset that the daemon sends: one data line per event, and comments as keep-alives.
  */
 public final class EventStream implements AutoCloseable {
   private final InputStream connection;
   private final BufferedReader lines;
-  private final String begin;
+  private final String startRevision;
 
-  EventStream(InputStream connection, HttpAnswer answer) {
+  EventStream(InputStream connection, HttpResponse response) {
     this.connection = connection;
-    this.lines = new BufferedReader(new InputStreamReader(answer.body(), StandardCharsets.UTF_8));
-    this.begin = answer.headers().getOrDefault("skep-revision", "");
-  }
-
-  /** The revision after which a watch begins, by which it resumes until there is an event. */
-  public Optional<Long> begin() {
-    return begin.matches("\\d{1,18}") ? Optional.of(Long.valueOf(begin)) : Optional.empty();
+    this.lines = new BufferedReader(new InputStreamReader(response.body(), StandardCharsets.UTF_8));
+    this.startRevision = response.headers().getOrDefault("skep-revision", "");
   }
 
   /**
-   * An event.
+   * Returns the revision after which the watch starts. A client resumes from this revision if it
+   * has not received an event yet.
+   */
+  public Optional<Long> startRevision() {
+    return startRevision.matches("\\d{1,18}")
+        ? Optional.of(Long.valueOf(startRevision))
+        : Optional.empty();
+  }
+
+  /**
+   * A server-sent event.
    *
-   * @param id by which a watch resumes; empty when it had none
-   * @param event its type, {@code message} when it had none
-   * @param data its content
+   * @param id the ID from which a watch can resume; empty if the event has none
+   * @param event the event type; {@code message} if the event has none
+   * @param data the JSON payload
    */
   public record Event(String id, String event, Tree data) {}
 
   /**
    * Waits for the next event.
    *
-   * @return empty when the daemon ended the stream
-   * @throws DaemonException if the connection broke or nothing came for too long
+   * @return the event, or empty if the daemon ended the stream
+   * @throws DaemonException if the connection fails or times out
    */
   public Optional<Event> next() {
     String id = "";
@@ -60,13 +65,13 @@ public final class EventStream implements AutoCloseable {
           case "event" -> type = value;
           case "data" -> data.append(value);
           default -> {
-            // A comment or a field that this client does not know.
+            // Ignore comments and unknown fields.
           }
         }
       }
       return Optional.empty();
     } catch (IOException e) {
-      throw DaemonException.unreachable("the watch broke off: " + e.getMessage());
+      throw DaemonException.unreachable("watch interrupted: " + e.getMessage());
     }
   }
 
@@ -75,7 +80,7 @@ public final class EventStream implements AutoCloseable {
     try {
       connection.close();
     } catch (IOException e) {
-      throw DaemonException.unreachable("the watch did not close: " + e.getMessage());
+      throw DaemonException.unreachable("failed to close the watch: " + e.getMessage());
     }
   }
 }

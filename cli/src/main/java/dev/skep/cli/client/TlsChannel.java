@@ -10,53 +10,55 @@ import java.time.Duration;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 
-/** A connection to a manager on another host. */
+/** A TLS connection to a manager on another host. */
 final class TlsChannel extends DaemonChannel {
   /**
-   * All of TLS 1.3 that every Java platform has, best first, as nodes offer them to each other:
-   * short commands end before the JVM's optimizing compiler has made AES fast, and ChaCha20 needs
-   * none.
+   * The TLS 1.3 cipher suites that every Java platform supports, in the order of preference used
+   * for node-to-node traffic. ChaCha20 comes first because AES is fast only after JIT compilation,
+   * which short-lived commands never reach.
    */
   private static final String[] CIPHER_SUITES = {
     "TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_AES_128_GCM_SHA256"
   };
 
   private final Socket connection;
-  private final SSLSocket secured;
+  private final SSLSocket sslSocket;
   private final InputStream in;
-  private final Duration patience;
+  private final Duration readTimeout;
 
-  private TlsChannel(Socket connection, SSLSocket secured, Duration patience) throws IOException {
+  private TlsChannel(Socket connection, SSLSocket sslSocket, Duration readTimeout)
+      throws IOException {
     this.connection = connection;
-    this.secured = secured;
-    this.in = new BufferedInputStream(secured.getInputStream(), BUFFER_BYTES);
-    this.patience = patience;
+    this.sslSocket = sslSocket;
+    this.in = new BufferedInputStream(sslSocket.getInputStream(), BUFFER_BYTES);
+    this.readTimeout = readTimeout;
   }
 
   /**
-   * Connects, and makes sure who is there.
+   * Connects and verifies the peer's certificate.
    *
-   * @param address host:port
-   * @param arrival how long each step may take until then
-   * @param patience how long a read may wait after that
+   * @param address the manager's address, as host:port
+   * @param connectTimeout the timeout for connecting and for each step of the handshake
+   * @param readTimeout the read timeout after the handshake
    */
-  static TlsChannel connect(SSLContext tls, String address, Duration arrival, Duration patience)
+  static TlsChannel connect(
+      SSLContext tls, String address, Duration connectTimeout, Duration readTimeout)
       throws IOException {
     int colon = address.lastIndexOf(':');
     String host = address.substring(0, colon).replaceAll("[\\[\\]]", "");
     int port = Integer.parseInt(address.substring(colon + 1));
     Socket connection = new Socket();
     try {
-      connection.connect(new InetSocketAddress(host, port), (int) arrival.toMillis());
-      connection.setSoTimeout((int) arrival.toMillis());
+      connection.connect(new InetSocketAddress(host, port), (int) connectTimeout.toMillis());
+      connection.setSoTimeout((int) connectTimeout.toMillis());
       connection.setTcpNoDelay(true);
       connection.setKeepAlive(true);
-      SSLSocket secured =
+      SSLSocket sslSocket =
           (SSLSocket) tls.getSocketFactory().createSocket(connection, host, port, true);
-      secured.setEnabledCipherSuites(CIPHER_SUITES);
-      secured.startHandshake();
-      secured.setSoTimeout((int) patience.toMillis());
-      return new TlsChannel(connection, secured, patience);
+      sslSocket.setEnabledCipherSuites(CIPHER_SUITES);
+      sslSocket.startHandshake();
+      sslSocket.setSoTimeout((int) readTimeout.toMillis());
+      return new TlsChannel(connection, sslSocket, readTimeout);
     } catch (IOException | RuntimeException e) {
       connection.close();
       throw e;
@@ -65,17 +67,17 @@ final class TlsChannel extends DaemonChannel {
 
   @Override
   void send(byte[] bytes, int count) throws IOException {
-    secured.getOutputStream().write(bytes, 0, count);
+    sslSocket.getOutputStream().write(bytes, 0, count);
   }
 
   @Override
-  void endOutput() throws IOException {
-    secured.shutdownOutput();
+  void shutdownOutput() throws IOException {
+    sslSocket.shutdownOutput();
   }
 
   @Override
-  void beUnhurried() throws IOException {
-    secured.setSoTimeout(0);
+  void disableTimeout() throws IOException {
+    sslSocket.setSoTimeout(0);
   }
 
   @Override
@@ -83,7 +85,7 @@ final class TlsChannel extends DaemonChannel {
     try {
       return in.read();
     } catch (SocketTimeoutException e) {
-      throw new SilenceException(patience);
+      throw new ResponseTimeoutException(readTimeout);
     }
   }
 
@@ -92,11 +94,14 @@ final class TlsChannel extends DaemonChannel {
     try {
       return in.read(target, offset, length);
     } catch (SocketTimeoutException e) {
-      throw new SilenceException(patience);
+      throw new ResponseTimeoutException(readTimeout);
     }
   }
 
-  /** At once, also while another thread reads: TLS would wait for that one to say goodbye. */
+  /**
+   * Closes the underlying socket immediately. Closing the TLS socket instead would block while
+   * another thread is reading.
+   */
   @Override
   public void close() throws IOException {
     connection.close();

@@ -11,32 +11,32 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * A connected Unix socket whose reads end after a time. The channel does not block, because a
- * blocking one of this family has no timeouts.
+ * A Unix socket connection with read and write timeouts. It uses non-blocking I/O, because blocking
+ * Unix domain channels do not support timeouts.
  */
 final class UnixChannel extends DaemonChannel {
   private final SocketChannel channel;
   private final Selector selector;
-  private final Duration patience;
+  private final Duration timeout;
   private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
 
-  private UnixChannel(SocketChannel channel, Selector selector, Duration patience) {
+  private UnixChannel(SocketChannel channel, Selector selector, Duration timeout) {
     this.channel = channel;
     this.selector = selector;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   /**
-   * Connects.
+   * Connects to a Unix socket.
    *
-   * @param patience how long a read or a write may wait
+   * @param timeout the timeout for each read or write
    */
-  static UnixChannel connect(Path socket, Duration patience) throws IOException {
+  static UnixChannel connect(Path socket, Duration timeout) throws IOException {
     SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
     try {
       channel.connect(UnixDomainSocketAddress.of(socket));
       channel.configureBlocking(false);
-      return new UnixChannel(channel, Selector.open(), patience);
+      return new UnixChannel(channel, Selector.open(), timeout);
     } catch (IOException | RuntimeException e) {
       channel.close();
       throw e;
@@ -45,21 +45,21 @@ final class UnixChannel extends DaemonChannel {
 
   @Override
   void send(byte[] bytes, int count) throws IOException {
-    ByteBuffer rest = ByteBuffer.wrap(bytes, 0, count);
-    while (rest.hasRemaining()) {
-      if (channel.write(rest) == 0) {
+    ByteBuffer remaining = ByteBuffer.wrap(bytes, 0, count);
+    while (remaining.hasRemaining()) {
+      if (channel.write(remaining) == 0) {
         await(SelectionKey.OP_WRITE);
       }
     }
   }
 
   @Override
-  void endOutput() throws IOException {
+  void shutdownOutput() throws IOException {
     channel.shutdownOutput();
   }
 
   @Override
-  void beUnhurried() throws IOException {
+  void disableTimeout() throws IOException {
     selector.close();
     channel.configureBlocking(true);
   }
@@ -83,8 +83,8 @@ final class UnixChannel extends DaemonChannel {
   }
 
   /**
-   * Whether the daemon has neither hung up nor said more than it was asked; otherwise this is of no
-   * use any more.
+   * Returns whether the connection can be reused, which requires that the daemon has neither closed
+   * it nor sent unexpected data.
    */
   boolean isIdle() {
     try {
@@ -111,10 +111,10 @@ final class UnixChannel extends DaemonChannel {
     }
   }
 
-  private void await(int what) throws IOException {
-    channel.register(selector, what);
-    if (selector.select(patience.toMillis()) == 0) {
-      throw new SilenceException(patience);
+  private void await(int operation) throws IOException {
+    channel.register(selector, operation);
+    if (selector.select(timeout.toMillis()) == 0) {
+      throw new ResponseTimeoutException(timeout);
     }
     selector.selectedKeys().clear();
   }

@@ -1,12 +1,12 @@
 /**
- * The way to a daemon: HTTP/1.1 (RFC 9112) over its Unix socket, with just what the command line
- * needs of it. {@link dev.skep.cli.client.ClusterWay} leads to another manager while that of this
- * host does not serve: over TLS 1.3, as this node.
+ * A minimal HTTP/1.1 (RFC 9112) client for the daemon's Unix socket. If the local manager is
+ * unavailable, {@link dev.skep.cli.client.FailoverConnector} fails over to another manager, using
+ * TLS 1.3 with this node's certificate.
  *
- * <p>What always holds: one connection carries one request; answers are bounded in size and in
- * time, streams only in the time between two signs of life; every failure is a {@link
- * dev.skep.cli.client.DaemonException} whose message names the daemon or repeats what the daemon
- * said.
+ * <p>Invariants: a connection carries one request at a time. Responses have a size limit and a
+ * timeout, while streams have only an idle timeout. Every failure is a {@link
+ * dev.skep.cli.client.DaemonException} whose message either names the daemon or repeats the
+ * daemon's error message.
  */
 @NullMarked
 package dev.skep.cli.client;

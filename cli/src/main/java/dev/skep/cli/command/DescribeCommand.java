@@ -3,11 +3,11 @@ package dev.skep.cli.command;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.tree.Tree;
 import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Connected;
-import dev.skep.cli.command.base.PageForm;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.OutputFormat;
 import dev.skep.cli.command.list.Listing;
-import dev.skep.cli.text.Description;
+import dev.skep.cli.text.DescribeFormatter;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -15,39 +15,41 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep describe}: what there is to know of an object, and what happened to it and why. */
+/**
+ * Implements {@code skep describe}, which shows the details of an object together with its events.
+ */
 @Command(
     name = "describe",
-    description = "Show an object with its tasks, what it waits for, and what happened to it")
-final class DescribeCommand extends Connected {
+    description = "Show details of an object, including its tasks, pending reasons and events")
+final class DescribeCommand extends ClientCommand {
   private static final String KINDS =
       "service, task, node, stack, network, secret, config, policy, notification, set or cluster";
 
-  @Mixin private PageForm form = new PageForm();
+  @Mixin private OutputFormat outputFormat = new OutputFormat();
 
   @Option(
       names = "--stale",
-      description = "Read what this manager knows, even if it cannot reach the others")
+      description = "Read this manager's local state, even if it cannot reach the other managers")
   private boolean stale;
 
-  @Parameters(index = "0", paramLabel = "KIND", description = KINDS)
+  @Parameters(index = "0", paramLabel = "KIND", description = "Kind of object: " + KINDS)
   private String kind = "";
 
   @Parameters(
       index = "1",
       arity = "0..1",
       paramLabel = "NAME",
-      description = "Id, unique part of it, or name; there is only one cluster")
+      description = "Name, ID or unique ID prefix (omit for cluster)")
   private String name = "";
 
   @Override
   public Integer call() {
     Listing<?> listing =
-        Listing.called(kind)
-            .orElseThrow(() -> CliFailure.usage("unknown kind '" + kind + "': write " + KINDS));
+        Listing.findByName(kind)
+            .orElseThrow(() -> CliException.usage("unknown kind '" + kind + "': use " + KINDS));
     String singular = listing.kind();
     if (name.isEmpty() && listing != Listing.CLUSTERS) {
-      throw CliFailure.usage("say which " + singular + " by its id or name");
+      throw CliException.usage("specify the name or ID of the " + singular);
     }
     String path = listing.path(name);
     Map<String, Tree> parts = new LinkedHashMap<>();
@@ -55,20 +57,20 @@ final class DescribeCommand extends Connected {
     parts.put("object", get(path));
     switch (singular) {
       case "service" -> parts.put("tasks", get(path + "/tasks"));
-      case "node" -> parts.put("tasks", get("/tasks?node=" + DaemonClient.part(name)));
+      case "node" -> parts.put("tasks", get("/tasks?node=" + DaemonClient.encode(name)));
       case "stack" -> {
         parts.put("services", get(path + "/services"));
         parts.put("tasks", get(path + "/tasks"));
         parts.put("revisions", get(path + "/revisions"));
       }
       default -> {
-        // Nothing belongs to the others.
+        // Other kinds have no related objects.
       }
     }
     String ref = name.isEmpty() ? Cluster.NAME : name;
-    parts.put("events", get("/events?kind=" + singular + "&ref=" + DaemonClient.part(ref)));
-    Tree all = Tree.of(parts);
-    print(form.of(all, () -> Description.of(all, now())));
+    parts.put("events", get("/events?kind=" + singular + "&ref=" + DaemonClient.encode(ref)));
+    Tree description = Tree.of(parts);
+    print(outputFormat.render(description, () -> DescribeFormatter.format(description, now())));
     return ok();
   }
 

@@ -2,43 +2,43 @@ package dev.skep.cli.command;
 
 import dev.skep.api.tree.JsonWriter;
 import dev.skep.api.tree.Tree;
-import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.command.base.CliFailure;
+import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
-import dev.skep.cli.command.list.Manifests;
+import dev.skep.cli.command.list.ManifestExporter;
 import dev.skep.manifests.yaml.YamlWriter;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep get}: any kind, in any form. */
+/** Implements {@code skep get}, which lists objects of any kind in any output format. */
 @Command(
     name = "get",
-    description = "Show objects of a kind, with -o yaml as manifests that can be applied again")
+    description = "List objects of a kind, or export them as manifests with -o yaml")
 final class GetCommand extends ListCommand {
   @Parameters(
       index = "0",
       paramLabel = "KIND",
       description =
-          "cluster, node, network, secret, config, policy, notification, stack, set, service or task; all")
+          "Kind of object: cluster, node, network, secret, config, policy, notification, stack,"
+              + " set, service, task or all")
   private String kind = "";
 
   @Parameters(
       index = "1",
       arity = "0..1",
       paramLabel = "NAME",
-      description = "Id, unique part of it, or name; by default all")
+      description = "Name, ID or unique ID prefix (default: all objects)")
   private String name = "";
 
   @Override
   public Integer call() {
-    boolean yaml = form == Listing.Form.yaml;
-    List<Listing<?>> kinds = yaml && kind.equals("all") ? Listing.IN_MANIFESTS : List.of(listing());
+    boolean yaml = format == Listing.Format.yaml;
+    List<Listing<?>> kinds =
+        yaml && kind.equals("all") ? Listing.MANIFEST_KINDS : List.of(listing());
     Listing<?> first = kinds.getFirst();
-    if (yaml && Listing.IN_MANIFESTS.contains(first)) {
-      DaemonClient daemon = daemon();
-      Manifests manifests = new Manifests(path -> daemon.get(fresh(path)));
+    if (yaml && Listing.MANIFEST_KINDS.contains(first)) {
+      ManifestExporter manifests = new ManifestExporter(this::read);
       if (name.isEmpty() || kinds.size() > 1) {
         kinds.forEach(manifests::addAll);
       } else {
@@ -46,31 +46,31 @@ final class GetCommand extends ListCommand {
       }
       print(manifests.toString());
     } else if (name.isEmpty() && first != Listing.CLUSTERS) {
-      print(first, daemon().get(fresh(first.path())));
+      print(first, read(first.path()));
     } else {
-      one(first, daemon().get(fresh(first.path(name))));
+      printObject(first, read(first.path(name)));
     }
     return ok();
   }
 
   private Listing<?> listing() {
-    return Listing.called(kind)
+    return Listing.findByName(kind)
         .orElseThrow(() ->
-            CliFailure.usage(
+            CliException.usage(
                 "unknown kind '"
                     + kind
-                    + "': write cluster, node, network, secret, config, policy, notification, stack, set, service"
-                    + " or task; 'all' with -o yaml"));
+                    + "': use cluster, node, network, secret, config, policy, notification, stack,"
+                    + " set, service or task, or 'all' with -o yaml"));
   }
 
-  /** Details where everything is wanted, else what the table shows. */
-  private void one(Listing<?> listing, Tree detail) {
-    switch (form) {
+  /** Prints a single object: in full for JSON and YAML, otherwise as a table row. */
+  private void printObject(Listing<?> listing, Tree detail) {
+    switch (format) {
       case json -> println(JsonWriter.pretty(detail));
       case yaml -> print(YamlWriter.write(detail));
       case table, wide, name -> {
-        Tree brief = detail.at(listing.kind());
-        print(listing, Tree.of(List.of(brief.isPresent() ? brief : detail)));
+        Tree summary = detail.at(listing.kind());
+        print(listing, Tree.of(List.of(summary.isPresent() ? summary : detail)));
       }
     }
   }

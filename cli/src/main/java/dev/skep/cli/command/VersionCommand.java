@@ -2,25 +2,28 @@ package dev.skep.cli.command;
 
 import dev.skep.api.http.DaemonInfo;
 import dev.skep.cli.client.DaemonException;
-import dev.skep.cli.command.base.Connected;
-import dev.skep.cli.command.base.ProgramVersion;
+import dev.skep.cli.command.base.CliVersion;
+import dev.skep.cli.command.base.ClientCommand;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
-/** {@code skep version}. The start script tells, as a system property, why a start is slow. */
-@Command(name = "version", description = "Show the versions of this program and of skepd")
-final class VersionCommand extends Connected {
+/**
+ * Implements {@code skep version}. If the class cache cannot be used, the launcher script passes
+ * the reason in the {@code skep.uncached} system property.
+ */
+@Command(name = "version", description = "Show the client and server versions")
+final class VersionCommand extends ClientCommand {
   @Override
   public Integer call() {
-    println("Client: skep " + ProgramVersion.OF_THIS_BUILD);
-    @Nullable String uncached = System.getProperty("skep.uncached");
-    if (uncached != null) {
-      println("Starts slowly, without the cache of its classes. " + uncached);
+    println("Client: skep " + CliVersion.CURRENT);
+    @Nullable String uncachedReason = System.getProperty("skep.uncached");
+    if (uncachedReason != null) {
+      println("Startup is slow because the class cache is not in use. " + uncachedReason);
     }
     try {
       println("Server: skepd " + daemon().get("/info", DaemonInfo.class).version());
     } catch (DaemonException e) {
-      // Asking for the version is also how one finds out whether there is a daemon.
+      // Do not fail, because users also run this command to check whether the daemon is running.
       println("Server: " + e.getMessage());
     }
     return ok();

@@ -1,16 +1,16 @@
 package dev.skep.cli.command;
 
-import dev.skep.api.http.ErrorBody;
+import dev.skep.api.http.ErrorResponse;
 import dev.skep.api.http.WatchEntry;
 import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.Records;
+import dev.skep.api.tree.RecordMapper;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.client.EventStream;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Connected;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ExitCode;
-import dev.skep.cli.text.WatchText;
+import dev.skep.cli.text.WatchFormatter;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -19,60 +19,66 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code skep watch}: every change as it happens, and why. */
-@Command(name = "watch", description = "Show every change as it happens, and why")
-final class WatchCommand extends Connected {
-  /** Whoever is told nothing for that long is not sent away: nothing happens. */
-  private static final Duration QUIET = Duration.ofSeconds(1);
+/** Implements {@code skep watch}, which streams cluster changes and their reasons. */
+@Command(name = "watch", description = "Stream cluster changes and their reasons in real time")
+final class WatchCommand extends ClientCommand {
+  /**
+   * Minimum time that a watch stream without events must stay open to count as healthy. A stream
+   * that closes sooner is treated as rejected by the daemon.
+   */
+  private static final Duration MIN_STREAM_DURATION = Duration.ofSeconds(1);
 
-  /** Forms of output. */
-  enum Form {
+  /** Output formats. */
+  enum Format {
     text,
     json
   }
 
   @Option(
       names = {"-o", "--output"},
-      paramLabel = "FORM",
-      description = "text, or json with one object a line")
-  private Form form = Form.text;
+      paramLabel = "FORMAT",
+      description = "Output format: text, or json (one object per line)")
+  private Format format = Format.text;
 
   @Option(
       names = "--after",
       paramLabel = "REVISION",
-      description = "Begin after that revision; by default with what happens next")
+      description = "Start after this revision (default: show only new changes)")
   private @Nullable Long after;
 
-  private Instant opened = Instant.MIN;
-  private boolean progress;
+  private Instant openedAt = Instant.MIN;
+  private boolean receivedEvent;
 
   @Override
   public Integer call() {
-    DaemonClient cluster = cluster();
-    // A reader that went away, as in 'skep watch | head', ends the watch.
+    DaemonClient cluster = clusterClient();
+    // Stop when standard output is closed, as in 'skep watch | head'.
     while (!invocation().out().checkError()) {
       try (EventStream events = cluster.events(path())) {
         follow(events);
       } catch (DaemonException e) {
-        throw after == null ? e : resumable(e);
+        throw after == null ? e : withResumeHint(e);
       }
     }
     return ok();
   }
 
-  private DaemonException resumable(DaemonException e) {
-    String message = e.getMessage() + "; go on with 'skep watch --after " + after + "'";
-    return new DaemonException(ErrorBody.of(e.error().code(), message));
+  private DaemonException withResumeHint(DaemonException e) {
+    String message = e.getMessage() + "; resume with 'skep watch --after " + after + "'";
+    return new DaemonException(ErrorResponse.of(e.error().code(), message));
   }
 
   private String path() {
     return after == null ? "/watch" : "/watch?after=" + after;
   }
 
-  /** Shows what comes until the stream ends; the next one begins where this one ended. */
+  /**
+   * Prints events until the stream ends, and records the revision from which the next stream
+   * resumes.
+   */
   private void follow(EventStream events) {
-    opened = now();
-    after = after == null ? events.begin().orElse(null) : after;
+    openedAt = now();
+    after = after == null ? events.startRevision().orElse(null) : after;
     while (!invocation().out().checkError()) {
       Optional<EventStream.Event> event = next(events);
       if (event.isEmpty()) {
@@ -83,45 +89,52 @@ final class WatchCommand extends Connected {
     }
   }
 
-  /** A manager that dies ends the stream as well: perhaps there is a way to another one. */
+  /**
+   * Returns the next event. A lost connection counts as the end of the stream, so that the caller
+   * can fail over to another manager.
+   */
   private Optional<EventStream.Event> next(EventStream events) {
     try {
       return events.next();
     } catch (DaemonException e) {
-      if (hasServed() && e.is(DaemonException.UNREACHABLE)) {
+      if (wasStreamHealthy() && e.hasCode(DaemonException.UNREACHABLE)) {
         return Optional.empty();
       }
       throw e;
     }
   }
 
-  /** A daemon that ends streams at once must not be asked for ever. */
+  /**
+   * Fails if the daemon ended the stream immediately, which would otherwise cause an endless
+   * reconnect loop.
+   */
   private void requireProgress() {
-    if (!hasServed()) {
-      throw new CliFailure(ExitCode.UNREACHABLE, "skepd ended the watch; start it again");
+    if (!wasStreamHealthy()) {
+      throw new CliException(ExitCode.UNREACHABLE, "skepd closed the watch; run the command again");
     }
-    progress = false;
+    receivedEvent = false;
   }
 
-  private boolean hasServed() {
-    return progress || now().isAfter(opened.plus(QUIET));
+  private boolean wasStreamHealthy() {
+    return receivedEvent || now().isAfter(openedAt.plus(MIN_STREAM_DURATION));
   }
 
   private void show(EventStream.Event event) {
-    if (event.event().equals(ErrorBody.COMPACTED)) {
-      throw CliFailure.failed(
+    if (event.event().equals(ErrorResponse.COMPACTED)) {
+      throw CliException.failed(
           event.data().at("message").text()
-              + " (--after "
+              + " (the earliest available is --after "
               + event.data().at("oldest").text()
-              + " is the earliest)");
+              + ")");
     }
     println(
-        form == Form.json
+        format == Format.json
             ? JsonWriter.compact(event.data())
-            : WatchText.of(Records.read(event.data(), WatchEntry.class), ZoneId.systemDefault()));
+            : WatchFormatter.format(
+                RecordMapper.read(event.data(), WatchEntry.class), ZoneId.systemDefault()));
     if (!event.id().isEmpty()) {
       after = Long.valueOf(event.id());
-      progress = true;
+      receivedEvent = true;
     }
   }
 }

@@ -1,12 +1,11 @@
 /**
- * The commands. Each reads its options, asks the daemon, and prints; nothing more.
+ * The CLI commands. Each command only parses its options, calls the daemon and prints the result.
  *
- * <p>What always holds: results go to standard output, everything else to standard error; a command
- * that fails throws a {@link dev.skep.cli.command.base.CliFailure} or lets a {@link
- * dev.skep.cli.client.DaemonException} through, and {@link dev.skep.cli.command.base.Failures}
- * alone turns these into a message and an exit code. A command touches the process (its
- * environment, clock, folder and streams) only through {@link
- * dev.skep.cli.command.base.Invocation}.
+ * <p>Invariants: results go to standard output and everything else to standard error. A failing
+ * command throws a {@link dev.skep.cli.command.base.CliException} or propagates a {@link
+ * dev.skep.cli.client.DaemonException}, and only {@link dev.skep.cli.command.base.ErrorHandler}
+ * converts these into a message and an exit code. Commands access the environment, clock, working
+ * directory and streams only through {@link dev.skep.cli.command.base.Invocation}.
  */
 @NullMarked
 package dev.skep.cli.command;

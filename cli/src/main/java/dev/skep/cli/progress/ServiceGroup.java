@@ -7,96 +7,111 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Services that converge together, like those of a stack, until it is known how that ends. */
+/**
+ * Tracks a group of services that converge together, such as those of a stack, until the outcome is
+ * known.
+ */
 final class ServiceGroup {
-  private final Supplier<List<Progress>> look;
-  private final Stability stability = new Stability();
-  private List<Progress> services = List.of();
-  private Stability.Step step = new Stability.Step.Going();
+  private final Supplier<List<ServiceProgress>> poller;
+  private final StabilityTracker stability = new StabilityTracker();
+  private List<ServiceProgress> services = List.of();
+  private StabilityTracker.Status step = new StabilityTracker.Status.InProgress();
 
   /**
-   * Services at which nobody has looked yet.
+   * Creates a group that has not been polled yet.
    *
-   * @param look asks the daemon how far they are
+   * @param poller fetches the progress of the services from the daemon
    */
-  ServiceGroup(Supplier<List<Progress>> look) {
-    this.look = look;
+  ServiceGroup(Supplier<List<ServiceProgress>> poller) {
+    this.poller = poller;
   }
 
-  /** Asks how far they are. */
-  void look() {
-    services = look.get();
+  /** Fetches the current progress of the services. */
+  void poll() {
+    services = poller.get();
   }
 
-  /** Decides what that means; {@code around} as in {@link Stability#next}. */
-  void judge(List<Progress> around, Instant now) {
-    step = stability.next(services, around, now);
+  /** Evaluates the latest progress. See {@link StabilityTracker#evaluate} for the parameters. */
+  void evaluate(List<ServiceProgress> allServices, Instant now) {
+    step = stability.evaluate(services, allServices, now);
   }
 
-  /** The services as they were at the last look. */
-  Stream<Progress> services() {
+  /** Returns the progress of the services as of the last poll. */
+  Stream<ServiceProgress> services() {
     return services.stream();
   }
 
-  /** What the last look meant. */
-  Stability.Step step() {
+  /** Returns the result of the last evaluation. */
+  StabilityTracker.Status step() {
     return step;
   }
 
-  /** Whether it is of use to look at the services again. */
-  boolean isOpen() {
-    return step instanceof Stability.Step.Going || step instanceof Stability.Step.Verifying;
+  /** Returns whether the group still needs to be polled. */
+  boolean isPending() {
+    return step instanceof StabilityTracker.Status.InProgress
+        || step instanceof StabilityTracker.Status.Verifying;
   }
 
-  /** Whether the cluster still works on what has not converged: not on what failed for good. */
-  boolean goesOn() {
-    return !(step instanceof Stability.Step.Converged)
-        && !(step instanceof Stability.Step.Stuck stuck && stuck.because().fate().isLost());
+  /**
+   * Returns whether the cluster is still rolling out the change. Returns false once the services
+   * have converged or the change has failed permanently.
+   */
+  boolean isStillInProgress() {
+    return !(step instanceof StabilityTracker.Status.Converged)
+        && !(step instanceof StabilityTracker.Status.Stuck stuck
+            && stuck.cause().changeOutcome().isAbandoned());
   }
 
-  /** Why services have not converged; none if all have. */
+  /**
+   * Returns the reasons why services have not converged. The stream is empty if all of them have.
+   */
   Stream<String> reasons(Duration timeout) {
     return switch (step) {
-      case Stability.Step.Converged _ -> Stream.of();
-      case Stability.Step.Stuck stuck -> Stream.of(reason("cannot converge", stuck.because()));
-      case Stability.Step.NoProgress none ->
-          none.because().stream().map(service -> reason("can make no progress", service));
-      case Stability.Step.Going _, Stability.Step.Verifying _ -> Stream.of(late(timeout));
+      case StabilityTracker.Status.Converged _ -> Stream.of();
+      case StabilityTracker.Status.Stuck stuck ->
+          Stream.of(reason("cannot converge", stuck.cause()));
+      case StabilityTracker.Status.NoProgress noProgress ->
+          noProgress.cause().stream().map(service -> reason("is not making progress", service));
+      case StabilityTracker.Status.InProgress _, StabilityTracker.Status.Verifying _ ->
+          Stream.of(timeoutReason(timeout));
     };
   }
 
-  private String late(Duration timeout) {
-    String within = "has not converged within " + timeout.toSeconds() + " s";
+  private String timeoutReason(Duration timeout) {
+    String timedOut = "did not converge within " + timeout.toSeconds() + " s";
     return services.stream()
         .filter(service -> !service.isDone())
         .findFirst()
-        .map(service -> reason(within, service))
-        .orElseGet(() -> names() + " " + within + ": the tasks are not stable");
+        .map(service -> reason(timedOut, service))
+        .orElseGet(() -> names() + " " + timedOut + ": the tasks are not stable");
   }
 
   private String names() {
-    return services.stream().map(Progress::service).collect(Collectors.joining(", "));
+    return services.stream().map(ServiceProgress::service).collect(Collectors.joining(", "));
   }
 
-  private static String reason(String what, Progress service) {
+  private static String reason(String problem, ServiceProgress service) {
     String name = "service " + service.service();
-    Progress.Fate fate = service.fate();
-    if (fate.state() == Progress.Fate.State.SUPERSEDED) {
-      return name + " did not come that far: " + fate.reason();
+    ServiceProgress.ChangeOutcome outcome = service.changeOutcome();
+    if (outcome.state() == ServiceProgress.ChangeOutcome.State.SUPERSEDED) {
+      return name + " did not finish this change: " + outcome.reason();
     }
-    if (fate.isLost()) {
-      return name + " " + what + ": " + fate.reason();
+    if (outcome.isAbandoned()) {
+      return name + " " + problem + ": " + outcome.reason();
     }
-    String known =
-        "%s %s: %s out of %s tasks are as they should be"
-            .formatted(name, what, service.done(), service.total());
-    if (service.hasNotBegun() && !service.waitingOn().isEmpty()) {
-      return known + "; " + service.waitingOn();
+    String summary =
+        "%s %s: %s out of %s tasks are in the desired state"
+            .formatted(name, problem, service.done(), service.total());
+    if (service.hasNotStarted() && !service.waitingOn().isEmpty()) {
+      return summary + "; " + service.waitingOn();
     }
-    return service.firstMissing().map(slot -> known + "; " + describe(slot)).orElse(known);
+    return service
+        .firstUnconvergedSlot()
+        .map(slot -> summary + "; " + describe(slot))
+        .orElse(summary);
   }
 
-  private static String describe(Progress.Slot slot) {
+  private static String describe(ServiceProgress.Slot slot) {
     String state = slot.state().isEmpty() ? "has no task yet" : "is " + slot.state();
     return slot.label() + " " + state + (slot.detail().isEmpty() ? "" : ": " + slot.detail());
   }

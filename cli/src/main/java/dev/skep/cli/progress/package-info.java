@@ -1,9 +1,9 @@
 /**
- * Waiting until services have become what their specs say, in swarm's look.
+ * Waits for services to converge and shows their progress in the style of Docker Swarm.
  *
- * <p>What always holds: how far a service is follows from what the daemon tells of it and its tasks
- * alone; what happens next (go on, verify, done, stuck) follows from that and the time. Only the
- * screens print, only {@link dev.skep.cli.progress.ConvergenceWait} pauses.
+ * <p>Invariants: a service's progress is derived only from the daemon's view of the service and its
+ * tasks. The next step (continue, verify, done or stuck) is derived from that progress and the
+ * time. Only the displays print, and only {@link dev.skep.cli.progress.ConvergenceWaiter} sleeps.
  */
 @NullMarked
 package dev.skep.cli.progress;

@@ -3,20 +3,22 @@ package dev.skep.cli.template;
 import dev.skep.api.tree.Tree;
 import java.util.List;
 
-/** What has a value while a template is filled in. */
+/** An expression in a template, which evaluates to a value. */
 sealed interface Expression {
-  /** A constant. */
+  /** A constant value. */
   record Literal(Tree value) implements Expression {}
 
-  /** {@code .}: the object that is looked at. */
+  /** The dot ({@code .}), which refers to the current object. */
   record Dot() implements Expression {}
 
-  /** {@code $name}; with an empty name {@code $}, what the whole template is about. */
+  /**
+   * A variable, {@code $name}. An empty name denotes {@code $}, the root object of the template.
+   */
   record Variable(String name) implements Expression {}
 
-  /** {@code .Name} of a value. */
-  record Field(Expression of, String name) implements Expression {}
+  /** A field access, such as {@code .Name}. */
+  record Field(Expression target, String name) implements Expression {}
 
-  /** A function; what is piped into it is its last argument. */
+  /** A function call. A piped value is passed as the last argument. */
   record Call(String function, List<Expression> arguments) implements Expression {}
 }

@@ -15,49 +15,56 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 
-/** The functions of {@code text/template} that make sense here, and those that Docker adds. */
+/**
+ * The functions available in {@code --format} templates: the relevant built-ins of Go's {@code
+ * text/template}, plus Docker's additions.
+ */
 final class Functions {
   private static final Map<String, Function<Arguments, Tree>> ALL =
       Map.ofEntries(
-          entry("json", given -> Tree.of(JsonWriter.compact(given.only()))),
-          entry("lower", given -> Tree.of(given.text(0).toLowerCase(Locale.ROOT))),
-          entry("upper", given -> Tree.of(given.text(0).toUpperCase(Locale.ROOT))),
-          entry("title", given -> Tree.of(title(given.text(0)))),
-          entry("split", given -> split(given.text(0), given.text(1))),
-          entry("join", given -> join(given.at(0), given.text(1))),
+          entry("json", args -> Tree.of(JsonWriter.compact(args.single()))),
+          entry("lower", args -> Tree.of(args.text(0).toLowerCase(Locale.ROOT))),
+          entry("upper", args -> Tree.of(args.text(0).toUpperCase(Locale.ROOT))),
+          entry("title", args -> Tree.of(title(args.text(0)))),
+          entry("split", args -> split(args.text(0), args.text(1))),
+          entry("join", args -> join(args.at(0), args.text(1))),
           entry("pad", Functions::pad),
-          entry("truncate", given -> truncate(given.text(0), given.number(1))),
-          entry("print", given -> Tree.of(printed(given.all()))),
+          entry("truncate", args -> truncate(args.text(0), args.number(1))),
+          entry("print", args -> Tree.of(concatenate(args.all()))),
           entry(
               "println",
-              given -> Tree.of(given.all().stream().map(GoText::of).collect(joining(" ")) + "\n")),
-          entry("printf", given -> Tree.of(Printf.format(given.text(0), given.rest()))),
-          entry("len", given -> Tree.number(String.valueOf(length(given.only())))),
+              args ->
+                  Tree.of(args.all().stream().map(GoValues::format).collect(joining(" ")) + "\n")),
+          entry("printf", args -> Tree.of(Printf.format(args.text(0), args.rest()))),
+          entry("len", args -> Tree.number(String.valueOf(length(args.single())))),
           entry("index", Functions::index),
           entry("slice", Functions::slice),
-          entry("not", given -> Tree.of(!GoText.isTrue(given.only()))),
-          entry("eq", given -> Tree.of(isOneOf(given.at(0), given.rest()))),
-          entry("ne", given -> Tree.of(!isOneOf(given.at(0), given.rest()))),
-          entry("lt", given -> Tree.of(compared(given) < 0)),
-          entry("le", given -> Tree.of(compared(given) <= 0)),
-          entry("gt", given -> Tree.of(compared(given) > 0)),
-          entry("ge", given -> Tree.of(compared(given) >= 0)));
+          entry("not", args -> Tree.of(!GoValues.isTrue(args.single()))),
+          entry("eq", args -> Tree.of(isOneOf(args.at(0), args.rest()))),
+          entry("ne", args -> Tree.of(!isOneOf(args.at(0), args.rest()))),
+          entry("lt", args -> Tree.of(compareArguments(args) < 0)),
+          entry("le", args -> Tree.of(compareArguments(args) <= 0)),
+          entry("gt", args -> Tree.of(compareArguments(args) > 0)),
+          entry("ge", args -> Tree.of(compareArguments(args) >= 0)));
 
   private Functions() {}
 
-  /** Whether there is a function of this name; two look at no more arguments than they need. */
-  static boolean has(String name) {
+  /**
+   * Returns whether a function exists. This includes {@code and} and {@code or}, which the
+   * evaluator implements because they short-circuit.
+   */
+  static boolean exists(String name) {
     return ALL.containsKey(name) || name.equals("and") || name.equals("or");
   }
 
-  /** What a function that there is makes of its arguments. */
+  /** Calls a function, which must exist. */
   static Tree call(String name, List<Tree> arguments) {
     return Objects.requireNonNull(ALL.get(name)).apply(new Arguments(name, arguments));
   }
 
-  /** What a function was given. */
+  /** The arguments of a function call. */
   private record Arguments(String function, List<Tree> all) {
-    Tree only() {
+    Tree single() {
       if (all.size() > 1) {
         throw new TemplateException(
             "wrong number of args for " + function + ": want 1 got " + all.size());
@@ -72,7 +79,7 @@ final class Functions {
       return all.get(position);
     }
 
-    /** All but the first. */
+    /** Returns all arguments except the first. */
     List<Tree> rest() {
       return all.subList(1, all.size());
     }
@@ -82,7 +89,7 @@ final class Functions {
     }
 
     int number(int position) {
-      return Math.toIntExact(Math.clamp(at(position).number(), 0, MOST));
+      return Math.toIntExact(Math.clamp(at(position).number(), 0, MAX_NUMERIC_ARGUMENT));
     }
   }
 
@@ -103,32 +110,38 @@ final class Functions {
   }
 
   private static Tree join(Tree items, String separator) {
-    return Tree.of(items.items().stream().map(GoText::of).collect(joining(separator)));
+    return Tree.of(items.items().stream().map(GoValues::format).collect(joining(separator)));
   }
 
-  /** With so many spaces before and after it; nothing of an empty text. */
-  private static Tree pad(Arguments given) {
-    String text = given.text(0);
+  /**
+   * Pads a string with the given numbers of leading and trailing spaces. An empty string is not
+   * padded.
+   */
+  private static Tree pad(Arguments args) {
+    String text = args.text(0);
     return Tree.of(
         text.isEmpty()
             ? text
-            : " ".repeat(Math.max(0, given.number(1)))
+            : " ".repeat(Math.max(0, args.number(1)))
                 + text
-                + " ".repeat(Math.max(0, given.number(2))));
+                + " ".repeat(Math.max(0, args.number(2))));
   }
 
   private static Tree truncate(String text, int length) {
     return Tree.of(text.substring(0, Math.clamp(length, 0, text.length())));
   }
 
-  /** With a space between two that are no texts. */
-  private static String printed(List<Tree> arguments) {
+  /**
+   * Concatenates values as Go's {@code print} does, with a space between two operands if neither is
+   * a string.
+   */
+  private static String concatenate(List<Tree> arguments) {
     StringBuilder out = new StringBuilder();
-    boolean afterText = true;
+    boolean previousWasString = true;
     for (Tree argument : arguments) {
       boolean text = argument instanceof Scalar scalar && scalar.isText();
-      out.append(afterText || text ? "" : " ").append(GoText.of(argument));
-      afterText = text;
+      out.append(previousWasString || text ? "" : " ").append(GoValues.format(argument));
+      previousWasString = text;
     }
     return out.toString();
   }
@@ -141,9 +154,9 @@ final class Functions {
     };
   }
 
-  private static Tree index(Arguments given) {
-    Tree value = given.at(0);
-    for (Tree key : given.rest()) {
+  private static Tree index(Arguments args) {
+    Tree value = args.at(0);
+    for (Tree key : args.rest()) {
       if (key instanceof Scalar number && number.isNumber()) {
         long position = number.number();
         if (position < 0 || position >= value.items().size()) {
@@ -152,18 +165,18 @@ final class Functions {
         value = value.items().get((int) position);
       } else {
         Tree found = value.at(key.text());
-        // A map of texts gives an empty one for what it has not.
+        // As in Go, a map of strings returns an empty string for a missing key.
         value = found.isNull() ? Tree.of("") : found;
       }
     }
     return value;
   }
 
-  private static Tree slice(Arguments given) {
-    Tree value = given.at(0);
+  private static Tree slice(Arguments args) {
+    Tree value = args.at(0);
     int length = length(value);
-    int from = given.all().size() > 1 ? given.number(1) : 0;
-    int to = given.all().size() > 2 ? given.number(2) : length;
+    int from = args.all().size() > 1 ? args.number(1) : 0;
+    int to = args.all().size() > 2 ? args.number(2) : length;
     if (from < 0 || to > length || from > to) {
       throw new TemplateException("error calling slice: index out of range: " + from + ":" + to);
     }
@@ -173,23 +186,23 @@ final class Functions {
   }
 
   private static boolean isOneOf(Tree value, List<Tree> others) {
-    return others.stream().anyMatch(other -> compare(value, other) == 0);
+    return others.stream().anyMatch(candidate -> compare(value, candidate) == 0);
   }
 
-  private static int compared(Arguments given) {
-    return compare(given.at(0), given.at(1));
+  private static int compareArguments(Arguments args) {
+    return compare(args.at(0), args.at(1));
   }
 
-  private static int compare(Tree one, Tree other) {
-    return isNumber(one) && isNumber(other)
-        ? new java.math.BigDecimal(one.text()).compareTo(new java.math.BigDecimal(other.text()))
-        : GoText.of(one).compareTo(GoText.of(other));
+  private static int compare(Tree left, Tree right) {
+    return isNumber(left) && isNumber(right)
+        ? new java.math.BigDecimal(left.text()).compareTo(new java.math.BigDecimal(right.text()))
+        : GoValues.format(left).compareTo(GoValues.format(right));
   }
 
   private static boolean isNumber(Tree value) {
     return value instanceof Scalar scalar && scalar.isNumber();
   }
 
-  /** Of characters that a template may ask for. */
-  private static final int MOST = 10_000;
+  /** Maximum value of a numeric argument, such as a padding width. */
+  private static final int MAX_NUMERIC_ARGUMENT = 10_000;
 }

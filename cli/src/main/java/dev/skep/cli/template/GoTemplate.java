@@ -5,40 +5,40 @@ import dev.skep.api.tree.Tree;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** A template of Go's {@code text/template}, ready to be filled in. */
+/** A parsed Go {@code text/template}. */
 public final class GoTemplate {
-  private final List<Part> parts;
+  private final List<TemplateNode> nodes;
 
-  private GoTemplate(List<Part> parts) {
-    this.parts = parts;
+  private GoTemplate(List<TemplateNode> nodes) {
+    this.nodes = nodes;
   }
 
   /**
-   * Reads a template.
+   * Parses a template.
    *
-   * @throws TemplateException if it is none
+   * @throws TemplateException if the syntax is invalid
    */
-  public static GoTemplate of(String text) {
+  public static GoTemplate parse(String text) {
     return new GoTemplate(new Parser(text).parse());
   }
 
   /**
-   * Fills it in.
+   * Evaluates the template.
    *
-   * @param dot what the template is about
-   * @throws TemplateException if the template asks for what that has not, or for what cannot be
-   *     done with it
+   * @param dot the root object
+   * @throws TemplateException if the template references a missing field or applies an invalid
+   *     operation
    */
-  public String on(Tree dot) {
-    return new Evaluation(dot, Vocabulary.VALUES).text(parts);
+  public String render(Tree dot) {
+    return new Evaluator(dot, TemplateFields.VALUES).render(nodes);
   }
 
   /**
-   * The head of a table whose rows it prints.
+   * Renders the header row for a table template.
    *
-   * @param title of the column of a field
+   * @param title maps a field name to its column heading
    */
-  public String head(UnaryOperator<String> title) {
-    return new Evaluation(Scalar.NOTHING, Vocabulary.titles(title)).text(parts);
+  public String renderHeader(UnaryOperator<String> title) {
+    return new Evaluator(Scalar.NULL_VALUE, TemplateFields.forHeaders(title)).render(nodes);
   }
 }

@@ -5,213 +5,224 @@ import dev.skep.api.tree.Tree;
 import java.util.ArrayList;
 import java.util.List;
 
-/** From the text of a template to its parts. Follows the documentation of {@code text/template}. */
+/** Parses a template into nodes, following the documentation of Go's {@code text/template}. */
 final class Parser {
   private static final String OPEN = "{{";
   private static final String CLOSE = "}}";
 
-  /** Nesting beyond this is no template that somebody wrote. */
+  /** Maximum nesting depth, far above that of any handwritten template. */
   private static final int MAX_DEPTH = 100;
 
   private final String text;
-  private int at;
+  private int position;
   private int depth;
 
-  /** How the list of parts that was read last has ended: {@code end}, {@code else} or nothing. */
-  private String ended = "";
+  /**
+   * The keyword that terminated the last node list: {@code end}, {@code else}, or empty at the end
+   * of the input.
+   */
+  private String terminator = "";
 
   Parser(String text) {
     this.text = text;
   }
 
-  List<Part> parse() {
-    List<Part> parts = parts();
-    if (!ended.isEmpty()) {
-      throw problem("unexpected {{" + ended + "}}");
+  List<TemplateNode> parse() {
+    List<TemplateNode> nodes = nodes();
+    if (!terminator.isEmpty()) {
+      throw syntaxError("unexpected {{" + terminator + "}}");
     }
-    return parts;
+    return nodes;
   }
 
-  /** Up to the {@code end} or {@code else} of the block, or the end of the text. */
-  private List<Part> parts() {
+  /** Parses nodes up to the block's {@code end} or {@code else}, or to the end of the input. */
+  private List<TemplateNode> nodes() {
     if (++depth > MAX_DEPTH) {
-      throw problem("too many blocks in each other");
+      throw syntaxError("blocks are nested too deeply");
     }
-    List<Part> parts = new ArrayList<>();
-    ended = "";
-    while (at < text.length()) {
-      plain(parts);
-      if (at < text.length() && !action(parts)) {
+    List<TemplateNode> nodes = new ArrayList<>();
+    terminator = "";
+    while (position < text.length()) {
+      plain(nodes);
+      if (position < text.length() && !action(nodes)) {
         break;
       }
     }
     depth--;
-    return List.copyOf(parts);
+    return List.copyOf(nodes);
   }
 
-  private void plain(List<Part> parts) {
-    int open = text.indexOf(OPEN, at);
-    String plain = text.substring(at, open < 0 ? text.length() : open);
-    at = open < 0 ? text.length() : open + OPEN.length();
-    if (open >= 0 && text.startsWith("-", at) && isSpace(at + 1)) {
+  private void plain(List<TemplateNode> nodes) {
+    int open = text.indexOf(OPEN, position);
+    String plain = text.substring(position, open < 0 ? text.length() : open);
+    position = open < 0 ? text.length() : open + OPEN.length();
+    if (open >= 0 && text.startsWith("-", position) && isSpace(position + 1)) {
       plain = plain.stripTrailing();
-      at++;
+      position++;
     }
     if (!plain.isEmpty()) {
-      parts.add(new Part.Plain(plain));
+      nodes.add(new TemplateNode.Text(plain));
     }
   }
 
-  /** One action; whether the block goes on after it. */
-  private boolean action(List<Part> parts) {
-    spaces();
-    if (text.startsWith("/*", at)) {
-      int end = text.indexOf("*/", at);
+  /** Parses one action and returns whether the current block continues after it. */
+  private boolean action(List<TemplateNode> nodes) {
+    skipSpaces();
+    if (text.startsWith("/*", position)) {
+      int end = text.indexOf("*/", position);
       if (end < 0) {
-        throw problem("unclosed comment");
+        throw syntaxError("unclosed comment");
       }
-      at = end + 2;
+      position = end + 2;
       close();
       return true;
     }
-    int start = at;
-    String word = word();
-    switch (word) {
+    int start = position;
+    String identifier = identifier();
+    switch (identifier) {
       case "end" -> {
         close();
-        ended = word;
+        terminator = identifier;
         return false;
       }
       case "else" -> {
-        // What follows, an if or the closing braces, is read by whoever reads the block.
-        ended = word;
+        // The caller parses what follows, which is either an 'if' or the closing braces.
+        terminator = identifier;
         return false;
       }
-      case "if" -> parts.add(condition());
-      case "with" -> parts.add(with());
-      case "range" -> parts.add(range());
+      case "if" -> nodes.add(condition());
+      case "with" -> nodes.add(with());
+      case "range" -> nodes.add(range());
       case "define", "template", "block", "break", "continue" ->
-          throw problem("{{" + word + "}} is not supported");
+          throw syntaxError("{{" + identifier + "}} is not supported");
       default -> {
-        at = start;
-        parts.add(assignmentOrValue());
+        position = start;
+        nodes.add(assignmentOrValue());
         close();
       }
     }
     return true;
   }
 
-  private Part assignmentOrValue() {
-    int start = at;
-    if (at < text.length() && text.charAt(at) == '$') {
-      at++;
-      String variable = word();
-      spaces();
-      boolean declares = text.startsWith(":=", at);
-      if (!variable.isEmpty() && (declares || text.startsWith("=", at))) {
-        at += declares ? 2 : 1;
-        return new Part.Assign(variable, pipeline(), declares);
+  private TemplateNode assignmentOrValue() {
+    int start = position;
+    if (position < text.length() && text.charAt(position) == '$') {
+      position++;
+      String variable = identifier();
+      skipSpaces();
+      boolean declares = text.startsWith(":=", position);
+      if (!variable.isEmpty() && (declares || text.startsWith("=", position))) {
+        position += declares ? 2 : 1;
+        return new TemplateNode.Assign(variable, pipeline(), declares);
       }
     }
-    at = start;
-    return new Part.Print(pipeline());
+    position = start;
+    return new TemplateNode.Print(pipeline());
   }
 
-  private Part condition() {
+  private TemplateNode condition() {
     Expression condition = pipeline();
     close();
-    List<Part> then = parts();
-    return new Part.If(condition, then, otherwise());
+    List<TemplateNode> then = nodes();
+    return new TemplateNode.If(condition, then, elseBranch());
   }
 
-  private Part with() {
+  private TemplateNode with() {
     List<String> names = variables();
     Expression value = pipeline();
     close();
-    List<Part> then = parts();
-    return new Part.With(names.isEmpty() ? "" : names.getFirst(), value, then, otherwise());
+    List<TemplateNode> then = nodes();
+    return new TemplateNode.With(
+        names.isEmpty() ? "" : names.getFirst(), value, then, elseBranch());
   }
 
-  private Part range() {
+  private TemplateNode range() {
     List<String> names = variables();
     Expression values = pipeline();
     close();
-    List<Part> each = parts();
+    List<TemplateNode> body = nodes();
     String key = names.size() > 1 ? names.getFirst() : "";
-    return new Part.Range(key, names.isEmpty() ? "" : names.getLast(), values, each, otherwise());
+    return new TemplateNode.Range(
+        key, names.isEmpty() ? "" : names.getLast(), values, body, elseBranch());
   }
 
   /**
-   * After the first part of a block: {@code {{else}}…{{end}}}, {@code {{else if …}}} or nothing.
+   * Parses the remainder of a block after its first branch: {@code {{else}}…{{end}}}, {@code {{else
+   * if …}}} or nothing.
    */
-  private List<Part> otherwise() {
-    if (ended.equals("end")) {
-      ended = "";
+  private List<TemplateNode> elseBranch() {
+    if (terminator.equals("end")) {
+      terminator = "";
       return List.of();
     }
-    if (!ended.equals("else")) {
-      throw problem("a block without its {{end}}");
+    if (!terminator.equals("else")) {
+      throw syntaxError("missing {{end}}");
     }
-    spaces();
-    int start = at;
-    switch (word()) {
+    skipSpaces();
+    int start = position;
+    switch (identifier()) {
       case "if" -> {
         return List.of(condition());
       }
       case "with" -> {
         return List.of(with());
       }
-      default -> at = start;
+      default -> position = start;
     }
     close();
-    List<Part> parts = parts();
-    if (!ended.equals("end")) {
-      throw problem("a block without its {{end}}");
+    List<TemplateNode> nodes = nodes();
+    if (!terminator.equals("end")) {
+      throw syntaxError("missing {{end}}");
     }
-    ended = "";
-    return parts;
+    terminator = "";
+    return nodes;
   }
 
-  /** {@code $a := } or {@code $a, $b := } before a value; else nothing is read. */
+  /**
+   * Parses a declaration such as {@code $a := } or {@code $a, $b := }. Consumes nothing if there is
+   * none.
+   */
   private List<String> variables() {
-    int start = at;
+    int start = position;
     List<String> names = new ArrayList<>();
     do {
-      spaces();
+      skipSpaces();
       if (!accept("$")) {
         break;
       }
-      names.add(word());
-      spaces();
+      names.add(identifier());
+      skipSpaces();
     } while (accept(","));
     if (!names.isEmpty() && accept(":=")) {
       return names;
     }
-    at = start;
+    position = start;
     return List.of();
   }
 
-  /** Commands with {@code |} between them; each gets what the one before it gave. */
+  /**
+   * Parses commands separated by {@code |}. Each command receives the result of the previous one.
+   */
   private Expression pipeline() {
     Expression value = command(List.of());
-    spaces();
+    skipSpaces();
     while (accept("|")) {
       value = command(List.of(value));
-      spaces();
+      skipSpaces();
     }
     return value;
   }
 
   private Expression command(List<Expression> piped) {
-    spaces();
-    int start = at;
-    String function = word();
+    skipSpaces();
+    int start = position;
+    String function = identifier();
     boolean isFunction = !function.isEmpty() && !isConstant(function);
-    if (isFunction && !Functions.has(function)) {
-      throw problem("function \"" + function + "\" not defined");
+    if (isFunction && !Functions.exists(function)) {
+      throw syntaxError("function \"" + function + "\" not defined");
     }
     if (!isFunction) {
-      at = start;
+      position = start;
     }
     List<Expression> operands = new ArrayList<>();
     while (hasOperand()) {
@@ -222,60 +233,62 @@ final class Parser {
       return new Expression.Call(function, List.copyOf(operands));
     }
     if (operands.isEmpty()) {
-      throw problem("missing value");
+      throw syntaxError("missing value");
     }
     if (operands.size() == 2 && operands.getFirst() instanceof Expression.Field field) {
-      // Docker's objects have one method, Label, which takes the name of a label.
+      // Docker's objects have a single method, Label, which takes a label name.
       return new Expression.Call("index", List.of(field, operands.getLast()));
     }
     if (operands.size() > 1 || !piped.isEmpty()) {
-      throw problem("can't give arguments to what is no function");
+      throw syntaxError("can't give argument to non-function");
     }
     return operands.getFirst();
   }
 
-  private static boolean isConstant(String word) {
-    return word.equals("true") || word.equals("false") || word.equals("nil");
+  private static boolean isConstant(String identifier) {
+    return identifier.equals("true") || identifier.equals("false") || identifier.equals("nil");
   }
 
   private boolean hasOperand() {
-    spaces();
-    return at < text.length()
-        && !text.startsWith("|", at)
-        && !text.startsWith(")", at)
+    skipSpaces();
+    return position < text.length()
+        && !text.startsWith("|", position)
+        && !text.startsWith(")", position)
         && !isClosing();
   }
 
   private Expression operand() {
-    Expression value = simple();
-    while (at < text.length() - 1 && text.charAt(at) == '.' && isLetter(text.charAt(at + 1))) {
-      at++;
-      value = new Expression.Field(value, word());
+    Expression value = term();
+    while (position < text.length() - 1
+        && text.charAt(position) == '.'
+        && isLetter(text.charAt(position + 1))) {
+      position++;
+      value = new Expression.Field(value, identifier());
     }
     return value;
   }
 
-  private Expression simple() {
-    char first = text.charAt(at);
+  private Expression term() {
+    char first = text.charAt(position);
     if (first == '(') {
-      at++;
+      position++;
       if (++depth > MAX_DEPTH) {
-        throw problem("too many parentheses in each other");
+        throw syntaxError("parentheses are nested too deeply");
       }
       Expression inner = pipeline();
       depth--;
       if (!accept(")")) {
-        throw problem("unclosed left parenthesis");
+        throw syntaxError("unclosed left parenthesis");
       }
       return inner;
     }
     if (first == '$') {
-      at++;
-      return new Expression.Variable(word());
+      position++;
+      return new Expression.Variable(identifier());
     }
     if (first == '.') {
-      // The dot of a field is read with the field.
-      at += at + 1 < text.length() && isLetter(text.charAt(at + 1)) ? 0 : 1;
+      // If a field name follows, the dot is consumed together with that name.
+      position += position + 1 < text.length() && isLetter(text.charAt(position + 1)) ? 0 : 1;
       return new Expression.Dot();
     }
     if (first == '"' || first == '`') {
@@ -285,43 +298,45 @@ final class Parser {
   }
 
   private Expression constant() {
-    int start = at;
-    while (at < text.length()
-        && (isLetter(text.charAt(at)) || "+-.".indexOf(text.charAt(at)) >= 0)) {
-      at++;
+    int start = position;
+    while (position < text.length()
+        && (isLetter(text.charAt(position)) || "+-.".indexOf(text.charAt(position)) >= 0)) {
+      position++;
     }
-    String word = text.substring(start, at);
-    return switch (word) {
-      case "true", "false" -> new Expression.Literal(Tree.of(word.equals("true")));
-      case "nil" -> new Expression.Literal(Scalar.NOTHING);
+    String identifier = text.substring(start, position);
+    return switch (identifier) {
+      case "true", "false" -> new Expression.Literal(Tree.of(identifier.equals("true")));
+      case "nil" -> new Expression.Literal(Scalar.NULL_VALUE);
       default -> {
-        if (word.matches("[+-]?\\d+(\\.\\d+)?")) {
-          yield new Expression.Literal(Tree.number(word));
+        if (identifier.matches("[+-]?\\d+(\\.\\d+)?")) {
+          yield new Expression.Literal(Tree.number(identifier));
         }
-        throw word.isEmpty()
-            ? problem("unexpected '" + text.charAt(at) + "'")
-            : problem(
-                "unexpected \"" + word + "\": put a function and its arguments in parentheses");
+        throw identifier.isEmpty()
+            ? syntaxError("unexpected '" + text.charAt(position) + "'")
+            : syntaxError(
+                "unexpected \""
+                    + identifier
+                    + "\": put a function and its arguments in parentheses");
       }
     };
   }
 
   private String quoted(char quote) {
     StringBuilder out = new StringBuilder();
-    for (at++; at < text.length(); at++) {
-      char c = text.charAt(at);
+    for (position++; position < text.length(); position++) {
+      char c = text.charAt(position);
       if (c == quote) {
-        at++;
+        position++;
         return out.toString();
       }
-      if (c == '\\' && quote == '"' && at + 1 < text.length()) {
-        at++;
-        out.append(escaped(text.charAt(at)));
+      if (c == '\\' && quote == '"' && position + 1 < text.length()) {
+        position++;
+        out.append(escaped(text.charAt(position)));
       } else {
         out.append(c);
       }
     }
-    throw problem("unterminated quoted string");
+    throw syntaxError("unterminated quoted string");
   }
 
   private char escaped(char letter) {
@@ -330,48 +345,48 @@ final class Parser {
       case 't' -> '\t';
       case 'r' -> '\r';
       case '"', '\\' -> letter;
-      default -> throw problem("unknown escape \\" + letter + " in a quoted string");
+      default -> throw syntaxError("unknown escape \\" + letter + " in a quoted string");
     };
   }
 
   private void close() {
-    spaces();
-    boolean trims = at > 0 && text.startsWith("-" + CLOSE, at) && isSpace(at - 1);
-    at += trims ? 1 : 0;
+    skipSpaces();
+    boolean trims = position > 0 && text.startsWith("-" + CLOSE, position) && isSpace(position - 1);
+    position += trims ? 1 : 0;
     if (!accept(CLOSE)) {
-      throw at < text.length()
-          ? problem("unexpected '" + text.charAt(at) + "'")
-          : problem("unclosed action");
+      throw position < text.length()
+          ? syntaxError("unexpected '" + text.charAt(position) + "'")
+          : syntaxError("unclosed action");
     }
-    while (trims && isSpace(at)) {
-      at++;
+    while (trims && isSpace(position)) {
+      position++;
     }
   }
 
   private boolean isClosing() {
-    return text.startsWith(CLOSE, at) || text.startsWith("-" + CLOSE, at);
+    return text.startsWith(CLOSE, position) || text.startsWith("-" + CLOSE, position);
   }
 
-  private String word() {
-    int start = at;
-    while (at < text.length() && isLetter(text.charAt(at))) {
-      at++;
+  private String identifier() {
+    int start = position;
+    while (position < text.length() && isLetter(text.charAt(position))) {
+      position++;
     }
-    if (start < at && Character.isDigit(text.charAt(start))) {
-      at = start;
+    if (start < position && Character.isDigit(text.charAt(start))) {
+      position = start;
     }
-    return text.substring(start, at);
+    return text.substring(start, position);
   }
 
-  private boolean accept(String sign) {
-    boolean there = text.startsWith(sign, at);
-    at += there ? sign.length() : 0;
-    return there;
+  private boolean accept(String token) {
+    boolean matches = text.startsWith(token, position);
+    position += matches ? token.length() : 0;
+    return matches;
   }
 
-  private void spaces() {
-    while (isSpace(at)) {
-      at++;
+  private void skipSpaces() {
+    while (isSpace(position)) {
+      position++;
     }
   }
 
@@ -383,7 +398,8 @@ final class Parser {
     return Character.isLetterOrDigit(c) || c == '_';
   }
 
-  private TemplateException problem(String what) {
-    return new TemplateException("template parsing error: at character " + (at + 1) + ": " + what);
+  private TemplateException syntaxError(String message) {
+    return new TemplateException(
+        "template parsing error: at character " + (position + 1) + ": " + message);
   }
 }

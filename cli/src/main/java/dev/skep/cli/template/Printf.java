@@ -7,9 +7,12 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Go's {@code printf} for the verbs that are used on texts and numbers. */
+/** Implements Go's {@code printf} for the verbs that apply to strings and numbers. */
 final class Printf {
-  /** Flags, width and precision; Java's formatter reads them alike. */
+  /**
+   * Matches a verb with its flags, width and precision, which Java's formatter interprets in the
+   * same way as Go.
+   */
   private static final Pattern VERB = Pattern.compile("%([-+# 0]*\\d{0,4}(?:\\.\\d{1,4})?)(.)");
 
   private Printf() {}
@@ -24,30 +27,30 @@ final class Printf {
           verb == '%'
               ? "%"
               : next < arguments.size()
-                  ? one(verbs.group(1), verb, arguments.get(next++))
+                  ? formatArgument(verbs.group(1), verb, arguments.get(next++))
                   : "%!" + verb + "(MISSING)";
       verbs.appendReplacement(out, Matcher.quoteReplacement(text));
     }
     return verbs.appendTail(out).toString();
   }
 
-  private static String one(String layout, char verb, Tree value) {
+  private static String formatArgument(String flags, char verb, Tree value) {
     try {
       return switch (verb) {
-        case 'v', 's', 't' -> texts(layout, GoText.of(value));
-        case 'q' -> texts(layout, JsonWriter.compact(Tree.of(GoText.of(value))));
-        case 'd', 'x', 'X', 'o' -> String.format(Locale.ROOT, "%" + layout + verb, value.number());
+        case 'v', 's', 't' -> formatString(flags, GoValues.format(value));
+        case 'q' -> formatString(flags, JsonWriter.compact(Tree.of(GoValues.format(value))));
+        case 'd', 'x', 'X', 'o' -> String.format(Locale.ROOT, "%" + flags + verb, value.number());
         case 'f', 'e', 'g' ->
-            String.format(Locale.ROOT, "%" + layout + verb, Double.parseDouble(value.text()));
+            String.format(Locale.ROOT, "%" + flags + verb, Double.parseDouble(value.text()));
         default -> throw new TemplateException("printf: unknown verb %" + verb);
       };
     } catch (java.util.IllegalFormatException | NumberFormatException e) {
       throw new TemplateException(
-          "printf: %" + layout + verb + " cannot print " + GoText.of(value));
+          "printf: %" + flags + verb + " cannot format " + GoValues.format(value));
     }
   }
 
-  private static String texts(String layout, String text) {
-    return String.format(Locale.ROOT, "%" + layout.replaceAll("^[+# 0]+", "") + "s", text);
+  private static String formatString(String flags, String text) {
+    return String.format(Locale.ROOT, "%" + flags.replaceAll("^[+# 0]+", "") + "s", text);
   }
 }

@@ -1,10 +1,10 @@
 package dev.skep.cli.template;
 
-/** A template that cannot be read, or that asks for what is not there. */
+/** Thrown when a template has a syntax error or cannot be evaluated. */
 public final class TemplateException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** What is wrong, and with which part of the template. */
+  /** Creates an exception whose message describes the error and its location in the template. */
   TemplateException(String message) {
     super(message, null, false, false);
   }

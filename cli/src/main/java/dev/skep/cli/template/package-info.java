@@ -1,9 +1,10 @@
 /**
- * The templates that users of Docker give to {@code --format}: the language of Go's {@code
- * text/template}, with Docker's functions, on the values that a command would print as JSON.
+ * Implements Docker-style {@code --format} templates: Go's {@code text/template} language with
+ * Docker's additional functions, applied to the values that a command would print as JSON.
  *
- * <p>{@link dev.skep.cli.template.GoTemplate} is the way in: text becomes {@code Part}s once, which
- * are then filled in for each object. Templates cannot define others, and loops cannot be left.
+ * <p>The entry point is {@link dev.skep.cli.template.GoTemplate}. It parses a template once into
+ * {@link dev.skep.cli.template.TemplateNode} objects and then evaluates them for each object.
+ * Nested template definitions, {@code break} and {@code continue} are not supported.
  */
 @NullMarked
 package dev.skep.cli.template;

@@ -4,27 +4,32 @@ import dev.skep.api.http.StackView;
 import java.time.Instant;
 import java.util.List;
 
-/** What a stack was, as {@code stack history} lists it. */
+/** Formats the revisions of a stack for {@code stack history}. */
 public final class HistoryTable {
-  private static final int MAX_CHANGES = 72;
+  private static final int MAX_CHANGES_WIDTH = 72;
 
   private HistoryTable() {}
 
-  /** Newest last; the present one has a star. */
+  /**
+   * Builds the table, with the newest revision last. The current revision is marked with an
+   * asterisk.
+   */
   public static TextTable of(List<StackView.Revision> revisions, Instant now, boolean wide) {
     TextTable table = TextTable.of("REVISION", "APPLIED", "BY", "FILES", "CHANGES");
     for (StackView.Revision revision : revisions) {
-      table.row(
+      table.addRow(
           revision.number() + (revision.current() ? " *" : ""),
-          wide ? revision.appliedAt().toString() : Ago.since(revision.appliedAt(), now),
-          revision.by(),
+          wide ? revision.appliedAt().toString() : HumanDuration.since(revision.appliedAt(), now),
+          revision.appliedBy(),
           String.join(", ", revision.files()),
-          wide ? revision.changes() : shortened(revision.changes()));
+          wide ? revision.changes() : truncate(revision.changes()));
     }
     return table;
   }
 
-  private static String shortened(String changes) {
-    return changes.length() <= MAX_CHANGES ? changes : changes.substring(0, MAX_CHANGES - 1) + "…";
+  private static String truncate(String changes) {
+    return changes.length() <= MAX_CHANGES_WIDTH
+        ? changes
+        : changes.substring(0, MAX_CHANGES_WIDTH - 1) + "…";
   }
 }

@@ -6,7 +6,7 @@ import dev.skep.api.http.PayloadView;
 import dev.skep.api.http.ServiceView;
 import dev.skep.api.http.StackView;
 import dev.skep.api.http.TaskView;
-import dev.skep.api.tree.RecordBuilder;
+import dev.skep.api.tree.JsonObjectBuilder;
 import dev.skep.api.tree.Tree;
 import java.time.Instant;
 import java.util.List;
@@ -15,76 +15,76 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a template can print of a listed object: the columns of its table, with Docker's names, and
- * some more.
+ * Provides the fields that {@code --format} templates can use in lists: the table columns under
+ * Docker's names, and a few additional fields.
  */
 public final class ListFields {
   private ListFields() {}
 
-  /** Of a node. */
+  /** Returns the template fields of a node. */
   public static Tree of(NodeView node) {
-    return new RecordBuilder()
+    return new JsonObjectBuilder()
         .put("ID", Tree.of(node.id()))
         .put("Self", Tree.of(node.self()))
         .put("Hostname", Tree.of(node.hostname()))
-        .put("Status", Tree.of(Texts.capital(node.state())))
-        .put("Availability", Tree.of(Texts.capital(node.availability())))
+        .put("Status", Tree.of(DockerFormat.capitalize(node.state())))
+        .put("Availability", Tree.of(DockerFormat.capitalize(node.availability())))
         .put("ManagerStatus", Tree.of(NodeTable.managerStatus(node)))
         .put("EngineVersion", Tree.of(NodeTable.engine(node.host())))
-        .put("Trouble", Tree.of(NodeTable.trouble(node)))
+        .put("Alarm", Tree.of(NodeTable.alarm(node)))
         .put("Address", Tree.of(node.address()))
         .put("Message", Tree.of(node.message()))
         .put("Labels", Tree.of(ObjectTables.labels(node.labels())))
         .build();
   }
 
-  /** Of a service. */
+  /** Returns the template fields of a service. */
   public static Tree of(ServiceView service) {
-    return new RecordBuilder()
-        .put("ID", Tree.of(Texts.id(service.id(), false)))
+    return new JsonObjectBuilder()
+        .put("ID", Tree.of(DockerFormat.id(service.id(), false)))
         .put("Name", Tree.of(service.name()))
         .put("Mode", Tree.of(service.mode().replace('-', ' ')))
         .put("Replicas", Tree.of(ServiceTable.replicas(service)))
-        .put("Image", Tree.of(Texts.image(service.image(), false)))
-        .put("Ports", Tree.of(PortsText.ofService(service.ports())))
+        .put("Image", Tree.of(DockerFormat.image(service.image(), false)))
+        .put("Ports", Tree.of(PortsFormatter.formatServicePorts(service.ports())))
         .put("WaitingOn", Tree.of(service.waitingOn()))
         .build();
   }
 
   /**
-   * Of a task.
+   * Returns the template fields of a task.
    *
-   * @param whole whether ids, images and errors are shown in full
+   * @param noTrunc whether IDs, images and errors are left untruncated
    */
-  public static Tree of(TaskView task, Instant now, boolean whole) {
-    return new RecordBuilder()
-        .put("ID", Tree.of(Texts.id(task.id(), whole)))
+  public static Tree of(TaskView task, Instant now, boolean noTrunc) {
+    return new JsonObjectBuilder()
+        .put("ID", Tree.of(DockerFormat.id(task.id(), noTrunc)))
         .put("Name", Tree.of(task.name()))
-        .put("Image", Tree.of(Texts.image(task.image(), whole)))
+        .put("Image", Tree.of(DockerFormat.image(task.image(), noTrunc)))
         .put("Node", Tree.of(task.node()))
-        .put("DesiredState", Tree.of(Texts.capital(task.desired())))
+        .put("DesiredState", Tree.of(DockerFormat.capitalize(task.desired())))
         .put("CurrentState", Tree.of(TaskTable.currentState(task, now)))
-        .put("Error", Tree.of(TaskTable.reason(task, whole)))
-        .put("Ports", Tree.of(PortsText.ofTask(task.ports())))
+        .put("Error", Tree.of(TaskTable.reason(task, noTrunc)))
+        .put("Ports", Tree.of(PortsFormatter.formatTaskPorts(task.ports())))
         .build();
   }
 
-  /** Of a stack. */
+  /** Returns the template fields of a stack. */
   public static Tree of(StackView stack) {
-    return new RecordBuilder()
+    return new JsonObjectBuilder()
         .put("Name", Tree.of(stack.name()))
         .put("Services", Tree.of(String.valueOf(stack.services())))
         .build();
   }
 
   /**
-   * Of a network.
+   * Returns the template fields of a network.
    *
-   * @param whole whether the id is shown in full
+   * @param noTrunc whether the ID is left untruncated
    */
-  public static Tree of(NetworkView network, boolean whole) {
-    return labelled(network.labels())
-        .put("ID", Tree.of(Texts.id(network.id(), whole)))
+  public static Tree of(NetworkView network, boolean noTrunc) {
+    return withLabels(network.labels())
+        .put("ID", Tree.of(DockerFormat.id(network.id(), noTrunc)))
         .put("Name", Tree.of(network.name()))
         .put("Driver", Tree.of(network.driver()))
         .put("Scope", Tree.of("swarm"))
@@ -94,35 +94,42 @@ public final class ListFields {
         .build();
   }
 
-  /** Of a secret or a config; none has a driver. */
+  /** Returns the template fields of a secret or config. The driver is always empty. */
   public static Tree of(PayloadView payload, Instant now) {
-    return labelled(payload.labels())
+    return withLabels(payload.labels())
         .put("ID", Tree.of(payload.id()))
         .put("Name", Tree.of(payload.name()))
         .put("Driver", Tree.of(""))
-        .put("CreatedAt", Tree.of(Texts.capital(Ago.since(payload.createdAt(), now))))
-        .put("UpdatedAt", Tree.of(Texts.capital(Ago.since(payload.updatedAt(), now))))
+        .put(
+            "CreatedAt",
+            Tree.of(DockerFormat.capitalize(HumanDuration.since(payload.createdAt(), now))))
+        .put(
+            "UpdatedAt",
+            Tree.of(DockerFormat.capitalize(HumanDuration.since(payload.updatedAt(), now))))
         .build();
   }
 
-  /** All labels as a text, and each of them by its name: {@code {{.Label "tier"}}}. */
-  private static RecordBuilder labelled(Map<String, String> labels) {
-    Map<String, Tree> each = new TreeMap<>();
-    labels.forEach((key, value) -> each.put(key, Tree.of(value)));
-    return new RecordBuilder()
+  /** Adds the labels both as a single string and by name, for {@code {{.Label "tier"}}}. */
+  private static JsonObjectBuilder withLabels(Map<String, String> labels) {
+    Map<String, Tree> byName = new TreeMap<>();
+    labels.forEach((key, value) -> byName.put(key, Tree.of(value)));
+    return new JsonObjectBuilder()
         .put("Labels", Tree.of(ObjectTables.labels(labels)))
-        .keep("Label", Tree.of(each));
+        .putHidden("Label", Tree.of(byName));
   }
 
-  /** Some fields of objects in columns. */
+  /** Builds a table with the given fields as its columns. */
   public static TextTable table(String kind, List<String> columns, List<Tree> objects) {
     TextTable table = TextTable.of(columns.stream().map(column -> title(kind, column)).toList());
     objects.forEach(
-        object -> table.row(columns.stream().map(column -> object.at(column).text()).toList()));
+        object -> table.addRow(columns.stream().map(column -> object.at(column).text()).toList()));
     return table;
   }
 
-  /** The title of a field's column, for example {@code CURRENT STATE} of {@code CurrentState}. */
+  /**
+   * Returns the column heading for a field, for example {@code CURRENT STATE} for {@code
+   * CurrentState}.
+   */
   public static String title(String kind, String field) {
     return switch (field) {
       case "ID" -> kind.equals("network") ? "NETWORK ID" : field;

@@ -7,19 +7,19 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** Nodes as {@code node ls} lists them. */
+/** Formats nodes for {@code node ls}. */
 public final class NodeTable {
   private NodeTable() {}
 
-  private static final List<Column<NodeView>> NARROW =
+  private static final List<Column<NodeView>> DEFAULT_COLUMNS =
       List.of(
           new Column<>("ID", node -> node.id() + (node.self() ? " *" : "  ")),
           new Column<>("HOSTNAME", NodeView::hostname),
-          new Column<>("STATUS", node -> Texts.capital(node.state())),
-          new Column<>("AVAILABILITY", node -> Texts.capital(node.availability())),
+          new Column<>("STATUS", node -> DockerFormat.capitalize(node.state())),
+          new Column<>("AVAILABILITY", node -> DockerFormat.capitalize(node.availability())),
           new Column<>("MANAGER STATUS", NodeTable::managerStatus),
           new Column<>("ENGINE VERSION", node -> engine(node.host())));
-  private static final List<Column<NodeView>> WIDE =
+  private static final List<Column<NodeView>> WIDE_COLUMNS =
       List.of(
           new Column<>("TASKS", node -> String.valueOf(node.tasks())),
           new Column<>("ADDRESS", NodeView::address),
@@ -27,43 +27,51 @@ public final class NodeTable {
           new Column<>("MESSAGE", NodeView::message));
 
   /**
-   * By host name; the node that answered carries a star. What troubles managers has a column of its
-   * own, as long as there is something.
+   * Builds the table, sorted by hostname. The node that served the request is marked with an
+   * asterisk. An alarm column is added only if a manager has an alarm.
    */
   public static TextTable of(List<NodeView> nodes, boolean wide) {
-    List<Column<NodeView>> columns = new ArrayList<>(NARROW);
+    List<Column<NodeView>> columns = new ArrayList<>(DEFAULT_COLUMNS);
     if (wide) {
-      columns.addAll(WIDE);
+      columns.addAll(WIDE_COLUMNS);
     }
-    if (nodes.stream().anyMatch(node -> !trouble(node).isEmpty())) {
-      columns.add(new Column<>("TROUBLE", NodeTable::trouble));
+    if (nodes.stream().anyMatch(node -> !alarm(node).isEmpty())) {
+      columns.add(new Column<>("ALARM", NodeTable::alarm));
     }
     return TextTable.of(columns, sorted(nodes));
   }
 
-  /** By host name. */
+  /** Sorts nodes by hostname. */
   public static List<NodeView> sorted(List<NodeView> nodes) {
     return nodes.stream()
-        .sorted(Comparator.comparing(NodeView::hostname, Natural.ORDER).thenComparing(NodeView::id))
+        .sorted(
+            Comparator.comparing(NodeView::hostname, NaturalOrder.ORDER)
+                .thenComparing(NodeView::id))
         .toList();
   }
 
-  /** {@code Leader}, {@code Reachable}, {@code Unreachable}, {@code Unknown}; empty for workers. */
+  /**
+   * Returns {@code Leader}, {@code Reachable}, {@code Unreachable} or {@code Unknown} for a
+   * manager, and an empty string for a worker.
+   */
   static String managerStatus(NodeView node) {
     NodeView.ManagerStatus manager = node.manager();
     if (manager == null) {
       return "";
     }
-    return manager.leader() ? "Leader" : Texts.capital(manager.reachability());
+    return manager.leader() ? "Leader" : DockerFormat.capitalize(manager.reachability());
   }
 
-  /** What keeps a manager from its work; empty for workers and if nothing does. */
-  static String trouble(NodeView node) {
+  /** Returns a manager's alarm, or an empty string for a healthy manager or a worker. */
+  static String alarm(NodeView node) {
     NodeView.ManagerStatus manager = node.manager();
-    return manager == null ? "" : manager.trouble();
+    return manager == null ? "" : manager.alarm();
   }
 
-  /** A runtime that starts no containers must not pass for an engine. */
+  /**
+   * Returns the engine version. A simulated runtime is labeled as such, so that it is not mistaken
+   * for a real engine.
+   */
   static String engine(HostView host) {
     return host.runtime().equals(HostView.SIMULATED) ? HostView.SIMULATED : host.engineVersion();
   }

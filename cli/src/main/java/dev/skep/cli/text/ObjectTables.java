@@ -1,48 +1,51 @@
 package dev.skep.cli.text;
 
+import dev.skep.api.http.ApplySetView;
 import dev.skep.api.http.ClusterView;
 import dev.skep.api.http.NotificationView;
 import dev.skep.api.http.PolicyView;
 import dev.skep.api.http.RegistryView;
-import dev.skep.api.http.SetView;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Policies, sets and the cluster, by name as the daemon sends them. */
+/**
+ * Builds the tables for policies, notifications, registry credentials, apply sets and the cluster.
+ * Rows keep the daemon's order, which is by name.
+ */
 public final class ObjectTables {
   private ObjectTables() {}
 
-  /** Policies, with the number of services that break each. */
+  /** Builds the policy table, including the number of services that violate each policy. */
   public static TextTable policies(List<PolicyView> policies) {
-    TextTable table = TextTable.of("NAME", "ENFORCE", "APPLIES TO", "BROKEN BY", "MESSAGE");
+    TextTable table = TextTable.of("NAME", "ENFORCE", "APPLIES TO", "VIOLATED BY", "MESSAGE");
     policies.forEach(policy ->
-        table.row(
+        table.addRow(
             policy.name(),
             policy.enforce(),
             policy.appliesTo().isEmpty() ? "all services" : labels(policy.appliesTo()),
-            services(
+            serviceCount(
                 policy.violations().stream().map(PolicyView.Violation::service).distinct().count()),
             policy.message().lines().findFirst().orElse("")));
     return table;
   }
 
-  /** Notifications, with what keeps them from being delivered. */
+  /** Builds the notification table, including any delivery error. */
   public static TextTable notifications(List<NotificationView> notifications) {
     TextTable table = TextTable.of("NAME", "KINDS", "NAMES", "REASONS", "STATUS");
-    notifications.forEach(each ->
-        table.row(
-            each.name(),
-            orAll(each.kinds()),
-            orAll(each.names()),
-            orAll(each.reasons()),
-            each.problem().isEmpty() ? "ok" : each.problem()));
+    notifications.forEach(notification ->
+        table.addRow(
+            notification.name(),
+            joinOrAll(notification.kinds()),
+            joinOrAll(notification.names()),
+            joinOrAll(notification.reasons()),
+            notification.problem().isEmpty() ? "ok" : notification.problem()));
     return table;
   }
 
-  private static String orAll(List<String> wanted) {
-    return wanted.isEmpty() ? "all" : String.join(",", wanted);
+  private static String joinOrAll(List<String> values) {
+    return values.isEmpty() ? "all" : String.join(",", values);
   }
 
   static String labels(Map<String, String> labels) {
@@ -51,42 +54,45 @@ public final class ObjectTables {
         .collect(Collectors.joining(","));
   }
 
-  private static String services(long count) {
+  private static String serviceCount(long count) {
     return count == 0 ? "none" : count + (count == 1 ? " service" : " services");
   }
 
-  /** Logins at registries. */
+  /** Builds the table of registry credentials. */
   public static TextTable logins(List<RegistryView> logins, Instant now) {
-    TextTable table = TextTable.of("REGISTRY", "FOR", "GIVEN");
+    TextTable table = TextTable.of("REGISTRY", "SCOPE", "ADDED");
     logins.forEach(login ->
-        table.row(
+        table.addRow(
             login.registry(),
             login.service().isEmpty()
                 ? "all services"
                 : login.service() + " (" + login.repository() + ")",
-            Ago.since(login.givenAt(), now)));
+            HumanDuration.since(login.storedAt(), now)));
     return table;
   }
 
-  /** Sets of manifests. */
-  public static TextTable sets(List<SetView> sets, Instant now) {
+  /** Builds the table of apply sets. */
+  public static TextTable sets(List<ApplySetView> sets, Instant now) {
     TextTable table = TextTable.of("NAME", "OBJECTS", "UPDATED");
     sets.forEach(set ->
-        table.row(
-            set.name(), String.valueOf(set.members().size()), Ago.since(set.updatedAt(), now)));
+        table.addRow(
+            set.name(),
+            String.valueOf(set.members().size()),
+            HumanDuration.since(set.updatedAt(), now)));
     return table;
   }
 
-  /** The one cluster. */
+  /** Builds the single-row table for the cluster. */
   public static TextTable clusters(List<ClusterView> clusters) {
-    TextTable table = TextTable.of("ID", "NAME", "HEARTBEAT", "HISTORY", "POOL", "CERTIFICATES");
+    TextTable table =
+        TextTable.of("ID", "NAME", "HEARTBEAT", "TASK HISTORY", "ADDRESS POOL", "CERT EXPIRY");
     clusters.forEach(cluster ->
-        table.row(
+        table.addRow(
             cluster.id(),
             cluster.name(),
             cluster.heartbeatPeriod() + " x " + cluster.missedHeartbeats(),
             String.valueOf(cluster.taskHistoryLimit()),
-            cluster.addressPool() + " by /" + cluster.subnetSize(),
+            cluster.addressPool() + ", subnet size /" + cluster.subnetSize(),
             cluster.certificateExpiry()));
     return table;
   }

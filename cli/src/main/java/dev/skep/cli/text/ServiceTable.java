@@ -5,39 +5,43 @@ import dev.skep.cli.text.TextTable.Column;
 import java.util.Comparator;
 import java.util.List;
 
-/** Services as {@code service ls} lists them. */
+/** Formats services for {@code service ls}. */
 public final class ServiceTable {
-  /** How many columns are shown unless all are wanted. */
-  private static final int NARROW = 6;
+  /** Number of columns shown unless wide output is requested. */
+  private static final int DEFAULT_COLUMN_COUNT = 6;
 
   private ServiceTable() {}
 
-  /** By name; those that are being removed are left out, as they have lost their name. */
+  /**
+   * Builds the table, sorted by name. Services that are being removed are omitted, because their
+   * names are already available for reuse.
+   */
   public static TextTable of(List<ServiceView> services, boolean wide) {
     List<Column<ServiceView>> columns =
         List.of(
-            new Column<>("ID", service -> Texts.id(service.id(), wide)),
+            new Column<>("ID", service -> DockerFormat.id(service.id(), wide)),
             new Column<>("NAME", ServiceView::name),
             new Column<>("MODE", service -> service.mode().replace('-', ' ')),
             new Column<>("REPLICAS", ServiceTable::replicas),
-            new Column<>("IMAGE", service -> Texts.image(service.image(), wide)),
-            new Column<>("PORTS", service -> PortsText.ofService(service.ports())),
+            new Column<>("IMAGE", service -> DockerFormat.image(service.image(), wide)),
+            new Column<>("PORTS", service -> PortsFormatter.formatServicePorts(service.ports())),
             new Column<>("REVISION", service -> String.valueOf(service.revision())),
             new Column<>("UPDATED", service -> String.valueOf(service.updatedAt())),
             new Column<>("WAITING ON", ServiceView::waitingOn));
-    return TextTable.of(wide ? columns : columns.subList(0, NARROW), sorted(services));
+    return TextTable.of(
+        wide ? columns : columns.subList(0, DEFAULT_COLUMN_COUNT), sorted(services));
   }
 
-  /** By name, without those that are being removed. */
+  /** Sorts services by name and omits those that are being removed. */
   public static List<ServiceView> sorted(List<ServiceView> services) {
     return services.stream()
         .filter(service -> !service.removing())
-        .sorted(Comparator.comparing(ServiceView::name, Natural.ORDER))
+        .sorted(Comparator.comparing(ServiceView::name, NaturalOrder.ORDER))
         .toList();
   }
 
   /**
-   * The column of replicas, for example {@code 0/3 (max 2 per node)} or {@code 0/2 (0/4
+   * Formats the replicas column, for example {@code 0/3 (max 2 per node)} or {@code 0/2 (0/4
    * completed)}.
    */
   static String replicas(ServiceView service) {

@@ -5,7 +5,7 @@ import dev.skep.cli.text.TextTable.Column;
 import java.util.Comparator;
 import java.util.List;
 
-/** Stacks as {@code stack ls} lists them. */
+/** Formats stacks for {@code stack ls}. */
 public final class StackTable {
   private static final List<Column<StackView>> COLUMNS =
       List.of(
@@ -15,18 +15,20 @@ public final class StackTable {
           new Column<>("APPLIED", stack -> String.valueOf(stack.appliedAt())),
           new Column<>("ID", StackView::id));
 
-  /** How many of them are shown unless all are wanted. */
-  private static final int NARROW = 2;
+  /** Number of columns shown unless wide output is requested. */
+  private static final int DEFAULT_COLUMN_COUNT = 2;
 
   private StackTable() {}
 
-  /** By name. */
+  /** Builds the table, sorted by name. */
   public static TextTable of(List<StackView> stacks, boolean wide) {
-    return TextTable.of(wide ? COLUMNS : COLUMNS.subList(0, NARROW), sorted(stacks));
+    return TextTable.of(wide ? COLUMNS : COLUMNS.subList(0, DEFAULT_COLUMN_COUNT), sorted(stacks));
   }
 
-  /** By name. */
+  /** Sorts stacks by name. */
   public static List<StackView> sorted(List<StackView> stacks) {
-    return stacks.stream().sorted(Comparator.comparing(StackView::name, Natural.ORDER)).toList();
+    return stacks.stream()
+        .sorted(Comparator.comparing(StackView::name, NaturalOrder.ORDER))
+        .toList();
   }
 }

@@ -5,62 +5,67 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 
-/** Tasks as {@code service ps} lists them, newest of each slot first, the others indented. */
+/**
+ * Formats tasks for {@code service ps}. The newest task of each slot comes first, and older tasks
+ * are indented below it.
+ */
 public final class TaskTable {
-  /** Characters of an error that fit between the quotes; the last one becomes an ellipsis. */
-  private static final int MAX_ERROR = 30;
+  /** Maximum length of a truncated error, including the ellipsis but not the quotes. */
+  private static final int MAX_ERROR_LENGTH = 30;
 
   private TaskTable() {}
 
   /**
-   * The table.
+   * Builds the table.
    *
-   * @param whole whether ids, images and errors are shown in full
+   * @param noTrunc whether IDs, images and errors are left untruncated
    */
-  public static TextTable of(List<TaskView> tasks, Instant now, boolean whole) {
+  public static TextTable of(List<TaskView> tasks, Instant now, boolean noTrunc) {
     TextTable table =
         TextTable.of(
             "ID", "NAME", "IMAGE", "NODE", "DESIRED STATE", "CURRENT STATE", "ERROR", "PORTS");
     String previous = "";
     for (TaskView task : sorted(tasks)) {
-      table.row(
-          Texts.id(task.id(), whole),
+      table.addRow(
+          DockerFormat.id(task.id(), noTrunc),
           task.name().equals(previous) ? " \\_ " + task.name() : task.name(),
-          Texts.image(task.image(), whole),
+          DockerFormat.image(task.image(), noTrunc),
           task.node(),
-          Texts.capital(task.desired()),
+          DockerFormat.capitalize(task.desired()),
           currentState(task, now),
-          reason(task, whole),
-          PortsText.ofTask(task.ports()));
+          reason(task, noTrunc),
+          PortsFormatter.formatTaskPorts(task.ports()));
       previous = task.name();
     }
     return table;
   }
 
-  /** By name, then newest first. */
+  /** Sorts tasks by name, and tasks of the same name from newest to oldest. */
   public static List<TaskView> sorted(List<TaskView> tasks) {
     return tasks.stream()
         .sorted(
-            Comparator.comparing(TaskView::name, Natural.ORDER)
+            Comparator.comparing(TaskView::name, NaturalOrder.ORDER)
                 .thenComparing(TaskView::createdAt, Comparator.reverseOrder()))
         .toList();
   }
 
-  /** The column of the state, for example {@code Running 5 minutes ago}. */
+  /** Formats the current state column, for example {@code Running 5 minutes ago}. */
   static String currentState(TaskView task, Instant now) {
-    return Texts.capital(task.outcome()) + " " + Ago.since(task.since(), now);
+    return DockerFormat.capitalize(task.displayState())
+        + " "
+        + HumanDuration.since(task.since(), now);
   }
 
-  /** Why a task failed, or why it has not begun. */
-  static String reason(TaskView task, boolean whole) {
+  /** Returns the task's error or, if there is none, the reason why it is pending. */
+  static String reason(TaskView task, boolean noTrunc) {
     String reason = task.error().isEmpty() ? task.waitingOn() : task.error();
     if (reason.isEmpty()) {
       return "";
     }
-    // Engines and registries have a say in it.
+    // Replace control characters, because the message may come from an engine or a registry.
     String line = reason.replaceAll("\\p{Cc}", " ");
-    return whole || line.codePointCount(0, line.length()) <= MAX_ERROR
+    return noTrunc || line.codePointCount(0, line.length()) <= MAX_ERROR_LENGTH
         ? "\"" + line + "\""
-        : "\"" + line.substring(0, line.offsetByCodePoints(0, MAX_ERROR - 1)) + "…\"";
+        : "\"" + line.substring(0, line.offsetByCodePoints(0, MAX_ERROR_LENGTH - 1)) + "…\"";
   }
 }

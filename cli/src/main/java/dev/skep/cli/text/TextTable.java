@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** Columns of text, spaced as Docker's are: at least 10 wide, three spaces apart. */
+/**
+ * A plain-text table with Docker's spacing: columns are at least 10 characters wide and separated
+ * by at least three spaces.
+ */
 public final class TextTable {
   private static final int MIN_WIDTH = 10;
   private static final int PADDING = 3;
@@ -15,55 +18,56 @@ public final class TextTable {
     rows.add(header);
   }
 
-  /** A column: its title, and what it says of each thing in the table. */
+  /** A column, defined by its heading and a function that extracts the cell from an item. */
   record Column<T>(String title, Function<T, String> cell) {}
 
-  /** A table with a row for each thing. */
-  static <T> TextTable of(List<Column<T>> columns, List<T> things) {
+  /** Creates a table with one row per item. */
+  static <T> TextTable of(List<Column<T>> columns, List<T> items) {
     TextTable table = of(columns.stream().map(Column::title).toList());
-    things.forEach(
-        each -> table.row(columns.stream().map(column -> column.cell().apply(each)).toList()));
+    items.forEach(
+        item -> table.addRow(columns.stream().map(column -> column.cell().apply(item)).toList()));
     return table;
   }
 
-  /** A table with these columns. */
+  /** Creates an empty table with the given column headings. */
   public static TextTable of(String... header) {
     return of(List.of(header));
   }
 
-  /** A table with these columns. */
+  /** Creates an empty table with the given column headings. */
   public static TextTable of(List<String> header) {
     return new TextTable(header);
   }
 
-  /** Adds a row; it has as many cells as the header. */
-  public TextTable row(String... cells) {
-    return row(List.of(cells));
+  /** Adds a row, which must have one cell per column. */
+  public TextTable addRow(String... cells) {
+    return addRow(List.of(cells));
   }
 
-  /** Adds a row; it has as many cells as the header. */
-  public TextTable row(List<String> cells) {
+  /** Adds a row, which must have one cell per column. */
+  public TextTable addRow(List<String> cells) {
     if (cells.size() != rows.getFirst().size()) {
-      throw new IllegalArgumentException("a row of " + cells.size() + " cells: " + cells);
+      throw new IllegalArgumentException(
+          "wrong number of cells in row (" + cells.size() + "): " + cells);
     }
     rows.add(List.copyOf(cells));
     return this;
   }
 
-  /** The lines, each with its end. */
+  /** Renders the table. Every line ends with a newline. */
   @Override
   public String toString() {
     int columns = rows.getFirst().size();
     int[] widths = new int[columns];
-    for (List<String> row : rows) {
+    for (List<String> cells : rows) {
       for (int i = 0; i < columns; i++) {
-        widths[i] = Math.max(widths[i], Math.max(MIN_WIDTH, width(row.get(i)) + PADDING));
+        widths[i] = Math.max(widths[i], Math.max(MIN_WIDTH, width(cells.get(i)) + PADDING));
       }
     }
     StringBuilder out = new StringBuilder();
-    for (List<String> row : rows) {
+    for (List<String> cells : rows) {
       for (int i = 0; i < columns; i++) {
-        String cell = row.get(i);
+        String cell = cells.get(i);
         out.append(cell);
         out.repeat(' ', i == columns - 1 ? 0 : widths[i] - width(cell));
       }

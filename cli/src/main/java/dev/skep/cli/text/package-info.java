@@ -1,9 +1,8 @@
 /**
- * How things look: tables, times, sizes, ports, and the columns of each kind, as swarm's users know
- * them.
+ * Output formatting for tables, times, sizes and ports, in the style of Docker Swarm.
  *
- * <p>What always holds: everything here is a pure function from what a daemon said (and the time)
- * to text; columns, widths and words are those of Docker's own command line.
+ * <p>Invariants: every formatter is a pure function of a daemon response and the current time.
+ * Columns, widths and wording match the Docker CLI.
  */
 @NullMarked
 package dev.skep.cli.text;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.skep.api.http.ErrorBody;
+import dev.skep.api.http.ErrorResponse;
 import dev.skep.api.http.ServiceView;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -21,121 +21,123 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class DaemonClientTest {
-  @TempDir private Path files;
-  private ScriptedDaemon script;
-  private DaemonClient daemon;
+  @TempDir private Path tempDir;
+  private ScriptedDaemon fakeDaemon;
+  private DaemonClient client;
 
   @BeforeEach
   void start() throws IOException {
-    script = new ScriptedDaemon(files.resolve("s"));
-    daemon = new DaemonClient(script.socket());
+    fakeDaemon = new ScriptedDaemon(tempDir.resolve("s"));
+    client = new DaemonClient(fakeDaemon.socket());
   }
 
   @AfterEach
   void stop() throws IOException {
-    script.close();
+    fakeDaemon.close();
   }
 
   @Test
-  void anAnswerOfKnownLengthIsRead() {
-    script.json("GET /info", 200, "{\"version\":\"1 ž\"}");
-    assertThat(daemon.get("/info").at("version").text()).isEqualTo("1 ž");
+  void readsResponseWithContentLength() {
+    fakeDaemon.json("GET /info", 200, "{\"version\":\"1 ž\"}");
+    assertThat(client.get("/info").at("version").text()).isEqualTo("1 ž");
   }
 
   @Test
-  void anAnswerInChunksIsRead() {
-    script.raw(
+  void readsChunkedResponse() {
+    fakeDaemon.raw(
         "GET /info",
         "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
             + "3;x=y\r\n{\"a\r\nB\r\n\":\"12345678\r\n2\r\n\"}\r\n0\r\n\r\n");
-    assertThat(daemon.get("/info").at("a").text()).isEqualTo("12345678");
+    assertThat(client.get("/info").at("a").text()).isEqualTo("12345678");
   }
 
   @Test
-  void anAnswerThatEndsWithTheConnectionIsRead() {
-    script.raw("GET /info", "HTTP/1.1 200 OK\r\n\r\n{\"a\":1}");
-    assertThat(daemon.get("/info").at("a").number()).isEqualTo(1);
+  void readsResponseTerminatedByConnectionClose() {
+    fakeDaemon.raw("GET /info", "HTTP/1.1 200 OK\r\n\r\n{\"a\":1}");
+    assertThat(client.get("/info").at("a").number()).isEqualTo(1);
   }
 
   @Test
-  void recordsAreSentAsJson() {
-    script.json("POST /services/a%20b%2Fc/scale", 200, "{\"replicas\":3}");
-    ServiceView.Scaled scaled =
-        daemon.post(
-            "/services/" + DaemonClient.part("a b/c") + "/scale",
-            new ServiceView.Scale(3),
-            ServiceView.Scaled.class);
+  void sendsRecordsAsJson() {
+    fakeDaemon.json("POST /services/a%20b%2Fc/scale", 200, "{\"replicas\":3}");
+    ServiceView.ScaleResponse scaled =
+        client.post(
+            "/services/" + DaemonClient.encode("a b/c") + "/scale",
+            new ServiceView.ScaleRequest(3),
+            ServiceView.ScaleResponse.class);
     assertThat(scaled.replicas()).isEqualTo(3);
-    assertThat(script.requests())
+    assertThat(fakeDaemon.requests())
         .containsExactly("POST /services/a%20b%2Fc/scale {\"replicas\":3}");
   }
 
   @Test
-  void aRefusalKeepsItsCodeMessageAndPlaces() {
-    script.json(
+  void preservesCodeAndProblemsOfErrorResponse() {
+    fakeDaemon.json(
         "POST /stacks/x",
         422,
         "{\"code\":\"invalid-manifest\",\"message\":\"bad\",\"problems\":[{\"file\":\"a.yml\","
             + "\"line\":3,\"column\":5,\"severity\":\"error\",\"message\":\"m\"}]}");
     assertThatExceptionOfType(DaemonException.class)
-        .isThrownBy(() -> daemon.post("/stacks/x", new ServiceView.Scale(1)))
+        .isThrownBy(() -> client.post("/stacks/x", new ServiceView.ScaleRequest(1)))
         .satisfies(e -> {
-          assertThat(e.is(ErrorBody.INVALID_MANIFEST)).isTrue();
+          assertThat(e.hasCode(ErrorResponse.INVALID_MANIFEST)).isTrue();
           assertThat(e.error().problems()).singleElement().extracting("line").isEqualTo(3);
         });
   }
 
   @Test
-  void aManagerThatIsStillLoadingIsAskedAgain() {
+  void retriesWhileManagerIsLoading() {
     String loading = "{\"code\":\"loading\",\"message\":\"in a moment\"}";
-    script.json("GET /nodes", 503, loading);
-    DaemonClient patient =
-        new DaemonClient(script.socket(), () -> script.json("GET /nodes", 200, "{\"a\":1}"));
-    assertThat(patient.get("/nodes").at("a").number()).isEqualTo(1);
+    fakeDaemon.json("GET /nodes", 503, loading);
+    DaemonClient retrying =
+        new DaemonClient(
+            fakeDaemon.socket(), () -> fakeDaemon.json("GET /nodes", 200, "{\"a\":1}"));
+    assertThat(retrying.get("/nodes").at("a").number()).isEqualTo(1);
 
-    script.json("GET /watch", 503, loading);
-    assertThatThrownBy(() -> new DaemonClient(script.socket(), () -> {}).events("/watch"))
-        .as("not for ever")
+    fakeDaemon.json("GET /watch", 503, loading);
+    assertThatThrownBy(() -> new DaemonClient(fakeDaemon.socket(), () -> {}).events("/watch"))
+        .as("the number of retries is limited")
         .hasMessage("in a moment");
   }
 
   @Test
-  void whatCannotBeSeenNowIsNotTakenForMissing() {
-    script.raw("HEAD /a", "HTTP/1.1 200 OK\r\n\r\n");
-    script.raw("HEAD /b", "HTTP/1.1 404 x\r\n\r\n");
-    script.raw("HEAD /c", "HTTP/1.1 503 x\r\n\r\n");
-    assertThat(daemon.has("/a")).isTrue();
-    assertThat(daemon.has("/b")).isFalse();
-    assertThatThrownBy(() -> daemon.has("/c")).hasMessageContaining("try again");
+  void existsDoesNotTreat503AsMissing() {
+    fakeDaemon.raw("HEAD /a", "HTTP/1.1 200 OK\r\n\r\n");
+    fakeDaemon.raw("HEAD /b", "HTTP/1.1 404 x\r\n\r\n");
+    fakeDaemon.raw("HEAD /c", "HTTP/1.1 503 x\r\n\r\n");
+    assertThat(client.exists("/a")).isTrue();
+    assertThat(client.exists("/b")).isFalse();
+    assertThatThrownBy(() -> client.exists("/c")).hasMessageContaining("try again");
   }
 
   @Test
-  void aRefusalInAnotherFormStillTellsItsStatus() {
-    script.raw("GET /info", "HTTP/1.1 502 Bad\r\nContent-Length: 4\r\n\r\noops");
-    assertThatThrownBy(() -> daemon.get("/info")).hasMessageContaining("502");
+  void reportsStatusOfNonJsonErrorResponse() {
+    fakeDaemon.raw("GET /info", "HTTP/1.1 502 Bad\r\nContent-Length: 4\r\n\r\noops");
+    assertThatThrownBy(() -> client.get("/info")).hasMessageContaining("502");
   }
 
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       value = {
-        "SSH-2.0-OpenSSH\\r\\n | does not speak HTTP",
-        "HTTP/1.1 200 OK\\r\\nContent-Length: 10\\r\\n\\r\\n{} | hung up",
-        "HTTP/1.1 200 OK\\r\\nTransfer-Encoding: chunked\\r\\n\\r\\nzz\\r\\n | does not speak HTTP",
-        "HTTP/1.1 200 OK\\r\\nContent-Length: 2\\r\\n\\r\\n{] | no JSON",
-        "HTTP/1.1 200 | hung up"
+        "SSH-2.0-OpenSSH\\r\\n | invalid HTTP status line",
+        "HTTP/1.1 200 OK\\r\\nContent-Length: 10\\r\\n\\r\\n{} | connection"
+            + " closed mid-response",
+        "HTTP/1.1 200 OK\\r\\nTransfer-Encoding: chunked\\r\\n\\r\\nzz\\r\\n |" + " bad chunk size",
+        "HTTP/1.1 200 OK\\r\\nContent-Length: 2\\r\\n\\r\\n{] | invalid JSON",
+        "HTTP/1.1 200 | connection closed mid-response"
       })
-  void aBrokenAnswerIsToldAsWhatItIs(String answer, String message) {
-    script.raw("GET /info", answer.replace("\\r\\n", "\r\n"));
+  void describesMalformedResponse(String response, String message) {
+    fakeDaemon.raw("GET /info", response.replace("\\r\\n", "\r\n"));
     assertThatExceptionOfType(DaemonException.class)
-        .isThrownBy(() -> daemon.get("/info"))
+        .isThrownBy(() -> client.get("/info"))
         .withMessageContaining(message)
-        .satisfies(e -> assertThat(e.is(DaemonException.UNREACHABLE)).isTrue());
+        .satisfies(e -> assertThat(e.hasCode(DaemonException.UNREACHABLE)).isTrue());
   }
 
   @Test
-  void noDaemonIsToldWithTheWayOut() {
-    Path missing = files.resolve("no/skep.sock");
+  void suggestsStartingDaemonWhenSocketIsMissing() {
+    Path missing = tempDir.resolve("no/skep.sock");
     assertThatThrownBy(() -> new DaemonClient(missing).get("/info"))
         .hasMessage(
             "cannot connect to skepd at "
@@ -144,41 +146,41 @@ class DaemonClientTest {
   }
 
   @Test
-  void aSocketThatNobodyServesIsToldTheSameWay() throws IOException {
-    Path left = files.resolve("left");
+  void suggestsStartingDaemonWhenSocketIsStale() throws IOException {
+    Path staleSocket = tempDir.resolve("left");
     ServerSocketChannel.open(StandardProtocolFamily.UNIX)
-        .bind(UnixDomainSocketAddress.of(left))
+        .bind(UnixDomainSocketAddress.of(staleSocket))
         .close();
-    assertThat(left).exists();
-    assertThatThrownBy(() -> new DaemonClient(left).get("/info"))
+    assertThat(staleSocket).exists();
+    assertThatThrownBy(() -> new DaemonClient(staleSocket).get("/info"))
         .hasMessageContaining("is skepd running?");
-    Files.delete(left);
+    Files.delete(staleSocket);
   }
 
   @Test
-  void silenceEndsInTime() throws IOException {
-    Path socket = files.resolve("silent");
-    try (ServerSocketChannel silent = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
-      silent.bind(UnixDomainSocketAddress.of(socket));
+  void timesOutWhenDaemonDoesNotRespond() throws IOException {
+    Path socket = tempDir.resolve("silent");
+    try (ServerSocketChannel unresponsive = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+      unresponsive.bind(UnixDomainSocketAddress.of(socket));
       try (UnixChannel channel = UnixChannel.connect(socket, Duration.ofMillis(20))) {
-        assertThatThrownBy(channel::read).hasMessageContaining("no answer within");
+        assertThatThrownBy(channel::read).hasMessageContaining("no response within");
       }
     }
   }
 
   @Test
-  void eventsComeOneByOneUntilTheStreamEnds() {
+  void readsEventsUntilStreamEnds() {
     String events =
         ":\n\nevent: change\ndata: {\"what\":\"a\"}\n\n"
             + ": ping\n\nid: 7\nevent: change\ndata: {\"what\":\ndata: \"b\"}\n\n";
-    script.raw(
+    fakeDaemon.raw(
         "GET /watch?after=3",
         "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
             + Integer.toHexString(events.length())
             + "\r\n"
             + events
             + "\r\n0\r\n\r\n");
-    try (EventStream stream = daemon.events("/watch?after=3")) {
+    try (EventStream stream = client.events("/watch?after=3")) {
       assertThat(stream.next().orElseThrow().data().at("what").text()).isEqualTo("a");
       EventStream.Event second = stream.next().orElseThrow();
       assertThat(second.id()).isEqualTo("7");
@@ -189,31 +191,32 @@ class DaemonClientTest {
   }
 
   @Test
-  void requestsShareAConnectionUntilOneSideEndsIt() {
-    script.json("GET /info", 200, "{}").raw("DELETE /a", "HTTP/1.1 204 x\r\n\r\n");
-    script.answersPerConnection = 3;
-    DaemonClient staying = daemon.overOneConnection();
-    staying.get("/info");
-    staying.delete("/a");
-    staying.get("/info");
-    assertThat(script.connections).hasValue(1);
-    staying.get("/info");
-    staying.hangUp();
-    staying.get("/info");
-    staying.hangUp();
-    assertThat(script.connections).hasValue(3);
+  void reusesConnectionUntilEitherSideClosesIt() {
+    fakeDaemon.json("GET /info", 200, "{}").raw("DELETE /a", "HTTP/1.1 204 x\r\n\r\n");
+    fakeDaemon.responsesPerConnection = 3;
+    DaemonClient keepAlive = client.withKeepAlive();
+    keepAlive.get("/info");
+    keepAlive.delete("/a");
+    keepAlive.get("/info");
+    assertThat(fakeDaemon.connections).hasValue(1);
+    keepAlive.get("/info");
+    keepAlive.disconnect();
+    keepAlive.get("/info");
+    keepAlive.disconnect();
+    assertThat(fakeDaemon.connections).hasValue(3);
   }
 
   @Test
-  void aKeptConnectionWhoseDaemonHasEndedIsNotUsed() throws IOException {
-    Path socket = files.resolve("restarting");
+  void doesNotReuseConnectionClosedByDaemon() throws IOException {
+    Path socket = tempDir.resolve("restarting");
     try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
       server.bind(UnixDomainSocketAddress.of(socket));
-      KeptWay way = new KeptWay(new SocketWay(socket, Duration.ofSeconds(1)));
-      DaemonChannel first = way.connect();
-      assertThat(way.keeps(first)).isTrue();
+      KeepAliveConnector connector =
+          new KeepAliveConnector(new UnixSocketConnector(socket, Duration.ofSeconds(1)));
+      DaemonChannel first = connector.connect();
+      assertThat(connector.offerForReuse(first)).isTrue();
       server.accept().close();
-      try (DaemonChannel second = way.connect()) {
+      try (DaemonChannel second = connector.connect()) {
         assertThat(second).isNotSameAs(first);
       }
     }

@@ -17,14 +17,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A server on a Unix socket that gives prepared answers, byte for byte. */
+/** A fake server on a Unix socket that returns predefined responses byte for byte. */
 public final class ScriptedDaemon implements AutoCloseable {
   private final ServerSocketChannel server;
   private final Path socket;
-  private final Map<String, String> answers = new ConcurrentHashMap<>();
+  private final Map<String, String> responses = new ConcurrentHashMap<>();
   private final List<String> requests = new CopyOnWriteArrayList<>();
   final AtomicInteger connections = new AtomicInteger();
-  volatile int answersPerConnection = 1;
+  volatile int responsesPerConnection = 1;
 
   public ScriptedDaemon(Path socket) throws IOException {
     this.socket = socket;
@@ -37,7 +37,7 @@ public final class ScriptedDaemon implements AutoCloseable {
     return socket;
   }
 
-  /** Answers a request such as {@code GET /nodes} with JSON. */
+  /** Registers a JSON response for a request such as {@code GET /nodes}. */
   public ScriptedDaemon json(String request, int status, String body) {
     int length = body.getBytes(StandardCharsets.UTF_8).length;
     return raw(
@@ -50,13 +50,16 @@ public final class ScriptedDaemon implements AutoCloseable {
             + body);
   }
 
-  /** Answers a request with these bytes and hangs up. */
-  public ScriptedDaemon raw(String request, String answer) {
-    answers.put(request, answer);
+  /**
+   * Registers a raw HTTP response for a request. By default, the connection is closed after the
+   * response.
+   */
+  public ScriptedDaemon raw(String request, String response) {
+    responses.put(request, response);
     return this;
   }
 
-  /** The requests so far, each with its body: {@code POST /x {"a":1}}. */
+  /** Returns the requests received so far, each with its body, such as {@code POST /x {"a":1}}. */
   public List<String> requests() {
     return requests;
   }
@@ -65,18 +68,19 @@ public final class ScriptedDaemon implements AutoCloseable {
     while (server.isOpen()) {
       try (SocketChannel client = server.accept()) {
         connections.incrementAndGet();
-        for (int left = answersPerConnection - 1; left >= 0; left--) {
-          answer(client, left == 0);
+        for (int remaining = responsesPerConnection - 1; remaining >= 0; remaining--) {
+          respond(client, remaining == 0);
         }
       } catch (IOException | RuntimeException e) {
-        // Closed, or a client that went away; the test says what it expected, and others may come.
+        // The server was closed or the client disconnected. Keep serving other clients; the test's
+        // assertions detect any real failure.
       }
     }
   }
 
-  private void answer(SocketChannel client, boolean last) throws IOException {
+  private void respond(SocketChannel client, boolean last) throws IOException {
     InputStream in = Channels.newInputStream(client);
-    String[] first = line(in).split(" ");
+    String[] requestLine = line(in).split(" ");
     int length = 0;
     for (String header = line(in); !header.isEmpty(); header = line(in)) {
       if (header.startsWith("Content-Length: ")) {
@@ -84,14 +88,14 @@ public final class ScriptedDaemon implements AutoCloseable {
       }
     }
     String body = new String(in.readNBytes(length), StandardCharsets.UTF_8);
-    String request = first[0] + " " + first[1].replaceFirst("^/skep/v1", "");
+    String request = requestLine[0] + " " + requestLine[1].replaceFirst("^/skep/v1", "");
     requests.add((request + " " + body).strip());
-    String answer =
-        answers.getOrDefault(
+    String response =
+        responses.getOrDefault(
             request,
-            answers.getOrDefault(
+            responses.getOrDefault(
                 request.replaceFirst("\\?.*", ""), "HTTP/1.1 404 x\r\nContent-Length: 0\r\n\r\n"));
-    String sent = last ? answer.replaceFirst("\r\n", "\r\nConnection: close\r\n") : answer;
+    String sent = last ? response.replaceFirst("\r\n", "\r\nConnection: close\r\n") : response;
     Channels.newOutputStream(client).write(sent.getBytes(StandardCharsets.UTF_8));
   }
 

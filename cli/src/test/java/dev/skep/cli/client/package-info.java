@@ -1,4 +1,4 @@
-/** Tests. */
+/** Tests of the CLI's client for skepd. */
 @NullMarked
 package dev.skep.cli.client;
 

@@ -1,4 +1,4 @@
-/** Tests. */
+/** Tests of the CLI commands against a scripted daemon. */
 @NullMarked
 package dev.skep.cli.command;
 

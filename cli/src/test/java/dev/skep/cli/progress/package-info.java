@@ -1,4 +1,4 @@
-/** Tests. */
+/** Tests of progress reporting and of waiting for convergence. */
 @NullMarked
 package dev.skep.cli.progress;
 

@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the docker CLI 28.2 prints for the same templates and the same values. */
+/**
+ * Tests Go templates. The expected output is what Docker CLI 28.2 prints for the same templates and
+ * values.
+ */
 class GoTemplateTest {
   private static final Tree OBJECT =
       JsonReader.read(
@@ -19,8 +22,8 @@ class GoTemplateTest {
            "Spec":{"Labels":{"b.c":"2","a":"1"},"Env":["X=1","Y=2"],"None":[]}}\
           """);
 
-  private static String on(String template) {
-    return GoTemplate.of(template).on(OBJECT);
+  private static String render(String template) {
+    return GoTemplate.parse(template).render(OBJECT);
   }
 
   @ParameterizedTest
@@ -37,7 +40,7 @@ class GoTemplateTest {
         "{{json .Spec.Env}} ~ [\"X=1\",\"Y=2\"]",
         "{{.Nothing}} ~ <no value>",
         "{{- .Name -}}   x ~ defaultx",
-        "a {{/* said to nobody */}}b ~ a b",
+        "a {{/* a comment */}}b ~ a b",
         "|{{pad .Name 1 2}}|{{truncate .Name 3}}|{{upper .Name}}|{{title .Name}} ~ | default  |def|DEFAULT|Default",
         "{{printf \"%-10s|%5s|%q|%v\" .Name .Name .Name .Current}} ~ default   |default|\"default\"|true",
         "{{printf \"%d %03d %.2f%%\" 5 7 .Ratio}} ~ 5 007 0.50%",
@@ -61,8 +64,8 @@ class GoTemplateTest {
         "{{lt 9 .Count}} {{gt .Count 2}} {{ne .Count 3}} {{ge 2.0 2}} {{le \"a\" \"b\"}} ~ false true false true true",
         "{{ \"}}\" }}{{`a\"b`}} ~ }}a\"b"
       })
-  void aTemplateIsFilledInAsInDocker(String template, String text) {
-    assertThat(on(template)).isEqualTo(text);
+  void rendersTemplatesLikeDocker(String template, String text) {
+    assertThat(render(template)).isEqualTo(text);
   }
 
   @ParameterizedTest
@@ -71,8 +74,8 @@ class GoTemplateTest {
       quoteCharacter = '\0',
       value = {
         "{{.Name ~ unclosed action",
-        "{{if .Name}} ~ a block without its {{end}}",
-        "{{if .Name}}{{else}} ~ a block without its {{end}}",
+        "{{if .Name}} ~ missing {{end}}",
+        "{{if .Name}}{{else}} ~ missing {{end}}",
         "{{end}} ~ unexpected {{end}}",
         "{{.Name}}{{else}} ~ unexpected {{else}}",
         "{{foo .Name}} ~ function \"foo\" not defined",
@@ -91,32 +94,35 @@ class GoTemplateTest {
         "{{.Name ! }} ~ unexpected '!'",
         "{{/* ~ unclosed comment"
       })
-  void whatIsNoTemplateIsRefusedWithTheReason(String template, String reason) {
-    assertThatThrownBy(() -> on(template))
+  void rejectsInvalidTemplateWithReason(String template, String reason) {
+    assertThatThrownBy(() -> render(template))
         .isInstanceOf(TemplateException.class)
         .hasMessageContaining(reason);
   }
 
   @Test
-  void aRecordHasItsFieldsAlsoThoseThatAreNotWrittenAndNoOthers() {
+  void resolvesOmittedRecordFieldsAndRejectsUnknownOnes() {
     Tree node = Tree.record(Map.of("ID", Tree.of("n1")), Map.of("Leader", Tree.of(false)));
 
-    assertThat(GoTemplate.of("{{.Leader}} {{json .}}").on(node)).isEqualTo("false {\"ID\":\"n1\"}");
-    assertThatThrownBy(() -> GoTemplate.of("{{.Id}}").on(node))
-        .hasMessage("can't evaluate field Id; there are ID, Leader");
+    assertThat(GoTemplate.parse("{{.Leader}} {{json .}}").render(node))
+        .isEqualTo("false {\"ID\":\"n1\"}");
+    assertThatThrownBy(() -> GoTemplate.parse("{{.Id}}").render(node))
+        .hasMessage("can't evaluate field Id; available fields: ID, Leader");
   }
 
   @Test
-  void theHeadOfATableHasTheTitlesOfItsFields() {
+  void tableHeaderUsesFieldTitles() {
     assertThat(
-            GoTemplate.of("{{.Name}}\t{{upper .ID}}\t{{.Label \"tier\"}}\t{{truncate .ID 3}}")
-                .head(name -> "<" + name + ">"))
+            GoTemplate.parse("{{.Name}}\t{{upper .ID}}\t{{.Label \"tier\"}}\t{{truncate .ID 3}}")
+                .renderHeader(name -> "<" + name + ">"))
         .isEqualTo("<Name>\t<ID>\ttier\t<ID>");
   }
 
   @Test
-  void deepNestingIsRefusedAndNotFollowed() {
-    assertThatThrownBy(() -> on("{{if 1}}".repeat(10_000))).hasMessageContaining("too many");
-    assertThatThrownBy(() -> on("{{" + "(".repeat(10_000) + "1")).hasMessageContaining("too many");
+  void rejectsDeepNesting() {
+    assertThatThrownBy(() -> render("{{if 1}}".repeat(10_000)))
+        .hasMessageContaining("nested too deeply");
+    assertThatThrownBy(() -> render("{{" + "(".repeat(10_000) + "1"))
+        .hasMessageContaining("nested too deeply");
   }
 }

@@ -1,4 +1,4 @@
-/** Tests. */
+/** Tests of the Go template implementation behind {@code --format}. */
 @NullMarked
 package dev.skep.cli.template;
 

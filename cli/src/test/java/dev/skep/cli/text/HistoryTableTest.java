@@ -22,7 +22,7 @@ class HistoryTableTest {
   }
 
   @Test
-  void whatAStackWasIsListedWithAStarAtWhatItIs() {
+  void listsRevisionsAndMarksCurrentOne() {
     List<StackView.Revision> revisions =
         List.of(
             revision(1, false, "service shop_web created"),
@@ -38,7 +38,7 @@ class HistoryTableTest {
   }
 
   @Test
-  void longChangesAreCutUnlessAllIsWanted() {
+  void truncatesLongChangesUnlessFullOutputIsRequested() {
     List<StackView.Revision> revisions = List.of(revision(1, true, "x".repeat(500)));
     assertThat(HistoryTable.of(revisions, NOW, false).toString()).endsWith("x…\n");
     assertThat(HistoryTable.of(revisions, NOW, true).toString())

@@ -3,14 +3,14 @@ package dev.skep.cli.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.http.NodeView;
-import dev.skep.api.swarm.NodeAnswer;
+import dev.skep.api.swarm.NodeResponse;
 import dev.skep.api.tree.JsonReader;
 import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.Records;
+import dev.skep.api.tree.RecordMapper;
 import dev.skep.api.tree.Tree;
 import org.junit.jupiter.api.Test;
 
-/** Key by key what {@code docker node inspect} prints of the same node. */
+/** Checks that the output for a node matches {@code docker node inspect} field by field. */
 class SwarmNodeTest {
   private static final String ROOT =
       """
@@ -50,16 +50,16 @@ class SwarmNodeTest {
             + "}");
   }
 
-  private static Tree swarm(Tree detail) {
-    return NodeAnswer.of(Records.read(detail, NodeView.Detail.class));
+  private static Tree toSwarmJson(Tree detail) {
+    return NodeResponse.of(RecordMapper.read(detail, NodeView.Detail.class));
   }
 
   @Test
-  void aNodeHasSwarmsNamesInSwarmsOrder() {
+  void usesSwarmFieldNamesAndOrder() {
     Tree leader =
         detail("{\"leader\":true,\"reachability\":\"reachable\",\"address\":\"10.0.0.1:2377\"}");
 
-    assertThat(JsonWriter.compact(swarm(leader)))
+    assertThat(JsonWriter.compact(toSwarmJson(leader)))
         .isEqualTo(
             """
             {"ID":"n1","Version":{"Index":9},"CreatedAt":"2026-11-20T12:00:00Z",\
@@ -79,18 +79,18 @@ class SwarmNodeTest {
   }
 
   @Test
-  void aWorkerHasNoManagerStatusButATemplateMayAskForIt() {
-    Tree worker = swarm(detail("null"));
+  void exposesManagerStatusOfWorkerOnlyToTemplates() {
+    Tree worker = toSwarmJson(detail("null"));
 
     assertThat(worker.fields()).doesNotContainKey("ManagerStatus");
     assertThat(worker.at("ManagerStatus").at("Reachability").text()).isEmpty();
   }
 
   @Test
-  void peopleReadWhoSignedTheCertificate() {
-    NodeView.Detail read = Records.read(detail("null"), NodeView.Detail.class);
+  void prettyOutputShowsCertificateIssuer() {
+    NodeView.Detail read = RecordMapper.read(detail("null"), NodeView.Detail.class);
 
-    assertThat(NodePretty.of(read))
+    assertThat(NodePrettyPrinter.format(read))
         .contains(
             "Engine Version:\t\t28.5.2\nEngine Labels:\n - disk=ssd\nTLS Info:\n TrustRoot:\n")
         .endsWith(

@@ -14,7 +14,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tables character by character as swarm's users know them. */
+/** Checks that tables match the layout of the Docker CLI character for character. */
 class TablesTest {
   private static final Instant NOW = Instant.parse("2026-11-20T12:00:00Z");
 
@@ -111,7 +111,7 @@ class TablesTest {
   }
 
   @Test
-  void nodesAreListedByHostNameWithAStarOnTheOneThatAnswers() {
+  void sortsNodesByHostnameAndMarksCurrentNode() {
     NodeView.ManagerStatus leader = new NodeView.ManagerStatus(true, "reachable", "", "");
     NodeView.ManagerStatus lost = new NodeView.ManagerStatus(false, "unreachable", "", "");
     TextTable table =
@@ -132,7 +132,7 @@ class TablesTest {
   }
 
   @Test
-  void whatTroublesAManagerStandsInItsLine() {
+  void showsManagerAlarmInNodeRow() {
     NodeView.ManagerStatus leader = new NodeView.ManagerStatus(true, "reachable", "", "");
     NodeView.ManagerStatus full =
         new NodeView.ManagerStatus(false, "unreachable", "", "the disk is full");
@@ -145,14 +145,14 @@ class TablesTest {
     assertThat(table)
         .hasToString(
             """
-            ID                            HOSTNAME   STATUS    AVAILABILITY   MANAGER STATUS   ENGINE VERSION   TROUBLE
+            ID                            HOSTNAME   STATUS    AVAILABILITY   MANAGER STATUS   ENGINE VERSION   ALARM
             iyx6ltb7er731t6tykhu5lndw *   node-1     Ready     Active         Leader           20.10.24\s\s\s\s\s\s\s\s\s
             frgnbfjsv0bl996k7etnusp12     node-2     Ready     Active         Unreachable      20.10.24         the disk is full
             """);
   }
 
   @Test
-  void servicesAreListedWithTheirReplicasAndPorts() {
+  void listsServicesWithReplicasAndPorts() {
     ServiceView web = service("nl16k0fb4o97gbg51vrdkesyb", "web", "replicated", 2, 2, 0);
     ServiceView ports =
         new ServiceView(
@@ -203,7 +203,7 @@ class TablesTest {
   }
 
   @Test
-  void tasksOfASlotAreListedNewestFirstAndIndentedAfterIt() {
+  void listsNewestTaskOfSlotFirstAndIndentsOlderOnes() {
     TextTable table =
         TaskTable.of(
             List.of(
@@ -237,14 +237,14 @@ class TablesTest {
   }
 
   @Test
-  void whatAnEngineSaysDoesNotControlTheTerminal() {
+  void stripsControlCharactersFromTaskErrors() {
     String error = "no such\nimage\u001b[2J\u009b2J";
     TaskView task = task("ya43ddnnlh98aaa", "web.1", "running", "rejected", 3, error);
     assertThat(TaskTable.reason(task, true)).isEqualTo("\"no such image [2J 2J\"");
   }
 
   @Test
-  void aTaskThatFailedBeforeItCouldBeToldToStopReadsAsFailed() {
+  void showsShutdownTaskWithErrorAsFailed() {
     String error = "task: non-zero exit (255)";
     TaskView lost = task("ya43ddnnlh98aaa", "web.1", "shutdown", "shutdown", 3, error);
 
@@ -253,7 +253,7 @@ class TablesTest {
   }
 
   @Test
-  void everythingIsShownInFullWhereItIsWanted() {
+  void showsFullIdsAndErrorsWhenNotTruncating() {
     String table =
         TaskTable.of(
                 List.of(
@@ -273,7 +273,7 @@ class TablesTest {
   }
 
   @Test
-  void aPendingTaskShowsWhatItWaitsFor() {
+  void showsWaitReasonOfPendingTask() {
     TaskView waiting = task("c7fkrmlcl6cs", "web.2", "running", "pending", 70, "");
     TaskView explained =
         new TaskView(
@@ -303,7 +303,7 @@ class TablesTest {
   }
 
   @Test
-  void stacksAreListedWithTheNumberOfTheirServices() {
+  void listsStacksWithServiceCount() {
     assertThat(StackTable.of(List.of(new StackView("i", "wstack", 2, 1, NOW, NOW)), false))
         .hasToString("NAME      SERVICES\nwstack    2\n");
     assertThat(StackTable.of(List.of(), false)).hasToString("NAME      SERVICES\n");

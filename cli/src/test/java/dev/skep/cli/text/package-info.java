@@ -1,4 +1,4 @@
-/** Tests. */
+/** Tests of the CLI's table and text formatting. */
 @NullMarked
 package dev.skep.cli.text;
 

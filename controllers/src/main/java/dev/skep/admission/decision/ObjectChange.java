@@ -7,13 +7,13 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * What a request does to one object.
+ * The effect of a request on one object.
  *
- * @param kind of the object
- * @param name of the object, or its id where it has no name
- * @param action what happens to it
- * @param rolls whether its tasks are replaced; only for an updated service
- * @param fields what is different then; empty where that is not told
+ * @param kind the object's kind
+ * @param name the object's name, or its ID if it has no name
+ * @param action the action applied to the object
+ * @param rolls whether the change replaces tasks; only true for an updated service
+ * @param fields the changed fields; empty if they are not reported
  */
 public record ObjectChange(
     Kind kind, String name, Action action, boolean rolls, List<FieldChange> fields) {
@@ -21,33 +21,40 @@ public record ObjectChange(
     fields = List.copyOf(fields);
   }
 
-  /** What happens to an object. */
+  /** The action that a request applies to an object. */
   public enum Action {
     CREATED,
     UPDATED,
     UNCHANGED,
     REMOVED,
-    /** The files no longer have it, but whoever applied them asked not to remove it. */
+    /** The object was removed from the manifests but is kept because pruning is disabled. */
     KEPT;
 
-    /** The lower-case word that users read. */
-    public String word() {
+    /** Returns the lowercase name that is shown to users. */
+    public String displayName() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /** Whether the object is another one afterwards. */
-  public boolean changes() {
+  /** Returns whether the request creates, updates or removes the object. */
+  public boolean isChange() {
     return action != Action.UNCHANGED && action != Action.KEPT;
   }
 
-  /** For example {@code service shop_web updated (image: web:1 → web:2)}. */
-  public String brief() {
+  /**
+   * Returns a one-line summary, for example {@code service shop_web updated (image: web:1 →
+   * web:2)}.
+   */
+  public String summary() {
     String details =
         action == Action.UPDATED
-            ? fields.stream().map(FieldChange::brief).collect(Collectors.joining(", "))
+            ? fields.stream().map(FieldChange::summary).collect(Collectors.joining(", "))
             : "";
     return "%s %s %s%s"
-        .formatted(kind.word(), name, action.word(), details.isEmpty() ? "" : " (" + details + ")");
+        .formatted(
+            kind.displayName(),
+            name,
+            action.displayName(),
+            details.isEmpty() ? "" : " (" + details + ")");
   }
 }

@@ -3,20 +3,21 @@ package dev.skep.admission.decision;
 import java.util.List;
 
 /**
- * Something of a service that a policy does not want.
+ * A policy violation in a service definition.
  *
- * @param policy its name
- * @param service its name
- * @param refused whether the request is refused for it; otherwise people are only told
- * @param message the policy's, for people
- * @param path of the part in a Compose file, from the service down; empty for the service as a
- *     whole
- * @param problem what is wrong there, for example {@code must be false}
+ * @param policy the policy's name
+ * @param service the service's name
+ * @param rejected whether the violation causes the request to be rejected; otherwise it is only a
+ *     warning
+ * @param message the human-readable message defined by the policy
+ * @param path the Compose path of the offending field, relative to the service; empty if the
+ *     violation applies to the whole service
+ * @param problem a description of the violation, for example {@code must be false}
  */
 public record PolicyViolation(
     String policy,
     String service,
-    boolean refused,
+    boolean rejected,
     String message,
     List<String> path,
     String problem) {
@@ -24,9 +25,9 @@ public record PolicyViolation(
     path = List.copyOf(path);
   }
 
-  /** One line for people. */
-  public String text() {
-    return "service %s breaks the policy %s: %s (%s%s)"
+  /** Returns a one-line, human-readable description of the violation. */
+  public String describe() {
+    return "service %s violates policy %s: %s (%s%s)"
         .formatted(
             service, policy, message, path.isEmpty() ? "" : String.join(".", path) + " ", problem);
   }

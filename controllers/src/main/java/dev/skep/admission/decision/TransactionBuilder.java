@@ -24,42 +24,43 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** The transaction of a request that is being decided. */
+/** Collects the preconditions, mutations and reported changes of a request during admission. */
 public final class TransactionBuilder {
   private final Request request;
-  private final String verb;
+  private final String operation;
   private final Set<Precondition> preconditions = new LinkedHashSet<>();
   private final List<Mutation> mutations = new ArrayList<>();
   private final Map<Kind, Map<String, Resource>> written = new EnumMap<>(Kind.class);
   private final List<ObjectChange> changes = new ArrayList<>();
 
   /**
-   * Begins.
+   * Creates an empty builder.
    *
-   * @param verb what is asked for, for events: for example {@code scale}
+   * @param operation the name of the operation, used as the source of events, for example {@code
+   *     scale}
    */
-  public TransactionBuilder(Request request, String verb) {
+  public TransactionBuilder(Request request, String operation) {
     this.request = request;
-    this.verb = verb;
+    this.operation = operation;
   }
 
-  /** What is decided on. */
+  /** Returns the request that is being admitted. */
   public Request request() {
     return request;
   }
 
-  /** A new object's id. */
+  /** Derives the ID of a new object from the transaction ID. */
   public Id newId(Kind kind, String name) {
-    return Id.derive(request.transaction(), kind.word() + "/" + name);
+    return Id.derive(request.transaction(), kind.displayName() + "/" + name);
   }
 
-  /** Why there is what this request makes. */
+  /** Returns the cause to record in the service revisions that this request creates. */
   public ServiceRevision.Cause cause() {
-    return ServiceRevision.Cause.request(request.by(), verb);
+    return ServiceRevision.Cause.request(request.requester(), operation);
   }
 
-  /** Makes the next revision of a service. */
-  public ServiceRevision revision(Service service, ServiceSpec spec) {
+  /** Creates the next revision of a service. */
+  public ServiceRevision createRevision(Service service, ServiceSpec spec) {
     ServiceRevision next =
         ServiceRevision.of(
                 newId(Kind.SERVICE_REVISION, spec.name()), service.id(), service.number() + 1, spec)
@@ -68,70 +69,73 @@ public final class TransactionBuilder {
     return next;
   }
 
-  /** The decision rests on the object as it is. */
-  public void restsOn(Resource resource) {
+  /** Adds a precondition that the object is unchanged at commit time. */
+  public void requireUnchanged(Resource resource) {
     preconditions.add(Precondition.unchanged(resource));
   }
 
-  /** The decision rests on the object not being there. */
-  public void restsOnAbsence(Kind kind, Id id) {
+  /** Adds a precondition that the object does not exist at commit time. */
+  public void requireAbsent(Kind kind, Id id) {
     preconditions.add(Precondition.absent(kind, id));
   }
 
-  /** Makes an object. */
+  /** Creates an object. */
   public void create(Resource resource) {
     create(resource, List.of());
   }
 
-  /** Makes an object; the fields are for those who want to know what it has. */
+  /** Creates an object and includes the given fields in the reported change. */
   public void create(Resource resource, List<FieldChange> fields) {
     mutate(new Mutation.Put(resource));
-    changed(resource, ObjectChange.Action.CREATED, false, fields);
+    reportChange(resource, ObjectChange.Action.CREATED, false, fields);
   }
 
-  /** Replaces an object that must still be as it is. */
+  /** Replaces an object, with the precondition that it is unchanged at commit time. */
   public void update(Resource before, Resource after) {
     update(before, after, false, List.of());
   }
 
   /**
-   * Replaces an object that must still be as it is.
+   * Replaces an object, with the precondition that it is unchanged at commit time.
    *
-   * @param rolls whether tasks are replaced by that
-   * @param fields what differs
+   * @param rolls whether the update replaces tasks
+   * @param fields the changed fields
    */
   public void update(Resource before, Resource after, boolean rolls, List<FieldChange> fields) {
-    restsOn(before);
+    requireUnchanged(before);
     mutate(new Mutation.Put(after));
-    changed(after, ObjectChange.Action.UPDATED, rolls, fields);
+    reportChange(after, ObjectChange.Action.UPDATED, rolls, fields);
   }
 
-  /** Puts an object in its state of being removed. */
+  /** Marks an object for removal by replacing it with {@code removing}. */
   public void remove(Resource before, Resource removing) {
-    restsOn(before);
+    requireUnchanged(before);
     mutate(new Mutation.Put(removing));
-    changed(before, ObjectChange.Action.REMOVED);
+    reportChange(before, ObjectChange.Action.REMOVED);
   }
 
-  /** Deletes an object at once. */
+  /** Deletes an object immediately. */
   public void delete(Resource resource) {
-    restsOn(resource);
+    requireUnchanged(resource);
     mutate(new Mutation.Delete(resource.kind(), resource.id()));
-    changed(resource, ObjectChange.Action.REMOVED);
+    reportChange(resource, ObjectChange.Action.REMOVED);
   }
 
-  /** An object that is as wanted. */
-  public void unchanged(Resource resource) {
-    changed(resource, ObjectChange.Action.UNCHANGED);
+  /** Reports an object as unchanged. */
+  public void reportUnchanged(Resource resource) {
+    reportChange(resource, ObjectChange.Action.UNCHANGED);
   }
 
-  /** An object that is as wanted, and must be so still when the rest is done. */
-  public void stays(Resource resource) {
-    restsOn(resource);
-    unchanged(resource);
+  /**
+   * Reports an object as unchanged and adds a precondition that it is still unchanged at commit
+   * time.
+   */
+  public void keepUnchanged(Resource resource) {
+    requireUnchanged(resource);
+    reportUnchanged(resource);
   }
 
-  /** A mutation that users need not see among the changes. */
+  /** Adds a mutation that is not reported to the user as a change. */
   public void mutate(Mutation mutation) {
     mutations.add(mutation);
     if (mutation instanceof Mutation.Put(Resource resource)) {
@@ -141,12 +145,12 @@ public final class TransactionBuilder {
     }
   }
 
-  /** Tells of a change that needs no write here. */
-  public void changed(Resource resource, ObjectChange.Action action) {
-    changed(resource, action, false, List.of());
+  /** Reports a change without adding a mutation. */
+  public void reportChange(Resource resource, ObjectChange.Action action) {
+    reportChange(resource, action, false, List.of());
   }
 
-  private void changed(
+  private void reportChange(
       Resource resource, ObjectChange.Action action, boolean rolls, List<FieldChange> fields) {
     String name = resource.meta().name();
     changes.add(
@@ -158,12 +162,14 @@ public final class TransactionBuilder {
             fields));
   }
 
-  /** An object that this transaction makes or changes, as it will be. */
+  /**
+   * Returns the new version of the named object, or empty if this transaction does not write it.
+   */
   public Optional<Resource> written(Kind kind, String name) {
     return Optional.ofNullable(written.getOrDefault(kind, Map.of()).get(name));
   }
 
-  /** All objects that this transaction makes or changes, as they will be. */
+  /** Returns the new versions of all objects that this transaction creates or updates. */
   public Stream<Resource> written() {
     return mutations.stream()
         .filter(Mutation.Put.class::isInstance)
@@ -171,21 +177,23 @@ public final class TransactionBuilder {
   }
 
   /**
-   * The specs that services have after this transaction: those present, and what it changes. Their
-   * ports have the numbers that were chosen for them.
+   * Returns the specs of all services as they will be after this transaction, by service ID.
+   * Automatically assigned port numbers are filled in.
    */
   public SortedMap<Id, ServiceSpec> servicesAfter(ClusterState state) {
     SortedMap<Id, ServiceSpec> after = new TreeMap<>();
     state
-        .livingServices()
+        .activeServices()
         .forEach(service ->
             state
                 .spec(service.id())
-                .ifPresent(s -> after.put(service.id(), numbered(state, service.id(), s))));
+                .ifPresent(
+                    s -> after.put(service.id(), withAssignedPorts(state, service.id(), s))));
     for (Mutation mutation : mutations) {
       switch (mutation) {
         case Mutation.Put(ServiceRevision revision) ->
-            after.put(revision.service(), numbered(state, revision.service(), revision.spec()));
+            after.put(
+                revision.service(), withAssignedPorts(state, revision.service(), revision.spec()));
         case Mutation.Put(Service service) when service.isRemoving() -> after.remove(service.id());
         default -> {}
       }
@@ -193,57 +201,64 @@ public final class TransactionBuilder {
     return after;
   }
 
-  /** A spec with the ports that the system chose for its service and that it goes on to have. */
-  public static ServiceSpec numbered(ClusterState state, Id service, ServiceSpec spec) {
+  /**
+   * Returns a copy of the spec that includes the automatically assigned port numbers that the
+   * service keeps.
+   */
+  public static ServiceSpec withAssignedPorts(ClusterState state, Id service, ServiceSpec spec) {
     return state
         .service(service)
         .map(Service::endpoint)
-        .map(endpoint -> endpoint.within(spec).ports())
-        .filter(chosen -> !chosen.isEmpty())
-        .map(chosen -> spec.withPorts(spec.endpoint().numbered(chosen)))
+        .map(endpoint -> endpoint.retainFor(spec).ports())
+        .filter(assigned -> !assigned.isEmpty())
+        .map(assigned -> spec.withPorts(spec.endpoint().resolvePorts(assigned)))
         .orElse(spec);
   }
 
-  /** The writes in their order. */
+  /** Returns the mutations in order. */
   public List<Mutation> mutations() {
     return List.copyOf(mutations);
   }
 
-  /** Brings the writes in another order. */
+  /** Replaces the mutations with a reordered list. */
   public void reorder(List<Mutation> ordered) {
     mutations.clear();
     mutations.addAll(ordered);
   }
 
-  /** Whether nothing was written until now. */
+  /** Returns whether no mutation has been added yet. */
   public boolean changesNothing() {
     return mutations.isEmpty();
   }
 
-  /** How much it changes so far; grows with every mutation. */
+  /** Returns the number of mutations added so far. */
   public int size() {
     return mutations.size();
   }
 
-  /** What was told of until now. */
+  /** Returns the changes reported so far. */
   public List<ObjectChange> changes() {
     return changes;
   }
 
-  /** Says who asked for what. */
-  public TransactionBuilder event(Resource about, String reason, String what) {
-    mutations.add(new Mutation.Emit(Event.of(verb, about, reason, request.by() + ": " + what)));
+  /**
+   * Emits an event. The message is prefixed with the requester, unless the requester is the
+   * operation itself, which the event already records as its source.
+   */
+  public TransactionBuilder event(Resource subject, String reason, String message) {
+    String prefix = request.requester().equals(operation) ? "" : request.requester() + ": ";
+    mutations.add(new Mutation.EmitEvent(Event.of(operation, subject, reason, prefix + message)));
     return this;
   }
 
-  /** The transaction as it is now. */
-  public Admitted admitted() {
+  /** Builds the admitted request from the current contents of this builder. */
+  public AdmittedRequest build() {
     Transaction transaction =
         new Transaction(
             request.transaction(),
             changesNothing() ? List.of() : List.copyOf(preconditions),
             mutations,
             Transaction.ANY_TERM);
-    return new Admitted(transaction, changes);
+    return new AdmittedRequest(transaction, changes);
   }
 }

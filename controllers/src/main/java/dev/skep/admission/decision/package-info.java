@@ -1,6 +1,6 @@
 /**
- * What every decision has in common: the request, the transaction in the making, what it changes,
- * the refusal, and how objects are found by the texts that users give.
+ * Types shared by all admission operations: the request, the transaction builder, the reported
+ * changes, rejections, and the lookup of objects by name or ID.
  */
 @NullMarked
 package dev.skep.admission.decision;

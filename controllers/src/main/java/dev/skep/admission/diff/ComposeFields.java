@@ -24,59 +24,61 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A wanted object taken apart into the fields of a Compose file: each leaf by its path. */
+/** Flattens an object into a map from Compose field paths to leaf values. */
 final class ComposeFields {
-  /** Set by the tools for themselves, never by users. */
-  private static final String TOOL_LABELS = "com.docker.stack.";
+  /** Prefix of the labels that deployment tools set internally. Users never set them. */
+  private static final String TOOL_LABEL_PREFIX = "com.docker.stack.";
 
-  /** What a file of a secret or config has when nothing is said: root's, readable by everyone. */
+  /** Default owner and mode of a secret or config file: owned by root and world-readable. */
   private static final Map<String, Object> FILE_DEFAULTS =
       Map.of("uid", "0", "gid", "0", "mode", 0444);
 
-  /** By which component the elements of a list are told apart, the first that they have. */
-  private static final List<String> KEYS =
+  /** Names of the fields that can identify a list element, in order of preference. */
+  private static final List<String> IDENTIFYING_KEYS =
       List.of("name", "target", "network", "service", "container");
 
   private static final String IMAGE = "image";
 
-  /** Where the platforms of an image are; a user names one at most. */
+  /**
+   * Path of the image platform list in the internal model. Users can specify at most one platform.
+   */
   private static final String PLATFORMS = "task.placement.platforms";
 
-  private static final SortedMap<String, String> DEFAULTS = ofSilence();
+  private static final SortedMap<String, String> DEFAULTS = computeDefaults();
 
   private final SortedMap<String, String> fields = new TreeMap<>();
 
   private ComposeFields() {}
 
-  /** The fields of a service. */
+  /** Returns the flattened fields of a service. */
   static SortedMap<String, String> of(ServiceSpec spec) {
     ComposeFields service = new ComposeFields();
-    service.record("", "", ApiCodec.tree(spec));
+    service.addRecord("", "", ApiCodec.toTree(spec));
     service.fields.remove("name");
     return service.fields;
   }
 
-  /** The fields of a service that a file need not write, because they are so anyway. */
+  /** Returns the default values of the service fields that a file can omit. */
   static SortedMap<String, String> defaults() {
     return DEFAULTS;
   }
 
-  private static SortedMap<String, String> ofSilence() {
-    SortedMap<String, String> fields = of(ServiceCodec.BLANK);
-    // How many there are is worth saying.
+  private static SortedMap<String, String> computeDefaults() {
+    SortedMap<String, String> fields = of(ServiceCodec.DEFAULTS);
+    // Always show the replica count, even if it has the default value.
     fields.remove("deploy.replicas");
     return Collections.unmodifiableSortedMap(fields);
   }
 
-  /** The fields of a network. */
+  /** Returns the flattened fields of a network. */
   static SortedMap<String, String> of(Map<String, String> labels, Network.Spec spec) {
     ComposeFields network = new ComposeFields();
-    network.record("", "", ApiCodec.tree(spec));
+    network.addRecord("", "", ApiCodec.toTree(spec));
     network.labels(labels);
     return network.fields;
   }
 
-  /** The fields of a secret or a config. */
+  /** Returns the flattened fields of a secret or config. */
   static SortedMap<String, String> of(Map<String, String> labels, String digest) {
     ComposeFields payload = new ComposeFields();
     payload.fields.put("content", ComposeValues.digest(digest));
@@ -84,36 +86,37 @@ final class ComposeFields {
     return payload.fields;
   }
 
-  /** The fields of a policy, those of its schema as well. */
+  /** Returns the flattened fields of a policy, including those of its schema. */
   static SortedMap<String, String> of(Policy policy) {
     ComposeFields fields = new ComposeFields();
     fields.put("message", policy.message());
-    fields.put("enforce", policy.enforce().word());
+    fields.put("enforce", policy.enforce().wireName());
     policy.appliesTo().forEach((name, value) -> fields.put("appliesTo." + name, value));
     fields.labels(policy.meta().labels());
-    fields.schema("schema", JsonReader.read(policy.schema()));
+    fields.addSchema("schema", JsonReader.read(policy.schema()));
     return fields.fields;
   }
 
-  /** The fields of a notification. */
+  /** Returns the flattened fields of a notification. */
   static SortedMap<String, String> of(Notification notification) {
     ComposeFields fields = new ComposeFields();
     Notification.Spec spec = notification.spec();
     fields.put("url", spec.url());
-    fields.put("kinds", spec.kinds().stream().map(Kind::word).collect(Collectors.joining(", ")));
+    fields.put(
+        "kinds", spec.kinds().stream().map(Kind::displayName).collect(Collectors.joining(", ")));
     fields.put("names", String.join(", ", spec.names()));
     fields.put("reasons", String.join(", ", spec.reasons()));
     spec.headers().forEach((name, value) -> fields.put("headers." + name, value));
     fields.put("signingKey", spec.signingKey());
     fields.put("ca", spec.ca());
     fields.labels(notification.meta().labels());
-    fields.schema("body", JsonReader.read(spec.body()));
+    fields.addSchema("body", JsonReader.read(spec.body()));
     return fields.fields;
   }
 
-  private void schema(String path, Tree part) {
+  private void addSchema(String path, Tree part) {
     if (part instanceof Mapping keywords && keywords.isPresent()) {
-      keywords.fields().forEach((name, value) -> schema(path + "." + name, value));
+      keywords.fields().forEach((name, value) -> addSchema(path + "." + name, value));
     } else {
       put(path, part instanceof Scalar value ? value.text() : JsonWriter.compact(part));
     }
@@ -125,22 +128,22 @@ final class ComposeFields {
 
   private void value(String path, String model, @Nullable Object value) {
     if (value instanceof Map<?, ?> || value == null) {
-      record(path, model, value);
+      addRecord(path, model, value);
     } else if (value instanceof List<?> items) {
-      list(path, model, items);
-    } else if (!ComposePaths.isUnsaid(model, value)) {
+      addList(path, model, items);
+    } else if (!ComposePaths.isUnset(model, value)) {
       put(path, ComposeValues.of(model.substring(model.lastIndexOf('.') + 1), value));
     }
   }
 
-  private void record(String path, String model, @Nullable Object value) {
+  private void addRecord(String path, String model, @Nullable Object value) {
     if (value instanceof Map<?, ?> components) {
-      boolean own = ComposePaths.hasOwnNames(model);
+      boolean userDefinedKeys = ComposePaths.hasUserDefinedKeys(model);
       components.forEach((key, component) -> {
         String name = key.toString();
-        String inModel = ComposePaths.join(model, name);
-        if (!own) {
-          value(ComposePaths.of(path, inModel), inModel, component);
+        String modelPath = ComposePaths.join(model, name);
+        if (!userDefinedKeys) {
+          value(ComposePaths.of(path, modelPath), modelPath, component);
         } else if (component != null) {
           put(ComposePaths.join(path, name), component.toString());
         }
@@ -148,12 +151,12 @@ final class ComposeFields {
     }
   }
 
-  private void list(String path, String model, List<?> items) {
+  private void addList(String path, String model, List<?> items) {
     if (items.isEmpty() || (model.equals(PLATFORMS) && items.size() > 1)) {
       return;
     }
     if (model.endsWith(".env")) {
-      items.forEach(item -> variable(path, item.toString()));
+      items.forEach(item -> addVariable(path, item.toString()));
     } else if (model.equals("endpoint.ports")) {
       items.forEach(item -> port(path, (Map<?, ?>) item));
     } else if (items.getFirst() instanceof Map<?, ?>) {
@@ -163,7 +166,7 @@ final class ComposeFields {
     }
   }
 
-  private void variable(String path, String item) {
+  private void addVariable(String path, String item) {
     int equals = item.indexOf('=');
     String name = equals < 0 ? item : item.substring(0, equals);
     String value = equals < 0 ? "unset" : item.substring(equals + 1);
@@ -176,26 +179,31 @@ final class ComposeFields {
     put(path + "[" + port.get("published") + ":" + port.get("target") + "/" + protocol + "]", mode);
   }
 
-  /** An element of a list of records, found by what names it instead of by its place. */
+  /**
+   * Adds one record from a list. The record's path uses its identifying field instead of its list
+   * index.
+   */
   private void element(String path, String model, Map<?, ?> element) {
-    String key = KEYS.stream().filter(element::containsKey).findFirst().orElse("");
-    String place = path + "[" + element.get(key) + "]";
+    String key = IDENTIFYING_KEYS.stream().filter(element::containsKey).findFirst().orElse("");
+    String elementPath = path + "[" + element.get(key) + "]";
     boolean[] empty = {true};
     element.forEach((name, component) -> {
-      // Which object a reference was resolved to says less than its name does.
-      boolean said = !element.containsKey("digest") || !isFileDefault(name, component);
-      if (!name.equals(key) && !name.equals("object") && said) {
-        String inModel = ComposePaths.join(model, name.toString());
+      // The ID of the referenced object is skipped below, because its name is more informative.
+      boolean explicit = !element.containsKey("digest") || !isFileDefault(name, component);
+      if (!name.equals(key) && !name.equals("object") && explicit) {
+        String modelPath = ComposePaths.join(model, name.toString());
         int before = fields.size();
         value(
-            name.equals("digest") ? place + ".content" : ComposePaths.of(place, inModel),
-            inModel,
+            name.equals("digest")
+                ? elementPath + ".content"
+                : ComposePaths.of(elementPath, modelPath),
+            modelPath,
             component);
         empty[0] &= fields.size() == before;
       }
     });
     if (empty[0]) {
-      put(place, "yes");
+      put(elementPath, "yes");
     }
   }
 
@@ -204,12 +212,12 @@ final class ComposeFields {
   }
 
   private void put(String path, String value) {
-    if (!value.isEmpty() && !path.contains("labels." + TOOL_LABELS)) {
+    if (!value.isEmpty() && !path.contains("labels." + TOOL_LABEL_PREFIX)) {
       fields.put(path, value);
     }
   }
 
-  /** What differs, by path. */
+  /** Returns the fields that differ between two flattened objects, ordered by path. */
   static List<FieldChange> between(
       SortedMap<String, String> before,
       SortedMap<String, String> after,
@@ -224,12 +232,12 @@ final class ComposeFields {
                 before.getOrDefault(path, ""),
                 after.getOrDefault(path, ""),
                 setBy.apply(path)))
-        .map(change -> change.path().equals(IMAGE) ? ImageWords.of(change) : change)
+        .map(change -> change.path().equals(IMAGE) ? ImageChangeFormatter.of(change) : change)
         .toList();
   }
 
-  /** The unmodifiable fields of nothing. */
-  static SortedMap<String, String> none() {
+  /** Returns an empty, unmodifiable field map. */
+  static SortedMap<String, String> empty() {
     return Collections.emptySortedMap();
   }
 }

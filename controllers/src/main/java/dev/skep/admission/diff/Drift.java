@@ -14,41 +14,42 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of a service since its stack was applied, and by whom.
+ * Tracks how a service was modified after its stack was last applied, and by which operations.
  *
- * @param versions from the applied revision to the present one; fewer than two when there is no
- *     drift
+ * @param versions the revisions from the applied one to the current one; fewer than two if there is
+ *     no drift
  */
-record Drift(ClusterState state, Service service, List<Version> versions) {
+record Drift(ClusterState state, Service service, List<FlattenedRevision> versions) {
   /**
-   * The reasons of events that tell of a change of a spec. One commit may hold what several
-   * controllers have to say about a service.
+   * Event reasons that indicate a service spec change. Events are filtered by reason because one
+   * commit can contain events from several controllers for the same service.
    */
-  private static final Set<String> CHANGES_A_SPEC =
+  private static final Set<String> SPEC_CHANGE_REASONS =
       Set.of("ServiceScaled", "ServiceUpdated", "ServiceRolledBack", "UpdateRolledBack");
 
-  /** What the fields of one revision were. */
-  private record Version(ServiceRevision revision, SortedMap<String, String> fields) {}
+  /** A service revision and its flattened Compose fields. */
+  private record FlattenedRevision(ServiceRevision revision, SortedMap<String, String> fields) {}
 
   /**
-   * The drift of a service.
+   * Computes how a service has drifted from its last applied revision.
    *
-   * @param applied the revision that the last apply made; null when none did
+   * @param applied the last applied revision, or null if there is none
    */
   static Drift of(ClusterState state, Service service, @Nullable Id applied) {
     List<ServiceRevision> revisions =
         applied == null || applied.equals(service.revision())
             ? List.of()
-            : since(state, service, applied);
+            : revisionsSince(state, service, applied);
     return new Drift(
         state,
         service,
         revisions.stream()
-            .map(revision -> new Version(revision, ComposeFields.of(revision.spec())))
+            .map(revision -> new FlattenedRevision(revision, ComposeFields.of(revision.spec())))
             .toList());
   }
 
-  private static List<ServiceRevision> since(ClusterState state, Service service, Id applied) {
+  private static List<ServiceRevision> revisionsSince(
+      ClusterState state, Service service, Id applied) {
     return state
         .serviceRevision(applied)
         .filter(base -> base.service().equals(service.id()))
@@ -61,32 +62,38 @@ record Drift(ClusterState state, Service service, List<Version> versions) {
         .orElse(List.of());
   }
 
-  /** Who gave a field its present value; empty if the last apply did. */
+  /**
+   * Returns the operation that set a field to its current value, or an empty string if the value
+   * comes from the last applied revision.
+   */
   String setBy(String path) {
     if (versions.size() < 2) {
       return "";
     }
-    List<Version> newestFirst = new ArrayList<>(versions).reversed();
+    List<FlattenedRevision> newestFirst = new ArrayList<>(versions).reversed();
     String live = newestFirst.getFirst().fields().getOrDefault(path, "");
-    Version setter = newestFirst.getFirst();
-    for (Version version : newestFirst) {
+    FlattenedRevision setter = newestFirst.getFirst();
+    for (FlattenedRevision version : newestFirst) {
       if (!Objects.equals(live, version.fields().getOrDefault(path, ""))) {
-        return verb(setter.revision());
+        return operationOf(setter.revision());
       }
       setter = version;
     }
     return "";
   }
 
-  /** The verb of the commit that made a revision, as long as its event is remembered. */
-  private String verb(ServiceRevision revision) {
+  /**
+   * Returns the operation that created a revision, or {@link FieldChange#MANUAL} if its event is no
+   * longer retained.
+   */
+  private String operationOf(ServiceRevision revision) {
     return state
         .events()
         .filter(event -> event.revision() == revision.meta().version())
         .filter(event -> event.object().equals(service.id()))
-        .filter(event -> CHANGES_A_SPEC.contains(event.reason()))
+        .filter(event -> SPEC_CHANGE_REASONS.contains(event.reason()))
         .map(Event::source)
         .findFirst()
-        .orElse(FieldChange.BY_HAND);
+        .orElse(FieldChange.MANUAL);
   }
 }

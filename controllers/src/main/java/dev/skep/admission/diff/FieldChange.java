@@ -6,24 +6,27 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /**
- * One field with another value than before.
+ * A change to the value of one field.
  *
- * @param path as a Compose file has it, below the object: for example {@code deploy.replicas} or
+ * @param path the Compose path relative to the object, for example {@code deploy.replicas} or
  *     {@code environment.DEBUG}
- * @param before empty when the field was not there
- * @param after empty when the field will not be there
- * @param setBy who gave the field its value before, if that was not the last apply: a verb such as
- *     {@code scale}, or {@link #BY_HAND}; empty otherwise
+ * @param before the old value; empty if the field was not set
+ * @param after the new value; empty if the field is removed
+ * @param setBy the operation that set the old value, such as {@code scale}, or {@link #MANUAL};
+ *     empty if the last apply set it
  */
 public record FieldChange(String path, String before, String after, String setBy) {
-  /** Whose change it was is not known any more, only that it was no apply of the stack. */
-  public static final String BY_HAND = "hand";
+  /**
+   * Value of {@link #setBy} when a field was changed outside of a stack apply and the responsible
+   * operation is no longer known.
+   */
+  public static final String MANUAL = "manual";
 
   private static final String ENVIRONMENT = "environment.";
   private static final String VOLUME_OPTIONS = ".volume_options.";
 
-  /** Below these, and there themselves, stands nothing that anybody would keep secret. */
-  private static final List<String> HARMLESS =
+  /** Fields that never contain sensitive values, either directly or in nested fields. */
+  private static final List<String> NON_SENSITIVE_FIELDS =
       List.of(
           "image",
           "platform",
@@ -42,15 +45,36 @@ public record FieldChange(String path, String before, String after, String setBy
           "deploy.resources.reservations.memory",
           "deploy.resources.reservations.generic_resources");
 
-  /** The one field of a secret or config besides its labels; it is a digest. */
+  /**
+   * Name of the content field of a secret or config, which is its only field apart from labels. The
+   * value is a digest.
+   */
   private static final String CONTENT = "content";
 
   /**
-   * In few words, to be kept. Values are repeated only of fields that are known to hold no
-   * credentials; commands, labels, options and environment variables often do.
+   * Returns a short summary that is safe to store. Values are included only for fields that are
+   * known not to contain credentials. Commands, labels, options and environment variables often do.
    */
-  public String brief() {
-    return path.equals(CONTENT) || HARMLESS.stream().anyMatch(this::isAtOrBelow) ? inFull() : path;
+  public String summary() {
+    return isNonSensitive() ? describeWithValues() : path;
+  }
+
+  /**
+   * Returns a phrase for an event message, such as {@code changed command, image from a to b}. Like
+   * {@link #summary}, it omits values that may contain credentials.
+   */
+  public static String describeAll(List<FieldChange> fields) {
+    return fields.isEmpty()
+        ? "changed the configuration"
+        : "changed " + String.join(", ", fields.stream().map(FieldChange::phrase).toList());
+  }
+
+  private String phrase() {
+    return isNonSensitive() ? path + " from " + orUnset(before) + " to " + orUnset(after) : path;
+  }
+
+  private boolean isNonSensitive() {
+    return path.equals(CONTENT) || NON_SENSITIVE_FIELDS.stream().anyMatch(this::isAtOrBelow);
   }
 
   private boolean isAtOrBelow(String field) {
@@ -58,30 +82,38 @@ public record FieldChange(String path, String before, String after, String setBy
         && (path.length() == field.length() || ".[".indexOf(path.charAt(field.length())) >= 0);
   }
 
-  /** With both values, for a field that is known to hold no credentials. */
-  public String inFull() {
-    return path + ": " + before + " → " + after;
+  /**
+   * Returns the path with the old and new values. Use this only for fields that are known not to
+   * contain credentials.
+   */
+  public String describeWithValues() {
+    return path + ": " + orUnset(before) + " → " + orUnset(after);
+  }
+
+  private static String orUnset(String value) {
+    return value.isEmpty() ? "(not set)" : value;
   }
 
   /**
-   * The change as it may be shown: an environment variable by digests of its values, as those are
-   * often credentials; so are those in the options of a volume.
+   * Returns a copy that is safe to display. The values of environment variables and the credentials
+   * in volume options are replaced with digests.
    *
-   * @param digest the keyed digest of a text
+   * @param digest a function that returns the keyed digest of a string
    */
-  public FieldChange shown(UnaryOperator<String> digest) {
-    UnaryOperator<String> hidden =
+  public FieldChange redacted(UnaryOperator<String> digest) {
+    UnaryOperator<String> redact =
         value -> value.isEmpty() ? value : ComposeValues.digest(digest.apply(value));
     int option = path.lastIndexOf(VOLUME_OPTIONS);
     if (path.startsWith(ENVIRONMENT)
         || option >= 0
-            && MountCredentials.isName(path.substring(option + VOLUME_OPTIONS.length()))) {
-      return with(hidden);
+            && MountCredentials.isCredentialName(
+                path.substring(option + VOLUME_OPTIONS.length()))) {
+      return mapValues(redact);
     }
-    return option >= 0 ? with(value -> MountCredentials.hidden(value, hidden)) : this;
+    return option >= 0 ? mapValues(value -> MountCredentials.redact(value, redact)) : this;
   }
 
-  private FieldChange with(UnaryOperator<String> values) {
+  private FieldChange mapValues(UnaryOperator<String> values) {
     return new FieldChange(path, values.apply(before), values.apply(after), setBy);
   }
 }

@@ -1,10 +1,15 @@
 /**
- * What differs between what is and what is wanted, field by field in Compose's words: what applying
- * a file would create, change in place, roll out or prune.
+ * Computes field-level differences between the current and the desired state, using Compose field
+ * names. The differences show what applying a file would create, update in place, roll out or
+ * prune.
  *
- * <p>What always holds: everything is a pure function of records; equal records have no
- * differences, however they were written; the content of a secret or a config never appears, only
- * the beginning of its keyed digest.
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>All functions are pure.
+ *   <li>Equal records have no differences, regardless of the syntax used to define them.
+ *   <li>The content of a secret or config is never shown, only a prefix of its keyed digest.
+ * </ul>
  */
 @NullMarked
 package dev.skep.admission.diff;

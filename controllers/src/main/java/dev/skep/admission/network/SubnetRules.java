@@ -1,11 +1,11 @@
 package dev.skep.admission.network;
 
-import dev.skep.admission.decision.Refusal;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.model.Network;
 import dev.skep.api.rules.NetworkRules;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.index.Block;
+import dev.skep.api.state.index.AddressBlock;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Kind;
@@ -16,87 +16,92 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a new network must be, in itself and beside other networks. Swarm takes overlapping
- * addresses and fails later; here they are refused at once.
+ * Validates the subnets of a new network, both on their own and against other networks. Swarm
+ * accepts overlapping subnets and fails later, whereas skep rejects them immediately.
  */
 final class SubnetRules {
   private SubnetRules() {}
 
-  /** Refuses what the cluster cannot carry out. */
+  /** Rejects a network spec that is invalid, unsupported, or overlaps another network. */
   static void check(ClusterState state, TransactionBuilder tx, String network, Network.Spec spec) {
     if (spec.ipv6()) {
-      throw Refusal.unsupported(
-          "network " + network + ": networks of the cluster carry IPv4 alone");
+      throw Rejection.unsupported("network " + network + ": cluster networks support only IPv4");
     }
-    Refusal.check("network " + network, NetworkRules.check(spec));
-    List<Cidr> blocks = spec.subnets().stream().flatMap(text -> Cidr.read(text).stream()).toList();
-    @Nullable String wrong = gateways(spec, blocks);
-    if (wrong == null) {
-      wrong = ranges(spec, blocks);
+    Rejection.check("network " + network, NetworkRules.check(spec));
+    List<Cidr> blocks =
+        spec.subnets().stream().flatMap(text -> Cidr.tryParse(text).stream()).toList();
+    @Nullable String problem = checkGateways(spec, blocks);
+    if (problem == null) {
+      problem = checkRanges(spec, blocks);
     }
-    if (wrong != null) {
-      throw Refusal.invalid("network " + network + ": " + wrong);
+    if (problem != null) {
+      throw Rejection.invalid("network " + network + ": " + problem);
     }
-    Refusal.check(
+    Rejection.check(
         blocks.stream()
             .flatMap(block ->
-                others(state, tx, network)
+                otherSubnets(state, tx, network)
                     .filter(other -> other.range().overlaps(block))
-                    .map(other -> Block.clash(network, block, other)))
+                    .map(other -> AddressBlock.overlapMessage(network, block, other)))
             .findFirst());
   }
 
-  private static @Nullable String gateways(Network.Spec spec, List<Cidr> blocks) {
-    List<Cidr> having = new ArrayList<>();
+  private static @Nullable String checkGateways(Network.Spec spec, List<Cidr> blocks) {
+    List<Cidr> seen = new ArrayList<>();
     for (String text : spec.gateways()) {
-      Optional<Ipv4> gateway = Ipv4.read(text);
+      Optional<Ipv4> gateway = Ipv4.tryParse(text);
       Optional<Cidr> block =
           gateway.flatMap(
-              address -> blocks.stream().filter(each -> each.contains(address)).findFirst());
+              address -> blocks.stream().filter(subnet -> subnet.contains(address)).findFirst());
       if (block.isEmpty()) {
         return "no matching subnet for gateway " + text;
       }
-      if (having.contains(block.get())) {
-        return "subnet " + block.get() + " has two gateways";
+      if (seen.contains(block.get())) {
+        return "subnet " + block.get() + " has more than one gateway";
       }
       if (gateway.get().equals(block.get().first()) || gateway.get().equals(block.get().last())) {
         return "gateway " + text + " is the first or last address of " + block.get();
       }
-      having.add(block.get());
+      seen.add(block.get());
     }
     return null;
   }
 
-  private static @Nullable String ranges(Network.Spec spec, List<Cidr> blocks) {
-    List<Cidr> having = new ArrayList<>();
+  private static @Nullable String checkRanges(Network.Spec spec, List<Cidr> blocks) {
+    List<Cidr> seen = new ArrayList<>();
     for (String text : spec.ranges()) {
-      Optional<Cidr> range = Cidr.read(text);
+      Optional<Cidr> range = Cidr.tryParse(text);
       Optional<Cidr> block =
-          range.flatMap(part -> blocks.stream().filter(each -> each.contains(part)).findFirst());
+          range.flatMap(
+              part -> blocks.stream().filter(subnet -> subnet.contains(part)).findFirst());
       if (block.isEmpty()) {
         return "no matching subnet for range " + text;
       }
-      if (having.contains(block.get())) {
-        return "subnet " + block.get() + " has two ranges";
+      if (seen.contains(block.get())) {
+        return "subnet " + block.get() + " has more than one IP range";
       }
-      having.add(block.get());
+      seen.add(block.get());
     }
     return null;
   }
 
-  /** The blocks of other networks, those of this request included, and the one that is kept. */
-  private static Stream<Block> others(ClusterState state, TransactionBuilder tx, String network) {
-    Stream<Block> kept =
-        state.named(Kind.NETWORK, Network.INGRESS).isPresent()
+  /**
+   * Returns the subnets of all other networks, including those created by this request and the
+   * subnet reserved for the ingress network.
+   */
+  private static Stream<AddressBlock> otherSubnets(
+      ClusterState state, TransactionBuilder tx, String network) {
+    Stream<AddressBlock> reserved =
+        state.idByName(Kind.NETWORK, Network.INGRESS).isPresent()
             ? Stream.of()
-            : Stream.of(new Block(state.settings().meshBlock(), Network.INGRESS));
-    Stream<Block> written =
+            : Stream.of(new AddressBlock(state.settings().ingressSubnet(), Network.INGRESS));
+    Stream<AddressBlock> written =
         tx.written()
             .filter(Network.class::isInstance)
             .map(Network.class::cast)
             .flatMap(other ->
-                other.blocks().stream().map(block -> new Block(block, other.meta().name())));
-    return Stream.of(state.blocks(), written, kept)
+                other.cidrs().stream().map(block -> new AddressBlock(block, other.meta().name())));
+    return Stream.of(state.addressBlocks(), written, reserved)
         .flatMap(blocks -> blocks)
         .filter(block -> !block.network().equals(network));
   }

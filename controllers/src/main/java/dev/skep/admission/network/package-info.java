@@ -1,4 +1,7 @@
-/** Networks: their settings and subnets, and whether their addresses suffice for what is wanted. */
+/**
+ * Admission rules for networks: their settings, their subnets, and whether they have enough IP
+ * addresses for the desired services.
+ */
 @NullMarked
 package dev.skep.admission.network;
 

@@ -5,14 +5,15 @@ import dev.skep.api.model.Node;
 import java.util.Optional;
 
 /**
- * A host that becomes a member.
+ * A host that is joining the cluster.
  *
- * @param id the one in its certificate
- * @param role what it shall be
- * @param availability whether it takes tasks from the start
- * @param description what it told when it asked; its host name becomes the node's name
- * @param manager how it is reached as a manager, or would be if it were promoted; empty when that
- *     is not known
+ * @param id the node ID from its certificate
+ * @param role the requested role
+ * @param availability the initial availability
+ * @param description the description sent with the join request; its hostname becomes the node's
+ *     name
+ * @param manager the addresses that the node uses as a manager, or would use after a promotion;
+ *     empty if unknown
  */
 public record NewNode(
     Id id,

@@ -6,30 +6,30 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A change of a node's spec.
+ * A change to a node's spec.
  *
- * @param role empty leaves it
- * @param availability empty leaves it
- * @param labelsAdd labels to set
- * @param labelsRemove keys of labels to take away; a key that is not there is no error
+ * @param role the new role, or empty to keep the current one
+ * @param availability the new availability, or empty to keep the current one
+ * @param labelsToAdd the labels to add or overwrite
+ * @param labelsToRemove the keys of the labels to remove; unknown keys are ignored
  */
 public record NodeUpdate(
     Optional<Node.Role> role,
     Optional<Node.Availability> availability,
-    Map<String, String> labelsAdd,
-    List<String> labelsRemove) {
+    Map<String, String> labelsToAdd,
+    List<String> labelsToRemove) {
   public NodeUpdate {
-    labelsAdd = Map.copyOf(labelsAdd);
-    labelsRemove = List.copyOf(labelsRemove);
+    labelsToAdd = Map.copyOf(labelsToAdd);
+    labelsToRemove = List.copyOf(labelsToRemove);
   }
 
-  /** Only the availability. */
-  public static NodeUpdate availability(Node.Availability wanted) {
-    return new NodeUpdate(Optional.empty(), Optional.of(wanted), Map.of(), List.of());
+  /** Returns an update that changes only the availability. */
+  public static NodeUpdate availability(Node.Availability desired) {
+    return new NodeUpdate(Optional.empty(), Optional.of(desired), Map.of(), List.of());
   }
 
-  /** Only the role. */
-  public static NodeUpdate role(Node.Role wanted) {
-    return new NodeUpdate(Optional.of(wanted), Optional.empty(), Map.of(), List.of());
+  /** Returns an update that changes only the role. */
+  public static NodeUpdate role(Node.Role desired) {
+    return new NodeUpdate(Optional.of(desired), Optional.empty(), Map.of(), List.of());
   }
 }

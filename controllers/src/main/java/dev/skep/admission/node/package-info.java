@@ -1,4 +1,7 @@
-/** Nodes: who may join, be a manager, leave. Swarm's rules and words. */
+/**
+ * Admission rules for nodes: joining, promotion, demotion and removal. The rules and messages
+ * follow Docker Swarm.
+ */
 @NullMarked
 package dev.skep.admission.node;
 

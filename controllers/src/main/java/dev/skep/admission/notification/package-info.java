@@ -1,4 +1,7 @@
-/** What the leader writes of notifications: how far they are, and what keeps them from arriving. */
+/**
+ * Admission rules for notification delivery status. The leader records each notification's progress
+ * and any delivery error.
+ */
 @NullMarked
 package dev.skep.admission.notification;
 

@@ -5,13 +5,13 @@ import dev.skep.api.value.PayloadVersion;
 import java.util.Map;
 
 /**
- * A secret or config that a user wants by itself.
+ * A request to create a standalone secret or config.
  *
  * @param kind {@link Kind#SECRET} or {@link Kind#CONFIG}
- * @param name of the object
- * @param labels of the object
- * @param templateDriver {@code golang} for a content with placeholders; empty for none
- * @param version its staged content
+ * @param name the object's name
+ * @param labels the object's labels
+ * @param templateDriver {@code golang} if the content is a template, otherwise empty
+ * @param version the staged content
  */
 public record NewPayload(
     Kind kind,

@@ -4,12 +4,12 @@ import dev.skep.api.value.PayloadVersion;
 import java.util.Map;
 
 /**
- * The contents of a stack's secrets and configs, sealed and staged before the transaction that
- * refers to them. A content whose digest a secret or config holds already need not be staged again:
- * its known version will do.
+ * The content of a stack's secrets and configs, encrypted and staged before the transaction that
+ * refers to it. If a secret or config already has a version with the same digest, that version is
+ * reused and the content does not need to be staged again.
  *
- * @param secrets by final name
- * @param configs by final name
+ * @param secrets the secret versions, by resolved name
+ * @param configs the config versions, by resolved name
  */
 public record StagedPayloads(
     Map<String, PayloadVersion> secrets, Map<String, PayloadVersion> configs) {
@@ -18,7 +18,7 @@ public record StagedPayloads(
     configs = Map.copyOf(configs);
   }
 
-  /** For a stack without payloads of its own. */
+  /** Returns an empty instance, for a stack that defines no secrets or configs. */
   public static StagedPayloads none() {
     return new StagedPayloads(Map.of(), Map.of());
   }

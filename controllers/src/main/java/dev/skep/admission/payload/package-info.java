@@ -1,4 +1,7 @@
-/** Secrets and configs. They differ in nothing here but their names and limits. */
+/**
+ * Admission rules for secrets and configs. Both are handled identically, except for their names and
+ * size limits.
+ */
 @NullMarked
 package dev.skep.admission.payload;
 

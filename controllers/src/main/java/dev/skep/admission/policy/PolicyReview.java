@@ -1,11 +1,11 @@
 package dev.skep.admission.policy;
 
-import dev.skep.admission.decision.Admitted;
+import dev.skep.admission.decision.AdmissionResult;
+import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.PolicyViolation;
-import dev.skep.admission.decision.Refusal;
-import dev.skep.admission.decision.Verdict;
-import dev.skep.admission.policy.Subject.Finding;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.policy.PolicySubject.Finding;
 import dev.skep.api.Id;
 import dev.skep.api.model.Policy;
 import dev.skep.api.model.Policy.Enforcement;
@@ -26,27 +26,28 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What policies say to a request that admission itself has nothing against. */
+/** Evaluates the cluster's policies for a request that has passed all other admission rules. */
 public final class PolicyReview {
   private final ClusterState state;
-  private final Admitted admitted;
-  private final SchemaCheck schemas;
+  private final AdmittedRequest admitted;
+  private final SchemaValidator validator;
 
-  /** As they will be, by name. */
+  /** The policies in effect after the request, keyed by name. */
   private final Map<String, Policy> policies = new TreeMap<>();
 
-  /** The specs that the request gives to services, by name. */
+  /** The service specs that the request writes, by service name. */
   private final Map<String, ServiceSpec> specs = new HashMap<>();
 
-  private PolicyReview(ClusterState state, Admitted admitted, SchemaCheck schemas) {
+  private PolicyReview(ClusterState state, AdmittedRequest admitted, SchemaValidator validator) {
     this.state = state;
     this.admitted = admitted;
-    this.schemas = schemas;
+    this.validator = validator;
     policies(state).forEach(policy -> policies.put(policy.meta().name(), policy));
     for (Mutation mutation : admitted.transaction().mutations()) {
       switch (mutation) {
         case Mutation.Put(Policy policy) -> policies.put(policy.meta().name(), policy);
-        case Mutation.Put(ServiceRevision made) -> specs.put(made.spec().name(), made.spec());
+        case Mutation.Put(ServiceRevision revision) ->
+            specs.put(revision.spec().name(), revision.spec());
         case Mutation.Delete(Kind kind, Id id) when kind == Kind.POLICY ->
             policies.values().removeIf(policy -> policy.id().equals(id));
         default -> {}
@@ -55,22 +56,25 @@ public final class PolicyReview {
   }
 
   /**
-   * The verdict with the policies taken into account, new ones already and removed ones no more. A
-   * service is refused for what of it breaks a policy and did not before. What stays as it was, and
-   * other services that break a new policy, are told.
+   * Applies the policies to an admission result. Policies that the request adds are enforced, and
+   * policies that it removes are not. The request is rejected only for violations that it
+   * introduces. Existing violations, and violations of a new policy by other services, are reported
+   * as warnings.
    */
-  public static Verdict of(ClusterState state, Verdict verdict, SchemaCheck schemas) {
-    return verdict instanceof Admitted admitted
-        ? new PolicyReview(state, admitted, schemas).verdict()
-        : verdict;
+  public static AdmissionResult of(
+      ClusterState state, AdmissionResult result, SchemaValidator validator) {
+    return result instanceof AdmittedRequest admitted
+        ? new PolicyReview(state, admitted, validator).result()
+        : result;
   }
 
-  /** What of all services breaks a policy now, by the services' names. */
-  public static List<PolicyViolation> of(ClusterState state, Policy policy, SchemaCheck schemas) {
+  /** Returns all current violations of a policy, sorted by service name. */
+  public static List<PolicyViolation> of(
+      ClusterState state, Policy policy, SchemaValidator validator) {
     return state
-        .livingSpecs()
+        .activeSpecs()
         .sorted(Comparator.comparing(ServiceSpec::name))
-        .flatMap(spec -> Subject.of(spec).findings(policy, schemas).stream())
+        .flatMap(spec -> PolicySubject.of(spec).findings(policy, validator).stream())
         .map(finding -> finding.violation(false))
         .toList();
   }
@@ -79,32 +83,35 @@ public final class PolicyReview {
     return state.resources(Kind.POLICY).map(Policy.class::cast);
   }
 
-  private Verdict verdict() {
+  private AdmissionResult result() {
     if (policies.isEmpty()) {
       return admitted;
     }
     Set<String> removed = services(true);
-    Set<String> spokenOf = services(false);
+    Set<String> requested = services(false);
     List<PolicyViolation> violations = new ArrayList<>();
-    spokenOf.forEach(service -> violations.addAll(ofService(service)));
+    requested.forEach(service -> violations.addAll(violationsOf(service)));
     Set<Policy> known = policies(state).collect(Collectors.toSet());
     List<Policy> written =
         policies.values().stream().filter(policy -> !known.contains(policy)).toList();
     if (!written.isEmpty()) {
       state
-          .livingSpecs()
-          .filter(spec -> !removed.contains(spec.name()) && !spokenOf.contains(spec.name()))
-          .map(Subject::of)
-          .flatMap(
-              other -> written.stream().flatMap(policy -> other.findings(policy, schemas).stream()))
+          .activeSpecs()
+          .filter(spec -> !removed.contains(spec.name()) && !requested.contains(spec.name()))
+          .map(PolicySubject::of)
+          .flatMap(other ->
+              written.stream().flatMap(policy -> other.findings(policy, validator).stream()))
           .forEach(finding -> violations.add(finding.violation(false)));
     }
-    return violations.stream().anyMatch(PolicyViolation::refused)
-        ? new Refusal.Forbidden(violations)
+    return violations.stream().anyMatch(PolicyViolation::rejected)
+        ? new Rejection.Forbidden(violations)
         : admitted.withViolations(violations);
   }
 
-  /** The services that the request speaks of. */
+  /**
+   * Returns the names of the services that the request removes if {@code removed} is true, or of
+   * its other services otherwise.
+   */
   private Set<String> services(boolean removed) {
     return admitted.changes().stream()
         .filter(change -> change.kind() == Kind.SERVICE)
@@ -113,33 +120,37 @@ public final class PolicyReview {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  private List<PolicyViolation> ofService(String name) {
-    Optional<ServiceSpec> before = state.named(Kind.SERVICE, name).flatMap(state::spec);
+  private List<PolicyViolation> violationsOf(String name) {
+    Optional<ServiceSpec> before = state.idByName(Kind.SERVICE, name).flatMap(state::spec);
     Optional<ServiceSpec> after = Optional.ofNullable(specs.get(name)).or(() -> before);
     List<PolicyViolation> violations = new ArrayList<>();
     after
-        .map(Subject::of)
+        .map(PolicySubject::of)
         .ifPresent(service -> {
           for (Policy policy : policies.values()) {
-            List<Finding> findings = service.findings(policy, schemas);
+            List<Finding> findings = service.findings(policy, validator);
             List<Finding> known =
                 findings.isEmpty() || before.isEmpty()
                     ? new ArrayList<>()
-                    : new ArrayList<>(Subject.of(before.get()).findings(policy, schemas));
-            boolean refuses = policy.enforce() == Enforcement.REFUSE && !admitted.restores();
+                    : new ArrayList<>(PolicySubject.of(before.get()).findings(policy, validator));
+            boolean rejects =
+                policy.enforce() == Enforcement.REFUSE && !admitted.restoresPriorState();
             for (Finding finding : findings) {
-              boolean isNew = !excused(finding, known);
-              violations.add(finding.violation(refuses && isNew));
+              boolean isNew = !consumeExisting(finding, known);
+              violations.add(finding.violation(rejects && isNew));
             }
           }
         });
     return violations;
   }
 
-  /** Each mistake that was there excuses one that is. */
-  private static boolean excused(Finding finding, List<Finding> known) {
-    Optional<Finding> like = known.stream().filter(finding::isLike).findFirst();
-    like.ifPresent(known::remove);
-    return like.isPresent();
+  /**
+   * Returns whether a violation existed before the request. Each existing violation matches at most
+   * one finding and is then removed from {@code known}.
+   */
+  private static boolean consumeExisting(Finding finding, List<Finding> known) {
+    Optional<Finding> match = known.stream().filter(finding::isSameViolation).findFirst();
+    match.ifPresent(known::remove);
+    return match.isPresent();
   }
 }

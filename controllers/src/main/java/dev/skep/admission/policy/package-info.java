@@ -1,9 +1,15 @@
 /**
- * Holds what is admitted to the cluster's policies.
+ * Checks admitted requests against the cluster's policies.
  *
- * <p>What always holds: a policy speaks of services as a Compose file describes them, whatever way
- * they came. It refuses what a request makes worse, never what was there before, and nothing that
- * leads back or takes away. Controllers do not ask it.
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>Policies evaluate services in their Compose representation, regardless of the API that
+ *       created them.
+ *   <li>A policy rejects only new violations. It never rejects existing violations, rollbacks or
+ *       removals.
+ *   <li>Controllers do not evaluate policies.
+ * </ul>
  */
 @NullMarked
 package dev.skep.admission.policy;

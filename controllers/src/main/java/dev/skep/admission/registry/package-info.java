@@ -1,6 +1,7 @@
 /**
- * Logins at registries. A login comes with a service and belongs to it, or is given for all that a
- * registry has; {@link dev.skep.api.value.RegistryLogin#choose} says which one counts.
+ * Admission rules for registry credentials. Credentials either belong to the service they were
+ * submitted with or apply to a whole registry. {@link dev.skep.api.value.RegistryLogin#select}
+ * determines which credentials are used.
  */
 @NullMarked
 package dev.skep.admission.registry;

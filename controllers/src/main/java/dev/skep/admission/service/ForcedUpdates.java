@@ -1,7 +1,7 @@
 package dev.skep.admission.service;
 
 import dev.skep.admission.decision.TransactionBuilder;
-import dev.skep.admission.diff.Differences;
+import dev.skep.admission.diff.FieldDiff;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
@@ -14,29 +14,38 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The counters that roll tasks although nothing else of them changed. Files know nothing of them:
- * applying keeps each as it is. One is added where a service asks with {@code depends_on.*.restart}
- * for new tasks when a user replaces those of another service. Replacements that nobody asked for,
- * after a failure for example, restart nothing else: Compose's rule.
+ * Maintains the force-update counter of each service. Incrementing the counter replaces the
+ * service's tasks even if nothing else changed. Stack files do not contain the counter, so applying
+ * them preserves its current value.
+ *
+ * <p>The counter is incremented if a service sets {@code depends_on.*.restart} and a user replaces
+ * the tasks of that dependency. As in Compose, automatic replacements, for example after a failure,
+ * do not restart dependent services.
  */
 public final class ForcedUpdates {
   private ForcedUpdates() {}
 
-  /** The specs of an apply with the counters that they shall have. */
-  public static List<ServiceSpec> counted(ClusterState state, List<ServiceSpec> wanted) {
-    List<ServiceSpec> kept = wanted.stream().map(spec -> kept(state, spec)).toList();
+  /** Returns the desired service specs with their force-update counters set. */
+  public static List<ServiceSpec> withCounters(ClusterState state, List<ServiceSpec> desired) {
+    List<ServiceSpec> preserved =
+        desired.stream().map(spec -> withCurrentCounter(state, spec)).toList();
     Set<String> replaced =
-        kept.stream()
-            .filter(spec -> live(state, spec).filter(live -> !live.runsLike(spec)).isPresent())
+        preserved.stream()
+            .filter(
+                spec -> live(state, spec).filter(live -> !live.hasSameTaskConfig(spec)).isPresent())
             .map(ServiceSpec::name)
             .collect(Collectors.toSet());
-    return kept.stream()
-        .map(spec -> isRestarted(spec, replaced) && isThere(state, spec) ? plus(spec, 1) : spec)
+    return preserved.stream()
+        .map(spec ->
+            needsRestart(spec, replaced) && exists(state, spec) ? incrementCounter(spec, 1) : spec)
         .toList();
   }
 
-  /** Adds what other services ask for when the tasks of one are replaced. */
-  static void follow(ClusterState state, TransactionBuilder tx, Service replaced) {
+  /**
+   * Restarts the dependents of a service whose tasks are being replaced, if they set {@code
+   * depends_on.*.restart}.
+   */
+  static void restartDependents(ClusterState state, TransactionBuilder tx, Service replaced) {
     String name = replaced.meta().name();
     state
         .dependents(name)
@@ -44,38 +53,46 @@ public final class ForcedUpdates {
         .sorted(Comparator.comparing(Service::id))
         .forEach(service -> {
           ServiceSpec spec = state.spec(service.id()).orElseThrow();
-          if (isRestarted(spec, Set.of(name))) {
-            ServiceSpec next = plus(spec, 1);
+          if (needsRestart(spec, Set.of(name))) {
+            ServiceSpec next = incrementCounter(spec, 1);
             ServiceWriter.revise(
-                state, tx, service, next, Differences.changed(state, service, next, null));
-            tx.event(service, "ServiceRestarted", "depends on " + name + ", which is replaced");
+                state, tx, service, next, FieldDiff.changed(state, service, next, null));
+            tx.event(
+                service,
+                "ServiceRestarted",
+                "restarting because its dependency " + name + " was updated");
           }
         });
   }
 
-  private static ServiceSpec kept(ClusterState state, ServiceSpec spec) {
-    long counted = live(state, spec).map(live -> live.task().forceUpdate()).orElse(0L);
-    return plus(spec, Math.max(0, counted - spec.task().forceUpdate()));
+  private static ServiceSpec withCurrentCounter(ClusterState state, ServiceSpec spec) {
+    long liveCounter = live(state, spec).map(live -> live.task().forceUpdate()).orElse(0L);
+    return incrementCounter(spec, Math.max(0, liveCounter - spec.task().forceUpdate()));
   }
 
-  /** One whose tasks are replaced anyway needs no other reason. */
-  private static boolean isRestarted(ServiceSpec spec, Set<String> replaced) {
+  /**
+   * Returns whether a service must be restarted because of a dependency. A service whose tasks are
+   * already being replaced is not restarted again.
+   */
+  private static boolean needsRestart(ServiceSpec spec, Set<String> replaced) {
     return !replaced.contains(spec.name())
         && spec.dependencies().stream()
             .filter(Dependency::restart)
             .anyMatch(dependency -> replaced.contains(dependency.service()));
   }
 
-  private static boolean isThere(ClusterState state, ServiceSpec spec) {
+  private static boolean exists(ClusterState state, ServiceSpec spec) {
     return live(state, spec).isPresent();
   }
 
   private static Optional<ServiceSpec> live(ClusterState state, ServiceSpec spec) {
-    return state.serviceNamed(spec.name()).flatMap(service -> state.spec(service.id()));
+    return state.serviceByName(spec.name()).flatMap(service -> state.spec(service.id()));
   }
 
-  private static ServiceSpec plus(ServiceSpec spec, long more) {
+  private static ServiceSpec incrementCounter(ServiceSpec spec, long increment) {
     TaskSpec task = spec.task();
-    return more == 0 ? spec : spec.withTask(task.withForceUpdate(task.forceUpdate() + more));
+    return increment == 0
+        ? spec
+        : spec.withTask(task.withForceUpdate(task.forceUpdate() + increment));
   }
 }

@@ -1,6 +1,6 @@
 package dev.skep.admission.service;
 
-import dev.skep.admission.decision.Refusal;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.api.Id;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
@@ -8,27 +8,30 @@ import dev.skep.api.rules.PortClaims;
 import java.util.Comparator;
 import java.util.SortedMap;
 
-/** Holds the services of the cluster to their ports, in swarm's words. */
+/** Detects published port conflicts between services. The messages follow Docker Swarm. */
 final class PortRules {
   private final PortClaims<Id> claims = new PortClaims<>();
 
   /**
-   * Rules among services.
+   * Creates a checker for a set of services.
    *
-   * @param services the specs of all services as they shall be
+   * @param services the desired specs of all services, by service ID
    */
   PortRules(SortedMap<Id, ServiceSpec> services) {
     services.forEach(claims::add);
   }
 
-  /** Refuses what a service publishes if another one has it; names the first of these. */
+  /**
+   * Rejects a service that publishes a port that another service uses. The message names the first
+   * conflicting service.
+   */
   void check(Id service) {
     claims
-        .clashes(service)
-        .map(PortClaims.Clash::other)
+        .findConflicts(service)
+        .map(PortClaims.Conflict::other)
         .min(Comparator.comparing(PortClaims.Claim::service))
         .ifPresent(holder -> {
-          throw Refusal.invalid(
+          throw Rejection.invalid(
               "port '%s' is already in use by service '%s' (%s) %s"
                   .formatted(
                       holder.port().published(),

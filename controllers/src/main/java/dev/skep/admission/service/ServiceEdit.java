@@ -3,16 +3,18 @@ package dev.skep.admission.service;
 import dev.skep.api.model.ServiceSpec;
 
 /**
- * A change of a service, waiting for the service as it is. It is asked again, with a newer spec,
- * when another write came between; so it must be pure, and change only what the user spoke of.
+ * A function that computes the new spec of a service from its current spec. It is called again with
+ * the newer spec after a write conflict, so it must be pure and must change only the fields that
+ * the user specified.
  */
 @FunctionalInterface
 public interface ServiceEdit {
   /**
-   * What the service becomes. References to secrets and configs without an object mean the present
-   * content of that name.
+   * Returns the new spec. A secret or config reference without an object ID resolves to the current
+   * version of that name.
    *
-   * @throws RefusedException if the change does not fit the service
+   * @throws dev.skep.admission.decision.RejectedException if the change cannot be applied to the
+   *     service
    */
-  ServiceSpec on(ServiceSpec present);
+  ServiceSpec applyTo(ServiceSpec current);
 }

@@ -3,7 +3,7 @@ package dev.skep.admission.service;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.api.Id;
-import dev.skep.api.model.Meta;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -15,14 +15,14 @@ import dev.skep.controllers.slots.ServiceSlots;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Writes services with their revisions, and decides what a change means for a rollout. */
+/** Writes services and their revisions, and determines whether a change starts a rollout. */
 public final class ServiceWriter {
   private ServiceWriter() {}
 
   /**
-   * Makes a service with its first revision.
+   * Creates a service and its first revision.
    *
-   * @param fields what to tell of it
+   * @param fields the fields to report to the user
    */
   public static ServiceRevision create(
       TransactionBuilder tx, ServiceSpec spec, List<FieldChange> fields) {
@@ -31,14 +31,14 @@ public final class ServiceWriter {
         ServiceRevision.of(tx.newId(Kind.SERVICE_REVISION, spec.name()), id, 1, spec)
             .withCause(tx.cause());
     tx.mutate(new Mutation.Put(first));
-    tx.create(Service.created(Meta.of(id, spec.name(), spec.labels()), first.id()), fields);
+    tx.create(Service.create(Metadata.of(id, spec.name(), spec.labels()), first.id()), fields);
     return first;
   }
 
   /**
-   * Gives a service another spec: a new revision, and the service as it is with that.
+   * Creates a new revision with the given spec and updates the service to use it.
    *
-   * @param fields what differs
+   * @param fields the changed fields
    */
   public static ServiceRevision revise(
       ClusterState state,
@@ -46,47 +46,49 @@ public final class ServiceWriter {
       Service service,
       ServiceSpec spec,
       List<FieldChange> fields) {
-    ServiceSpec present = state.spec(service.id()).orElseThrow();
-    boolean rolls = !spec.runsLike(present);
-    ServiceRevision next = tx.revision(service, spec);
+    ServiceSpec current = state.spec(service.id()).orElseThrow();
+    boolean replacesTasks = !spec.hasSameTaskConfig(current);
+    ServiceRevision next = tx.createRevision(service, spec);
     Service revised =
-        rolls || triesAgain(service, present, spec)
-            ? service.revised(next)
-            : service.adjusted(next);
+        replacesTasks || resumesRollout(service, current, spec)
+            ? service.startRollout(next)
+            : service.updateInPlace(next);
     tx.update(
         service,
-        keepsWayBack(state, service, present, spec)
+        keepsRollbackTarget(state, service, current, spec)
             ? revised.withPreviousRevision(service.previousRevision())
             : revised,
-        rolls,
+        replacesTasks,
         fields);
     return next;
   }
 
   /**
-   * Who changes how a rollout that paused is done wants it to go on. Who only wants more or fewer
-   * tasks does not, unlike in swarm: it would take down one more task that is well.
+   * Returns whether the change resumes a paused rollout. Changing the update or rollback policy
+   * resumes it. Unlike in Swarm, scaling does not, because resuming would stop another healthy
+   * task.
    */
-  private static boolean triesAgain(Service service, ServiceSpec present, ServiceSpec spec) {
+  private static boolean resumesRollout(Service service, ServiceSpec current, ServiceSpec spec) {
     @Nullable UpdateStatus update = service.update();
     return update != null
         && update.isPaused()
-        && !(spec.update().equals(present.update()) && spec.rollback().equals(present.rollback()));
+        && !(spec.update().equals(current.update()) && spec.rollback().equals(current.rollback()));
   }
 
   /**
-   * Whether a rollback leads to what it led to before this change. It does if the change only
-   * replaces tasks by their like, and if it asks for nothing else to run while a rollout is not
-   * over: going back must not lead to the spec that is perhaps why it does not end.
+   * Returns whether the rollback target stays the same after this change. This is the case if the
+   * change only forces an update, or if it leaves the task template unchanged while a rollout is
+   * incomplete. Otherwise a rollback could return to the spec that caused the rollout to stall.
    */
-  private static boolean keepsWayBack(
-      ClusterState state, Service service, ServiceSpec present, ServiceSpec spec) {
-    ServiceSpec unforced = spec.withTask(spec.task().withForceUpdate(present.task().forceUpdate()));
-    return unforced.equals(present) || (unforced.runsLike(present) && isHalfway(state, service));
+  private static boolean keepsRollbackTarget(
+      ClusterState state, Service service, ServiceSpec current, ServiceSpec spec) {
+    ServiceSpec unforced = spec.withTask(spec.task().withForceUpdate(current.task().forceUpdate()));
+    return unforced.equals(current)
+        || (unforced.hasSameTaskConfig(current) && isRolloutIncomplete(state, service));
   }
 
-  /** Whether a rollout of the present spec is under way, paused, or has yet to begin. */
-  private static boolean isHalfway(ClusterState state, Service service) {
+  /** Returns whether a rollout of the current spec is in progress, paused or about to start. */
+  private static boolean isRolloutIncomplete(ClusterState state, Service service) {
     @Nullable UpdateStatus update = service.update();
     if (update != null) {
       return !update.isCompleted();

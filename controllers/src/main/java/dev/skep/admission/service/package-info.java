@@ -1,4 +1,7 @@
-/** Services: their specs, the references in them, and the ports of all services together. */
+/**
+ * Admission rules for services: spec validation, reference resolution, and port conflicts between
+ * services.
+ */
 @NullMarked
 package dev.skep.admission.service;
 

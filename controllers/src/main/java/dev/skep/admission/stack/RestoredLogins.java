@@ -1,6 +1,6 @@
 package dev.skep.admission.stack;
 
-import dev.skep.admission.decision.Admitted;
+import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.api.Id;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -16,23 +16,24 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Logins for services that a rollback makes anew: their own went with them. Each gets the newest
- * one that another service of its stack has for the same registry.
+ * Provides registry credentials for services that are recreated by a stack rollback, since their
+ * original credentials were deleted along with them. Each service receives the newest credentials
+ * that another service in the stack has for the same registry.
  *
- * @param present those of the stack, the newest last
+ * @param logins the credentials of the stack's services, oldest first
  */
-record RestoredLogins(List<RegistryLogin> present) {
+record RestoredLogins(List<RegistryLogin> logins) {
   static RestoredLogins of(ClusterState state, String stack) {
     return new RestoredLogins(
         StackServices.of(state, stack).stream()
             .flatMap(service -> service.logins().stream())
-            .sorted(Comparator.comparing(RegistryLogin::givenAt))
+            .sorted(Comparator.comparing(RegistryLogin::storedAt))
             .toList());
   }
 
-  /** The rollback with them. */
-  Admitted in(ClusterState state, Admitted rollback) {
-    if (present.isEmpty()) {
+  /** Returns the rollback with credentials added to the recreated services. */
+  AdmittedRequest applyTo(ClusterState state, AdmittedRequest rollback) {
+    if (logins.isEmpty()) {
       return rollback;
     }
     Map<Id, String> images = new HashMap<>();
@@ -47,26 +48,27 @@ record RestoredLogins(List<RegistryLogin> present) {
                 mutation instanceof Mutation.Put(Service service)
                         && state.service(service.id()).isEmpty()
                         && images.containsKey(service.revision())
-                    ? new Mutation.Put(restored(service, images.get(service.revision())))
+                    ? new Mutation.Put(withRestoredLogin(service, images.get(service.revision())))
                     : mutation)
             .toList();
-    return new Admitted(
+    return new AdmittedRequest(
         rollback.transaction().withMutations(mutations),
         rollback.changes(),
-        rollback.restores(),
+        rollback.restoresPriorState(),
         rollback.violations());
   }
 
-  private Service restored(Service service, String image) {
+  private Service withRestoredLogin(Service service, String image) {
     ImageName name = ImageName.of(image);
     Optional<RegistryLogin> newest =
-        present.stream()
+        logins.stream()
             .filter(login -> login.registry().equals(RegistryName.of(name)))
             .reduce((older, newer) -> newer);
-    // It stays as old as it is: one that was given for the whole registry since counts.
+    // Keep the original timestamp, so that newer cluster-wide credentials for the registry take
+    // precedence.
     return newest
         .map(login ->
-            new RegistryLogin(RegistryLogin.place(name), login.credentials(), login.givenAt()))
+            new RegistryLogin(RegistryLogin.scope(name), login.credentials(), login.storedAt()))
         .map(login -> service.withLogins(List.of(login)))
         .orElse(service);
   }

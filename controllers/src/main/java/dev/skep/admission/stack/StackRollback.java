@@ -1,9 +1,9 @@
 package dev.skep.admission.stack;
 
-import dev.skep.admission.decision.Refusal;
-import dev.skep.admission.decision.RefusedException;
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
-import dev.skep.admission.payload.Payloads;
+import dev.skep.admission.payload.StackPayloads;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredNetwork;
@@ -21,13 +21,17 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * A stack on its way back to an earlier revision: that revision, wanted again. Its services refer
- * to their secrets and configs by version already, so they get the contents that they had.
+ * Rolls a stack back by applying an earlier revision as the desired state. The services of that
+ * revision reference secrets and configs by version, so they get their original content.
  */
 record StackRollback(
     ClusterState state, TransactionBuilder tx, Stack stack, Stack.Revision target) {
-  /** Puts all that differs into the transaction; refused if something of the revision is gone. */
-  static void to(ClusterState state, TransactionBuilder tx, Stack stack, Stack.Revision target) {
+  /**
+   * Adds the changes of the rollback to the transaction. The request is rejected if part of the
+   * revision no longer exists.
+   */
+  static void rollBack(
+      ClusterState state, TransactionBuilder tx, Stack stack, Stack.Revision target) {
     new StackRollback(state, tx, stack, target).apply();
   }
 
@@ -40,11 +44,11 @@ record StackRollback(
                 state
                     .serviceRevision(revision)
                     .map(ServiceRevision::spec)
-                    .orElseThrow(() -> gone("service " + name))));
+                    .orElseThrow(() -> missingPart("service " + name))));
     StagedPayloads contents =
         new StagedPayloads(
             versions(Kind.SECRET, target.secrets()), versions(Kind.CONFIG, target.configs()));
-    DesiredStack wanted =
+    DesiredStack desired =
         new DesiredStack(
             stack.meta().name(),
             stack.manifestOf(target),
@@ -54,31 +58,31 @@ record StackRollback(
                 .toList(),
             payloads(target.secrets()),
             payloads(target.configs()));
-    new StackTransition(state, tx, wanted, true, target.files()).backTo(target, contents);
+    new StackTransition(state, tx, desired, true, target.files()).rollBackTo(target, contents);
   }
 
-  private Map<String, PayloadVersion> versions(Kind kind, List<Stack.PayloadPart> parts) {
-    Payloads payloads = new Payloads(state, kind, tx);
+  private Map<String, PayloadVersion> versions(Kind kind, List<Stack.PayloadEntry> parts) {
+    StackPayloads payloads = new StackPayloads(state, kind, tx);
     return parts.stream()
         .collect(
             Collectors.toMap(
-                Stack.PayloadPart::name,
+                Stack.PayloadEntry::name,
                 part ->
                     payloads
                         .versionOf(part)
-                        .orElseThrow(() -> gone(kind.word() + " " + part.name()))));
+                        .orElseThrow(() -> missingPart(kind.displayName() + " " + part.name()))));
   }
 
-  private static List<DesiredPayload> payloads(List<Stack.PayloadPart> parts) {
+  private static List<DesiredPayload> payloads(List<Stack.PayloadEntry> parts) {
     return parts.stream()
         .map(part -> new DesiredPayload(part.name(), part.labels(), false, Bytes.EMPTY))
         .toList();
   }
 
-  private RefusedException gone(String what) {
-    return Refusal.failedPrecondition(
-        ("stack %s cannot be rolled back to revision %s: %s as it was then is gone; apply the "
-                + "files instead")
-            .formatted(stack.meta().name(), target.number(), what));
+  private RejectedException missingPart(String part) {
+    return Rejection.failedPrecondition(
+        ("stack %s cannot be rolled back to revision %s: the required version of %s no longer"
+                + " exists; apply the files instead")
+            .formatted(stack.meta().name(), target.number(), part));
   }
 }

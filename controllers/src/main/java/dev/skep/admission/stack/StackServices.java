@@ -2,10 +2,10 @@ package dev.skep.admission.stack;
 
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.TransactionBuilder;
-import dev.skep.admission.diff.Differences;
 import dev.skep.admission.diff.FieldChange;
+import dev.skep.admission.diff.FieldDiff;
 import dev.skep.admission.service.ForcedUpdates;
-import dev.skep.admission.service.ServiceVerbs;
+import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.admission.service.ServiceWriter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Service;
@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** The services of a stack, brought from what they are to what they shall be. */
+/** Creates, updates and removes the services of a stack to match the desired specs. */
 final class StackServices {
   private final ClusterState state;
   private final TransactionBuilder tx;
@@ -30,10 +30,10 @@ final class StackServices {
   private final Map<String, Id> revisions = new LinkedHashMap<>();
 
   /**
-   * The services of a stack.
+   * Creates an instance for one stack.
    *
-   * @param applied the revisions of the last apply, by the services' names
-   * @param prune whether services that are not wanted go
+   * @param applied the revision IDs of the last apply, by service name
+   * @param prune whether to remove services that are no longer in the files
    */
   StackServices(
       ClusterState state,
@@ -48,62 +48,61 @@ final class StackServices {
     this.prune = prune;
   }
 
-  /** The revision of each service after this. */
+  /** Returns the resulting revision ID of each service, by service name. */
   Map<String, Id> revisions() {
     return revisions;
   }
 
-  /** The living services that carry the stack's label. */
+  /** Returns the services that have the stack's label and are not being removed. */
   static List<Service> of(ClusterState state, String stack) {
     return state
-        .livingServices()
+        .activeServices()
         .filter(service -> stack.equals(service.meta().labels().get(Stack.NAMESPACE_LABEL)))
         .sorted(Comparator.comparing(service -> service.meta().name()))
         .toList();
   }
 
-  /** Creates, updates and removes. */
-  void bring(List<ServiceSpec> specs) {
-    List<ServiceSpec> wanted = ForcedUpdates.counted(state, specs);
-    Set<String> names = wanted.stream().map(ServiceSpec::name).collect(Collectors.toSet());
-    List<Service> unwanted =
+  /** Creates, updates and removes services to match the given specs. */
+  void apply(List<ServiceSpec> specs) {
+    List<ServiceSpec> desired = ForcedUpdates.withCounters(state, specs);
+    Set<String> names = desired.stream().map(ServiceSpec::name).collect(Collectors.toSet());
+    List<Service> obsolete =
         of(state, stack).stream()
             .filter(service -> !names.contains(service.meta().name()))
             .toList();
-    wanted.forEach(this::check);
-    unwanted.forEach(prune ? service -> tx.remove(service, service.asRemoving()) : this::keep);
-    wanted.forEach(this::bring);
+    desired.forEach(this::check);
+    obsolete.forEach(prune ? service -> tx.remove(service, service.markRemoving()) : this::keep);
+    desired.forEach(this::apply);
   }
 
   private void keep(Service service) {
-    tx.changed(service, ObjectChange.Action.KEPT);
+    tx.reportChange(service, ObjectChange.Action.KEPT);
     revisions.put(service.meta().name(), service.revision());
   }
 
-  private void check(ServiceSpec wanted) {
-    Optional<Service> existing = state.serviceNamed(wanted.name());
+  private void check(ServiceSpec desired) {
+    Optional<Service> existing = state.serviceByName(desired.name());
     if (existing.isPresent()) {
       if (!stack.equals(existing.get().meta().labels().get(Stack.NAMESPACE_LABEL))) {
-        throw ServiceVerbs.alreadyExists(wanted.name());
+        throw ServiceAdmission.alreadyExists(desired.name());
       }
-      ServiceVerbs.checkMode(state.spec(existing.get().id()).orElseThrow(), wanted);
+      ServiceAdmission.checkMode(state.spec(existing.get().id()).orElseThrow(), desired);
     }
   }
 
-  private void bring(ServiceSpec spec) {
-    Optional<Service> existing = state.serviceNamed(spec.name());
+  private void apply(ServiceSpec spec) {
+    Optional<Service> existing = state.serviceByName(spec.name());
     if (existing.isEmpty()) {
-      revisions.put(spec.name(), ServiceWriter.create(tx, spec, Differences.created(spec)).id());
+      revisions.put(spec.name(), ServiceWriter.create(tx, spec, FieldDiff.created(spec)).id());
       return;
     }
     Service service = existing.get();
     ServiceSpec live = state.spec(service.id()).orElseThrow();
     if (live.equals(spec)) {
-      tx.stays(service);
+      tx.keepUnchanged(service);
       revisions.put(spec.name(), service.revision());
     } else {
-      List<FieldChange> fields =
-          Differences.changed(state, service, spec, applied.get(spec.name()));
+      List<FieldChange> fields = FieldDiff.changed(state, service, spec, applied.get(spec.name()));
       revisions.put(spec.name(), ServiceWriter.revise(state, tx, service, spec, fields).id());
     }
   }

@@ -1,11 +1,11 @@
 package dev.skep.admission.stack;
 
-import dev.skep.admission.decision.Refusal;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
-import dev.skep.admission.network.Networks;
-import dev.skep.admission.payload.Payloads;
+import dev.skep.admission.network.StackNetworks;
+import dev.skep.admission.payload.StackPayloads;
 import dev.skep.admission.payload.StagedPayloads;
-import dev.skep.admission.service.References;
+import dev.skep.admission.service.ServiceReferences;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.ServiceSpec;
@@ -21,77 +21,77 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * A stack on its way from what it is to what is wanted. Works on a transaction that others may work
- * on as well, so that several stacks and other objects can change at once; whoever began it settles
- * the ports and addresses of all.
+ * Computes the changes that take a stack from its current state to the desired state. The
+ * transaction can be shared, so that several stacks and other objects change atomically. The caller
+ * must check for port conflicts and IP address capacity afterward.
  */
 public final class StackTransition {
   private final ClusterState state;
-  private final DesiredStack wanted;
+  private final DesiredStack desired;
   private final boolean prune;
   private final List<String> files;
   private final TransactionBuilder tx;
-  private final Networks networks;
-  private final Payloads secrets;
-  private final Payloads configs;
-  private final StackRecord stack;
+  private final StackNetworks networks;
+  private final StackPayloads secrets;
+  private final StackPayloads configs;
+  private final StackWriter stack;
 
   /**
-   * To what is wanted.
+   * Creates a transition to the desired stack.
    *
-   * @param prune whether what the files no longer have goes; otherwise it stays, and stays the
-   *     stack's
-   * @param files the names of the files, for the stack's history
+   * @param prune whether to delete objects that are no longer in the files; otherwise they remain
+   *     part of the stack
+   * @param files the file names to record in the stack history
    */
   public StackTransition(
       ClusterState state,
       TransactionBuilder tx,
-      DesiredStack wanted,
+      DesiredStack desired,
       boolean prune,
       List<String> files) {
     this.state = state;
-    this.wanted = wanted;
+    this.desired = desired;
     this.prune = prune;
     this.files = files;
     this.tx = tx;
-    this.networks = new Networks(state, tx);
-    this.secrets = new Payloads(state, Kind.SECRET, tx);
-    this.configs = new Payloads(state, Kind.CONFIG, tx);
-    this.stack = new StackRecord(state, tx, wanted);
+    this.networks = new StackNetworks(state, tx);
+    this.secrets = new StackPayloads(state, Kind.SECRET, tx);
+    this.configs = new StackPayloads(state, Kind.CONFIG, tx);
+    this.stack = new StackWriter(state, tx, desired);
   }
 
-  /** Puts all that differs into the transaction. */
+  /** Adds all required changes to the transaction. */
   public void apply(StagedPayloads staged) {
-    bring(staged, StackRecord.Cause.APPLIED);
+    applyWithCause(staged, StackWriter.Cause.APPLIED);
   }
 
-  /** Puts all into the transaction that leads back to an earlier revision. */
-  void backTo(Stack.Revision earlier, StagedPayloads staged) {
-    bring(staged, StackRecord.Cause.rolledBackTo(earlier));
+  /** Adds the changes that restore an earlier revision to the transaction. */
+  void rollBackTo(Stack.Revision earlier, StagedPayloads staged) {
+    applyWithCause(staged, StackWriter.Cause.rolledBackTo(earlier));
   }
 
-  private void bring(StagedPayloads staged, StackRecord.Cause cause) {
-    Refusal.check(NameRules.problemOfObjectName(wanted.name()));
+  private void applyWithCause(StagedPayloads staged, StackWriter.Cause cause) {
+    Rejection.check(NameRules.validateObjectName(desired.name()));
     checkNames();
-    networks.bring(wanted.name(), wanted.networks());
-    secrets.bring(wanted.name(), wanted.secrets(), staged.secrets());
-    configs.bring(wanted.name(), wanted.configs(), staged.configs());
-    References references = new References(networks, secrets, configs);
-    List<ServiceSpec> specs = wanted.services().stream().map(references::settled).toList();
+    networks.apply(desired.name(), desired.networks());
+    secrets.apply(desired.name(), desired.secrets(), staged.secrets());
+    configs.apply(desired.name(), desired.configs(), staged.configs());
+    ServiceReferences references = new ServiceReferences(networks, secrets, configs);
+    List<ServiceSpec> specs = desired.services().stream().map(references::resolve).toList();
     Map<String, Id> applied = stack.before().map(Stack.Revision::services).orElse(Map.of());
-    StackServices services = new StackServices(state, tx, wanted.name(), applied, prune);
-    services.bring(specs);
-    // What goes is settled last, so that it is told after what comes.
-    List<Stack.Pruned> pruned = new ArrayList<>();
+    StackServices services = new StackServices(state, tx, desired.name(), applied, prune);
+    services.apply(specs);
+    // Handle removed objects last, so that they are reported after created and updated ones.
+    List<Stack.PrunedResource> pruned = new ArrayList<>();
     stack
         .before()
         .ifPresent(earlier -> {
-          pruned.addAll(networks.settle(earlier.networks(), prune));
-          pruned.addAll(secrets.settle(earlier.secrets(), prune));
-          pruned.addAll(configs.settle(earlier.configs(), prune));
+          pruned.addAll(networks.handleRemoved(earlier.networks(), prune));
+          pruned.addAll(secrets.handleRemoved(earlier.secrets(), prune));
+          pruned.addAll(configs.handleRemoved(earlier.configs(), prune));
         });
     stack.write(
-        new StackRecord.Parts(
+        new StackWriter.StackContents(
             services.revisions(), networks.parts(), secrets.parts(), configs.parts()),
         pruned,
         files,
@@ -99,13 +99,14 @@ public final class StackTransition {
   }
 
   private void checkNames() {
-    List<String> names = wanted.services().stream().map(ServiceSpec::name).toList();
-    Set<String> once = new HashSet<>();
-    Set<String> again = names.stream().filter(name -> !once.add(name)).collect(Collectors.toSet());
-    Refusal.check(
+    List<String> names = desired.services().stream().map(ServiceSpec::name).toList();
+    Set<String> seen = new HashSet<>();
+    Set<String> duplicates =
+        names.stream().filter(name -> !seen.add(name)).collect(Collectors.toSet());
+    Rejection.check(
         names.stream()
-            .filter(again::contains)
+            .filter(duplicates::contains)
             .findFirst()
-            .map(name -> "service " + name + " is described twice"));
+            .map(name -> "service " + name + " is defined twice"));
   }
 }

@@ -1,4 +1,7 @@
-/** Stacks: from what one is to what its files say or an earlier revision said. */
+/**
+ * Admission rules for stacks: applying their files, rolling back to an earlier revision, and
+ * removal.
+ */
 @NullMarked
 package dev.skep.admission.stack;
 

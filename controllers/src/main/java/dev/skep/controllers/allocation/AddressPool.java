@@ -1,8 +1,8 @@
 package dev.skep.controllers.allocation;
 
 import dev.skep.api.model.Network;
-import dev.skep.api.model.Network.Balancer;
-import dev.skep.api.state.index.NetworkUse;
+import dev.skep.api.model.Network.LoadBalancer;
+import dev.skep.api.state.index.NetworkUsage;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import java.util.HashSet;
@@ -10,64 +10,75 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The addresses of one network while a plan gives them away: single ones from below, and the blocks
- * for plain containers from above, so that these are not broken up.
+ * Allocates the IP addresses of one network during a reconciliation pass. Individual addresses are
+ * allocated from the start of the subnet, and blocks for standalone containers from the end, which
+ * avoids fragmenting the blocks.
  */
 final class AddressPool {
   private final String network;
   private final Network.Status status;
   private final Set<Ipv4> reserved;
-  private final NetworkUse present;
-  private NetworkUse use;
+  private final NetworkUsage committed;
+  private NetworkUsage usage;
   private long blocksLeft;
 
   /**
-   * @param reserved those that users chose for services: nobody else gets them
+   * Creates a pool for one network.
+   *
+   * @param reserved the static virtual IPs of services, which are never allocated automatically
    */
-  AddressPool(String network, Network.Status status, NetworkUse present, Set<Ipv4> reserved) {
+  AddressPool(String network, Network.Status status, NetworkUsage committed, Set<Ipv4> reserved) {
     this.network = network;
     this.status = status;
-    this.present = present;
+    this.committed = committed;
     this.reserved = new HashSet<>(reserved);
-    this.use = present;
-    reserved.forEach(address -> use = use.with(address));
+    this.usage = committed;
+    reserved.forEach(address -> usage = usage.with(address));
     this.blocksLeft =
-        Balancer.plainBlocks(status.capacity())
-            - status.balancers().stream().filter(balancer -> balancer.plain() != null).count();
+        LoadBalancer.maxStandaloneBlocks(status.capacity())
+            - status.loadBalancers().stream()
+                .filter(balancer -> balancer.standaloneBlock() != null)
+                .count();
   }
 
-  /** Whether there is one left. */
+  /** Returns whether a free address is available. */
   boolean hasFree() {
     return lowestFree().isPresent();
   }
 
-  /** Gives one away; there must be one left. */
-  Ipv4 take() {
-    Ipv4 taken = lowestFree().orElseThrow();
-    use = use.with(taken);
-    return taken;
+  /** Allocates the lowest free address. The pool must not be exhausted. */
+  Ipv4 allocate() {
+    Ipv4 allocated = lowestFree().orElseThrow();
+    usage = usage.with(allocated);
+    return allocated;
   }
 
-  /** Whether a service can have the address that its user chose. */
-  boolean hasChosen(Ipv4 address) {
-    return reserved.contains(address) && status.gives(address) && !present.isTaken(address);
+  /** Returns whether a static virtual IP is available. */
+  boolean isStaticAvailable(Ipv4 address) {
+    return reserved.contains(address)
+        && status.isAllocatable(address)
+        && !committed.isAllocated(address);
   }
 
-  /** Gives away an address that a user chose; it must be there. */
-  Ipv4 takeChosen(Ipv4 address) {
+  /** Allocates a static virtual IP, which must be available. */
+  Ipv4 allocateStatic(Ipv4 address) {
     if (!reserved.remove(address)) {
-      throw new IllegalArgumentException(address + " of " + network + " is not there");
+      throw new IllegalArgumentException(address + " of network " + network + " is not reserved");
     }
     return address;
   }
 
-  /** Why a service does not get the address that its user chose. */
-  String chosenTaken(Ipv4 address) {
-    return status.gives(address)
-        ? ("address %s of network %s is still in use by a task, a node or a service that goes; "
-                + "the service waits until it is free, or choose another one")
+  /** Returns the wait reason for a service whose static virtual IP is unavailable. */
+  String staticUnavailableMessage(Ipv4 address) {
+    return status.isAllocatable(address)
+        ? ("address %s in network %s is still used by a task, a node or a service that is being"
+                + " removed; wait until it is released, or choose a different address")
             .formatted(address, network)
-        : "network " + network + " has no address " + address + "; choose another one";
+        : "network "
+            + network
+            + " cannot assign address "
+            + address
+            + "; choose a different address";
   }
 
   private Optional<Ipv4> lowestFree() {
@@ -75,59 +86,62 @@ final class AddressPool {
   }
 
   private Optional<Ipv4> lowestFree(Network.Subnet subnet) {
-    Ipv4 last = subnet.given().last();
-    Optional<Ipv4> found = use.firstFree(subnet.given().first(), last);
-    // At most three of a subnet are nobody's, so this ends soon.
-    while (found.isPresent() && !subnet.gives(found.get())) {
-      Ipv4 passedOver = found.get();
-      found = passedOver.equals(last) ? Optional.empty() : use.firstFree(passedOver.plus(1), last);
+    Ipv4 last = subnet.allocationRange().last();
+    Optional<Ipv4> found = usage.firstFree(subnet.allocationRange().first(), last);
+    // A subnet has at most three unassignable addresses, so this loop ends quickly.
+    while (found.isPresent() && !subnet.isAllocatable(found.get())) {
+      Ipv4 skipped = found.get();
+      found = skipped.equals(last) ? Optional.empty() : usage.firstFree(skipped.plus(1), last);
     }
     return found;
   }
 
-  /** Gives a block for plain containers away; empty when none is left. */
-  Optional<Cidr> takeBlock() {
+  /**
+   * Allocates an address block for standalone containers, or returns empty if none is available.
+   */
+  Optional<Cidr> allocateBlock() {
     if (blocksLeft <= 0) {
       return Optional.empty();
     }
     Optional<Cidr> free =
         status.subnets().stream().flatMap(subnet -> highestFree(subnet).stream()).findFirst();
     free.ifPresent(block -> {
-      use = use.with(block);
+      usage = usage.with(block);
       blocksLeft--;
     });
     return free;
   }
 
   private Optional<Cidr> highestFree(Network.Subnet subnet) {
-    Cidr block = Cidr.around(subnet.given().last(), Balancer.PLAIN_PREFIX);
-    while (subnet.given().contains(block)) {
-      if (subnet.gives(block) && !use.isTaken(block)) {
+    Cidr block =
+        Cidr.containing(subnet.allocationRange().last(), LoadBalancer.STANDALONE_PREFIX_LENGTH);
+    while (subnet.allocationRange().contains(block)) {
+      if (subnet.isAllocatable(block) && !usage.isAllocated(block)) {
         return Optional.of(block);
       }
-      block = Cidr.around(block.first().plus(-1), Balancer.PLAIN_PREFIX);
+      block = Cidr.containing(block.first().plus(-1), LoadBalancer.STANDALONE_PREFIX_LENGTH);
     }
     return Optional.empty();
   }
 
-  /** Why nobody gets a block any more. */
-  String blocksUsedUp() {
-    return ("network %s has no %s addresses left for plain containers on each node; use a network"
-            + " with a larger subnet")
-        .formatted(network, Balancer.PLAIN_SIZE);
+  /** Returns the wait reason for a network that has no free address blocks. */
+  String blocksExhaustedMessage() {
+    return ("network %s cannot reserve %s addresses for standalone containers on every node; use a"
+            + " network with a larger subnet")
+        .formatted(network, LoadBalancer.STANDALONE_BLOCK_SIZE);
   }
 
-  /** Why nobody gets one any more. */
-  String usedUp() {
+  /** Returns the wait reason for a network that has no free addresses. */
+  String exhaustedMessage() {
     return "network "
         + network
-        + " has no free address: "
-        + use.takenCount()
+        + " has no free IP addresses ("
+        + usage.allocatedCount()
         + " of "
         + status.capacity()
-        + " in use; remove or scale down a service on it, or "
+        + " in use); remove or scale down a service on this network, or "
         + (network.equals(Network.INGRESS)
-            ? Network.LARGER_INGRESS
+            ? Network.LARGER_INGRESS_HINT
             : "use a network with a larger subnet");
   }
 }

@@ -3,9 +3,9 @@ package dev.skep.controllers.allocation;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Event;
-import dev.skep.api.model.Meta;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
-import dev.skep.api.model.Network.Balancer;
+import dev.skep.api.model.Network.LoadBalancer;
 import dev.skep.api.model.Network.Subnet;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
@@ -17,12 +17,12 @@ import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
-import dev.skep.api.state.index.NetworkUse;
+import dev.skep.api.state.index.NetworkUsage;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Kind;
 import dev.skep.controllers.Plan;
-import dev.skep.controllers.Waiting;
+import dev.skep.controllers.WaitReason;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -33,41 +33,51 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Collects what one plan gives away; what one gets, the next does not. */
+/**
+ * Collects the allocations made during one reconciliation pass and ensures that nothing is
+ * allocated twice.
+ */
 final class AllocationRound {
-  /** Tasks, services, networks or nodes served by one plan, so that it fits one transaction. */
-  static final int MOST = 2_000;
+  /**
+   * Maximum number of tasks, services, networks and nodes allocated in one plan, so that the plan
+   * fits in one transaction.
+   */
+  static final int MAX_ALLOCATIONS = 2_000;
 
-  /** Explanations in one plan. */
-  static final int MOST_EXPLANATIONS = 1_000;
+  /** Maximum number of wait reasons in one plan. */
+  static final int MAX_WAIT_REASONS = 1_000;
 
   private final ClusterState state;
-  private final Supply supply;
-  private final Ports ports;
+  private final SubnetAllocator allocator;
+  private final PortPool ports;
   private final List<Mutation> mutations = new ArrayList<>();
-  private final List<Waiting> waiting = new ArrayList<>();
+  private final List<WaitReason> waitReasons = new ArrayList<>();
 
-  /** Why services are not served. */
-  private final Map<Id, String> unserved = new HashMap<>();
+  /** Allocation error messages, keyed by service ID. */
+  private final Map<Id, String> serviceFailures = new HashMap<>();
 
-  private int served;
+  private int allocationCount;
   private boolean complete = true;
 
   AllocationRound(ClusterState state) {
     this.state = state;
-    supply = new Supply(state);
-    ports = new Ports(state);
+    allocator = new SubnetAllocator(state);
+    ports = new PortPool(state);
   }
 
   Plan toPlan(Instant now) {
-    return new Plan(List.of(), mutations, complete ? Optional.empty() : Optional.of(now), waiting);
+    return new Plan(
+        List.of(), mutations, complete ? Optional.empty() : Optional.of(now), waitReasons);
   }
 
-  /** Whether there is room for one more; otherwise the rest is left to another plan. */
-  private boolean hasRoom() {
-    boolean room = served < MOST && waiting.size() < MOST_EXPLANATIONS;
-    complete &= room;
-    return room;
+  /**
+   * Returns whether the plan has capacity for another allocation. If not, the remaining work is
+   * deferred to the next plan.
+   */
+  private boolean hasCapacity() {
+    boolean available = allocationCount < MAX_ALLOCATIONS && waitReasons.size() < MAX_WAIT_REASONS;
+    complete &= available;
+    return available;
   }
 
   private static final Comparator<Resource> BY_AGE =
@@ -76,42 +86,46 @@ final class AllocationRound {
 
   // ---- networks
 
-  /** Numbers and subnets, the network of the mesh first if it is needed now. */
-  void networks() {
-    boolean meshIsMissing =
-        state.named(Kind.NETWORK, Network.INGRESS).isEmpty()
+  /**
+   * Allocates VNIs and subnets. The ingress network is created first if it is needed and does not
+   * exist.
+   */
+  void allocateNetworks() {
+    boolean ingressMissing =
+        state.idByName(Kind.NETWORK, Network.INGRESS).isEmpty()
             && Stream.concat(
-                    state.unservedServices().map(Service::revision),
+                    state.servicesNeedingAllocation().map(Service::revision),
                     state.servicesWithNewTasks().flatMap(state::newTasks).map(Task::revision))
                 .flatMap(revision -> state.serviceRevision(revision).stream())
                 .anyMatch(
                     revision -> revision.spec().addressedNetworks().contains(Network.INGRESS));
-    if (meshIsMissing) {
+    if (ingressMissing) {
       Id cluster = state.cluster().map(Cluster::id).orElse(new Id(0, 0));
-      Network mesh =
+      Network ingress =
           new Network(
-              Meta.of(Id.derive(cluster, Network.INGRESS), Network.INGRESS, Map.of()),
+              Metadata.of(Id.derive(cluster, Network.INGRESS), Network.INGRESS, Map.of()),
               new Network.Spec("overlay", false, false, false, Map.of(), List.of()));
-      mutations.add(new Mutation.Put(mesh));
-      network(mesh);
+      mutations.add(new Mutation.Put(ingress));
+      allocateNetwork(ingress);
     }
     state
         .networksWithoutAddresses()
         .sorted(BY_AGE)
-        .takeWhile(any -> hasRoom())
-        .forEach(this::network);
+        .takeWhile(any -> hasCapacity())
+        .forEach(this::allocateNetwork);
   }
 
-  private void network(Network network) {
-    Blocks pool = supply.blocks();
+  private void allocateNetwork(Network network) {
+    SubnetPool pool = allocator.subnetPool();
     List<Subnet> subnets = pool.subnets(network);
-    Optional<Integer> vni = subnets.isEmpty() ? Optional.empty() : supply.takeVni();
+    Optional<Integer> vni = subnets.isEmpty() ? Optional.empty() : allocator.allocateVni();
     if (vni.isEmpty()) {
-      String why = subnets.isEmpty() ? pool.usedUp() : Supply.vnisUsedUp();
-      explain(Kind.NETWORK, network.id(), why);
+      String reason =
+          subnets.isEmpty() ? pool.exhaustedMessage() : SubnetAllocator.vnisExhaustedMessage();
+      setWaitReason(Kind.NETWORK, network.id(), reason);
       return;
     }
-    served++;
+    allocationCount++;
     mutations.add(new Mutation.AllocateNetwork(network.id(), vni.get(), subnets));
     event(
         network,
@@ -119,150 +133,174 @@ final class AllocationRound {
         "VNI "
             + vni.get()
             + ", "
-            + String.join(", ", subnets.stream().map(AllocationRound::words).toList()));
+            + String.join(", ", subnets.stream().map(AllocationRound::describe).toList()));
     Network.Status status = new Network.Status(vni.get(), subnets, List.of());
-    supply.open(network.meta().name(), status);
-    if (network.meta().name().equals(Network.INGRESS) || network.isOpen()) {
-      balance(network.withStatus(status));
+    allocator.register(network.meta().name(), status);
+    if (network.meta().name().equals(Network.INGRESS) || network.allowsStandaloneContainers()) {
+      updateLoadBalancers(network.withStatus(status));
     }
   }
 
-  private static String words(Subnet subnet) {
+  private static String describe(Subnet subnet) {
     return "subnet " + subnet.range() + ", gateway " + subnet.gateway();
   }
 
-  // ---- balancers
+  // ---- load balancers
 
   /**
-   * One for each node that has tasks of a network, and for every node on the network of the mesh
-   * and where plain containers may join.
+   * Allocates a load balancer address for each node that runs tasks on a network. On the ingress
+   * network and on networks that standalone containers can join, every node gets one.
    */
-  void balancers() {
-    state.unbalancedNetworks().sorted(BY_AGE).takeWhile(any -> hasRoom()).forEach(this::balance);
+  void allocateLoadBalancers() {
+    state
+        .networksNeedingLoadBalancerChanges()
+        .sorted(BY_AGE)
+        .takeWhile(any -> hasCapacity())
+        .forEach(this::updateLoadBalancers);
   }
 
-  private void balance(Network network) {
-    NetworkUse use = state.networkUse(network.meta().name());
-    // A node may get a task before this is applied, and then keeps its balancer: what is freed here
-    // is for the next plan to give.
-    List<Id> freed = use.idleNodes().sorted().limit(MOST).toList();
-    List<Id> lacking =
-        use.lackingNodes().filter(id -> state.node(id).isPresent()).sorted().toList();
-    List<Balancer> added = balancers(network, lacking);
+  private void updateLoadBalancers(Network network) {
+    NetworkUsage usage = state.networkUsage(network.meta().name());
+    // A node keeps its load balancer if it receives a task before this plan is applied. Addresses
+    // released here must therefore not be reused until the next plan.
+    List<Id> freed = usage.idleNodes().sorted().limit(MAX_ALLOCATIONS).toList();
+    List<Id> pendingNodes =
+        usage.pendingNodes().filter(id -> state.node(id).isPresent()).sorted().toList();
+    List<LoadBalancer> added = allocateLoadBalancers(network, pendingNodes);
     if (!freed.isEmpty() || !added.isEmpty()) {
-      mutations.add(new Mutation.AllocateBalancers(network.id(), added, freed));
+      mutations.add(new Mutation.AllocateLoadBalancers(network.id(), added, freed));
     }
   }
 
-  /** What nodes can be given of what they lack; says what cannot. */
-  private List<Balancer> balancers(Network network, List<Id> lacking) {
-    AddressPool addresses = supply.addresses(network.meta().name()).orElseThrow();
-    List<Balancer> added = new ArrayList<>();
+  /**
+   * Allocates load balancer addresses and address blocks for the given nodes, and sets a wait
+   * reason if the network runs out of addresses.
+   */
+  private List<LoadBalancer> allocateLoadBalancers(Network network, List<Id> pendingNodes) {
+    AddressPool addresses = allocator.addresses(network.meta().name()).orElseThrow();
+    List<LoadBalancer> added = new ArrayList<>();
     int withoutBlock = 0;
-    for (int i = 0; i < lacking.size() && hasRoom(); i++) {
-      Id node = lacking.get(i);
-      Optional<Ipv4> has =
-          Optional.ofNullable(network.status()).flatMap(status -> status.balancer(node));
-      if (has.isEmpty() && !addresses.hasFree()) {
-        String why = addresses.usedUp() + "; nodes without a balancer: " + (lacking.size() - i);
-        explain(Kind.NETWORK, network.id(), why);
+    for (int i = 0; i < pendingNodes.size() && hasCapacity(); i++) {
+      Id node = pendingNodes.get(i);
+      Optional<Ipv4> existing =
+          Optional.ofNullable(network.status()).flatMap(status -> status.loadBalancerAddress(node));
+      if (existing.isEmpty() && !addresses.hasFree()) {
+        String reason =
+            addresses.exhaustedMessage()
+                + "; nodes without a load balancer address: "
+                + (pendingNodes.size() - i);
+        setWaitReason(Kind.NETWORK, network.id(), reason);
         return added;
       }
-      Ipv4 address = has.orElseGet(addresses::take);
-      Optional<Cidr> plain = network.isOpen() ? addresses.takeBlock() : Optional.empty();
-      if (has.isEmpty() || plain.isPresent()) {
-        served++;
-        added.add(new Balancer(node, address, plain.orElse(null)));
+      Ipv4 address = existing.orElseGet(addresses::allocate);
+      Optional<Cidr> standaloneBlock =
+          network.allowsStandaloneContainers() ? addresses.allocateBlock() : Optional.empty();
+      if (existing.isEmpty() || standaloneBlock.isPresent()) {
+        allocationCount++;
+        added.add(new LoadBalancer(node, address, standaloneBlock.orElse(null)));
       }
-      withoutBlock += network.isOpen() && plain.isEmpty() ? 1 : 0;
+      withoutBlock += network.allowsStandaloneContainers() && standaloneBlock.isEmpty() ? 1 : 0;
     }
     if (withoutBlock > 0) {
-      String why = addresses.blocksUsedUp() + "; nodes without them: " + withoutBlock;
-      explain(Kind.NETWORK, network.id(), why);
+      String reason = addresses.blocksExhaustedMessage() + "; affected nodes: " + withoutBlock;
+      setWaitReason(Kind.NETWORK, network.id(), reason);
     }
     return added;
   }
 
   // ---- services
 
-  /** Virtual addresses and ports that the user left open. */
-  void services() {
-    state.unservedServices().sorted(BY_AGE).takeWhile(any -> hasRoom()).forEach(this::serve);
+  /** Allocates virtual IPs and the published ports that the user did not specify. */
+  void allocateServices() {
+    state
+        .servicesNeedingAllocation()
+        .sorted(BY_AGE)
+        .takeWhile(any -> hasCapacity())
+        .forEach(this::allocateService);
   }
 
-  private void serve(Service service) {
+  private void allocateService(Service service) {
     Optional<ServiceSpec> found = state.spec(service.id());
     if (found.isEmpty()) {
       return;
     }
     ServiceSpec spec = found.get();
-    ServiceEndpoint has = service.chosen();
-    List<String> wanted = spec.virtuallyAddressedNetworks();
+    ServiceEndpoint existing = service.allocatedEndpoint();
+    List<String> desired = spec.vipNetworks();
     Map<String, Ipv4> kept = new HashMap<>();
-    for (String network : wanted) {
-      has.on(network)
-          .filter(address -> spec.chosenAddress(network).orElse(address).equals(address))
+    for (String network : desired) {
+      existing
+          .findAddress(network)
+          .filter(address -> spec.staticVip(network).orElse(address).equals(address))
           .ifPresent(address -> kept.put(network, address));
     }
-    Optional<String> usedUp =
-        wanted.stream()
+    Optional<String> failure =
+        desired.stream()
             .filter(network -> !kept.containsKey(network))
-            .flatMap(network -> supply.refusal(network, spec).stream())
+            .flatMap(network -> allocator.checkVirtualIp(network, spec).stream())
             .findFirst();
     Optional<List<PublishedPort>> numbered =
-        usedUp.isPresent()
+        failure.isPresent()
             ? Optional.empty()
-            : ports.number(service.id(), spec.endpoint(), has.ports());
+            : ports.allocate(service.id(), spec.endpoint(), existing.ports());
     if (numbered.isEmpty()) {
-      unserved.put(service.id(), usedUp.orElseGet(Ports::usedUp));
+      serviceFailures.put(service.id(), failure.orElseGet(PortPool::exhaustedMessage));
       return;
     }
-    served++;
+    allocationCount++;
     List<VirtualAddress> addresses =
-        wanted.stream()
+        desired.stream()
             .map(name -> {
-              @Nullable Ipv4 had = kept.get(name);
-              return new VirtualAddress(name, had == null ? supply.take(name, spec) : had);
+              @Nullable Ipv4 previous = kept.get(name);
+              return new VirtualAddress(
+                  name, previous == null ? allocator.allocateAddress(name, spec) : previous);
             })
             .toList();
     mutations.add(
         new Mutation.AllocateService(
             service.id(), service.revision(), new ServiceEndpoint(addresses, numbered.get())));
     numbered.get().stream()
-        .filter(port -> !has.ports().contains(port))
-        .forEach(port -> event(service, "PortChosen", words(port)));
+        .filter(port -> !existing.ports().contains(port))
+        .forEach(port -> event(service, "PortAssigned", describe(port)));
   }
 
-  private static String words(PublishedPort port) {
-    return port.target() + "/" + port.protocol().word() + " is published as " + port.published();
+  private static String describe(PublishedPort port) {
+    return port.target()
+        + "/"
+        + port.protocol().wireName()
+        + " published on port "
+        + port.published();
   }
 
   // ---- tasks
 
-  /** An address on each network; those of a service that is not served have to wait. */
-  void tasks() {
+  /**
+   * Allocates one address per network for each new task. Tasks wait if the allocation for their
+   * service failed.
+   */
+  void allocateTasks() {
     state
         .servicesWithNewTasks()
         .flatMap(id -> state.service(id).stream())
         .sorted(BY_AGE)
-        .takeWhile(any -> hasRoom())
-        .forEach(this::tasks);
+        .takeWhile(any -> hasCapacity())
+        .forEach(this::allocateTasks);
   }
 
-  private void tasks(Service service) {
-    Map<Id, List<String>> wanted = new HashMap<>();
+  private void allocateTasks(Service service) {
+    Map<Id, List<String>> desired = new HashMap<>();
     List<Task> tasks =
         state
             .newTasks(service.id())
             .sorted(BY_AGE.thenComparing(resource -> ((Task) resource).slot()))
             .toList();
-    Optional<String> told = Optional.empty();
+    Optional<String> reportedReason = Optional.empty();
     for (Task task : tasks) {
-      if (!hasRoom()) {
+      if (!hasCapacity()) {
         break;
       }
       List<String> names =
-          wanted.computeIfAbsent(
+          desired.computeIfAbsent(
               task.revision(),
               revision ->
                   state
@@ -270,31 +308,34 @@ final class AllocationRound {
                       .map(ServiceRevision::spec)
                       .map(ServiceSpec::addressedNetworks)
                       .orElse(List.of()));
-      Optional<String> why =
-          Optional.ofNullable(unserved.get(service.id())).or(() -> supply.usedUp(names));
-      if (why.isEmpty()) {
-        served++;
+      Optional<String> reason =
+          Optional.ofNullable(serviceFailures.get(service.id()))
+              .or(() -> allocator.checkFreeAddresses(names));
+      if (reason.isEmpty()) {
+        allocationCount++;
         mutations.add(
-            new Mutation.AllocateTask(task.id(), names.stream().map(supply::take).toList()));
-      } else if (explain(Kind.TASK, task.id(), why.get())) {
-        told = why;
+            new Mutation.AllocateTask(
+                task.id(), names.stream().map(allocator::allocateAddress).toList()));
+      } else if (setWaitReason(Kind.TASK, task.id(), reason.get())) {
+        reportedReason = reason;
       }
     }
-    told.ifPresent(why -> event(service, "AddressesUsedUp", why));
+    reportedReason.ifPresent(reason -> event(service, "AddressesExhausted", reason));
   }
 
-  // ---- words
+  // ---- wait reasons and events
 
-  /** Says why somebody waits; false if that is known. */
-  private boolean explain(Kind kind, Id object, String why) {
-    boolean news = !state.waitingOn(object).orElse("").equals(why);
-    if (news) {
-      waiting.add(new Waiting(kind, object, why));
+  /** Sets the wait reason of an object. Returns false if the object already has that reason. */
+  private boolean setWaitReason(Kind kind, Id object, String reason) {
+    boolean changed = !state.waitReason(object).orElse("").equals(reason);
+    if (changed) {
+      waitReasons.add(new WaitReason(kind, object, reason));
     }
-    return news;
+    return changed;
   }
 
-  private void event(Resource about, String reason, String message) {
-    mutations.add(new Mutation.Emit(Event.of(Allocation.NAME, about, reason, message)));
+  private void event(Resource subject, String reason, String message) {
+    mutations.add(
+        new Mutation.EmitEvent(Event.of(AllocationController.NAME, subject, reason, message)));
   }
 }

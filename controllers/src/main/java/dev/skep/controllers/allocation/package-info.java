@@ -1,15 +1,23 @@
 /**
- * Allocation: gives networks their numbers and subnets, services their virtual addresses and the
- * ports that the user left open, tasks an address on each of their networks, and nodes one for the
- * balancer of each network that they have tasks of. Swarm's rules and numbers
- * (docs/swarm-semantics.md#networks).
+ * Allocates network resources: VNIs and subnets for networks, virtual IPs and unspecified published
+ * ports for services, one IP address per network for tasks, and a load balancer address for each
+ * node that runs tasks on a network. The rules and ranges follow Docker Swarm
+ * (docs/internals/swarm-semantics.md#networks).
  *
- * <p>What always holds: an address, a number and a port have one owner, and stay its own while it
- * is there: a task's until it has ended as far as anybody can tell, so that on a node that is down
- * it keeps them until the node reports, is removed, or the task is given up as orphaned. What an
- * owner holds is written on the owner, so whatever goes is free at once and only once. The lowest
- * free one is given first; a service is served before its tasks. Whoever gets nothing is told what
- * is used up, and is looked at again when something of it is free.
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>Each address, VNI and port has a single owner and stays allocated as long as that owner
+ *       exists.
+ *   <li>A task keeps its addresses until it is known to have terminated. On a node that is down, it
+ *       keeps them until the node reports again, the node is removed, or the task is orphaned.
+ *   <li>Allocations are stored on their owner, so deleting the owner releases them immediately and
+ *       exactly once.
+ *   <li>The lowest free address or port is allocated first, and a service is allocated before its
+ *       tasks.
+ *   <li>If a pool is exhausted, the object gets a wait reason and is reconciled again when part of
+ *       the pool is released.
+ * </ul>
  */
 @NullMarked
 package dev.skep.controllers.allocation;

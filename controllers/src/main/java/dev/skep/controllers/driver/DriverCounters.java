@@ -1,31 +1,31 @@
 package dev.skep.controllers.driver;
 
-/** What the driver has done since it was made. */
+/** Mutable counters of the driver's activity since it was created. */
 final class DriverCounters {
-  /** Keys examined. */
-  long looks;
+  /** Number of keys reconciled. */
+  long reconciliations;
 
-  /** Plans that wanted something. */
+  /** Number of plans that contained mutations. */
   long plans;
 
-  /** Transactions accepted. */
+  /** Number of committed transactions. */
   long commits;
 
-  /** Transactions that came too late. */
+  /** Number of transactions that failed because the state had changed. */
   long conflicts;
 
-  /** Transactions that broke a rule of the state. */
+  /** Number of transactions rejected for violating a state invariant. */
   long rejections;
 
-  /** Attempts whose outcome stayed unknown and that were repeated. */
+  /** Number of commit attempts that were retried because their outcome was unknown. */
   long unknownOutcomes;
 
-  /** Attempts that failed because there was no leader or no quorum. */
+  /** Number of commit attempts that failed because there was no leader or no quorum. */
   long failures;
 
-  /** The same as it stands now, for other threads. */
-  DriverTally tally(int queued) {
-    return new DriverTally(
-        queued, looks, plans, commits, conflicts, rejections, unknownOutcomes, failures);
+  /** Returns an immutable snapshot that other threads can read. */
+  DriverStats snapshot(int queued) {
+    return new DriverStats(
+        queued, reconciliations, plans, commits, conflicts, rejections, unknownOutcomes, failures);
   }
 }

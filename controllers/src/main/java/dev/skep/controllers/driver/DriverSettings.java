@@ -4,46 +4,54 @@ import dev.skep.api.store.Store;
 import java.time.Duration;
 
 /**
- * Bounds of the driver.
+ * Limits and intervals of the controller driver.
  *
- * @param lookAtEverythingEvery how often everything is looked at without a reason, in all but the
- *     largest clusters
- * @param maxLooks keys examined in one run, so that no run takes long
- * @param maxPlans plans combined in one transaction
- * @param maxTransactionBytes estimated size at which a transaction is full; a single plan may be
- *     larger, up to {@link Store#MAX_TRANSACTION_BYTES}
- * @param firstBackOff before a key or the store is tried again; doubles with each failure
- * @param maxBackOff the longest such time
- * @param pulse while leading, the driver wants to be run at least this often, so that it notices
- *     when it was not
- * @param overslept when a run comes this much later than that, the leader must have been asleep,
- *     and what it knows about leases is void; pulse and this together are shorter than a lease
+ * @param resyncInterval the base interval between full resyncs, which is extended in very large
+ *     clusters
+ * @param maxKeysPerRun the maximum number of keys reconciled in one driver run, which keeps runs
+ *     short
+ * @param maxPlans the maximum number of plans combined in one transaction
+ * @param maxTransactionBytes the estimated size at which a transaction is full; a single plan can
+ *     be larger, up to {@link Store#MAX_TRANSACTION_BYTES}
+ * @param initialBackoff the initial delay before a key or a commit is retried; it doubles with each
+ *     failure
+ * @param maxBackoff the maximum retry delay
+ * @param tickInterval the maximum interval between runs on the leader, which lets the driver detect
+ *     process pauses
+ * @param stallThreshold the delay beyond the tick interval that is treated as a process pause,
+ *     which invalidates the leader's lease information; the sum of the two durations must be
+ *     shorter than a lease
  */
 public record DriverSettings(
-    Duration lookAtEverythingEvery,
-    int maxLooks,
+    Duration resyncInterval,
+    int maxKeysPerRun,
     int maxPlans,
     int maxTransactionBytes,
-    Duration firstBackOff,
-    Duration maxBackOff,
-    Duration pulse,
-    Duration overslept) {
+    Duration initialBackoff,
+    Duration maxBackoff,
+    Duration tickInterval,
+    Duration stallThreshold) {
   /**
-   * A transaction of this size travels in two entries of the log, and others hardly wait for it.
+   * Default transaction size in bytes. A transaction of this size takes two Raft log entries and
+   * barely delays other transactions.
    */
   private static final int BATCH_BYTES = 512 * 1024;
 
-  /** A look at everything costs in proportion to the tasks; each so many add a period. */
-  private static final int TASKS_PER_PERIOD = 50_000;
+  /**
+   * Scaling factor for the resync interval, in tasks per base interval. The interval grows with the
+   * task count because the cost of a resync is proportional to it.
+   */
+  private static final int TASKS_PER_RESYNC_INTERVAL = 50_000;
 
   /**
-   * How often everything is looked at among so many tasks: that takes a bounded share of the time.
+   * Returns the resync interval for the given number of tasks, scaled so that resyncs take a
+   * bounded fraction of the time.
    */
-  Duration lookAtEverythingEvery(int tasks) {
-    return lookAtEverythingEvery.multipliedBy(1 + tasks / TASKS_PER_PERIOD);
+  Duration resyncInterval(int tasks) {
+    return resyncInterval.multipliedBy(1 + tasks / TASKS_PER_RESYNC_INTERVAL);
   }
 
-  /** What a manager uses. */
+  /** Returns the settings that managers use in production. */
   public static DriverSettings defaults() {
     return new DriverSettings(
         Duration.ofMinutes(1),

@@ -12,50 +12,58 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * A controller with its key type forgotten, so that one queue serves all.
+ * Wraps a controller and erases its key type, so that all controllers can share one work queue.
  *
- * @param controller whose keys come back as they went out
+ * @param controller the wrapped controller, which only receives keys that it produced itself
  */
 record ErasedController<K, S>(Controller<K, S> controller) {
 
-  /** Something to look at. */
-  record Work(ErasedController<?, ?> controller, Object key) {
+  /** A controller and one of its keys, queued for reconciliation. */
+  record WorkItem(ErasedController<?, ?> controller, Object key) {
     @Override
     public String toString() {
       return controller.controller.name() + " " + key;
     }
   }
 
-  Stream<Work> everything(ClusterState state, Observations seen) {
-    return controller.everything(state, seen).map(this::work);
+  Stream<WorkItem> allWork(ClusterState state, Observations observations) {
+    return controller.allKeys(state, observations).map(this::work);
   }
 
-  void concerns(Change change, ClusterState state, Consumer<Work> each) {
-    tell(controller.concerns(change, state), each);
+  void forEachAffected(Change change, ClusterState state, Consumer<WorkItem> consumer) {
+    enqueue(controller.affectedKeys(change, state), consumer);
   }
 
-  void concerns(Observations.Heard heard, Consumer<Work> each) {
-    tell(controller.concerns(heard), each);
+  void forEachAffected(Observations.NodeChange change, Consumer<WorkItem> consumer) {
+    enqueue(controller.affectedKeys(change), consumer);
   }
 
-  /** Most changes concern nobody in most controllers, so this shall cost nothing then. */
-  private void tell(Set<K> keys, Consumer<Work> each) {
+  /**
+   * Passes each key to the consumer as a work item. The key set is usually empty, so that case must
+   * be fast.
+   */
+  private void enqueue(Set<K> keys, Consumer<WorkItem> consumer) {
     if (!keys.isEmpty()) {
-      keys.forEach(key -> each.accept(work(key)));
+      keys.forEach(key -> consumer.accept(work(key)));
     }
   }
 
-  private Work work(K key) {
-    return new Work(this, key);
+  private WorkItem work(K key) {
+    return new WorkItem(this, key);
   }
 
-  /** Looks and plans; empty when there is nothing to look at. */
+  /**
+   * Observes the state for a key and computes its plan. Returns empty if there is nothing to
+   * reconcile.
+   */
   @SuppressWarnings("unchecked")
-  Optional<Plan> plan(ClusterState state, Observations seen, Object key, Instant now) {
-    return controller.observe(state, seen, (K) key).map(slice -> controller.plan(slice, now));
+  Optional<Plan> plan(ClusterState state, Observations observations, Object key, Instant now) {
+    return controller
+        .observe(state, observations, (K) key)
+        .map(slice -> controller.plan(slice, now));
   }
 
-  /** They are told apart by identity; two controllers may share a name. */
+  /** Compares by identity, because two controllers can have the same name. */
   @Override
   public boolean equals(Object other) {
     return this == other;

@@ -6,12 +6,14 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.Mutation;
 
 /**
- * About how many bytes a mutation has in the log. Encoding each one twice would cost more than an
- * estimate that is a little high; a transaction that becomes too large after all is refused and its
- * plans are tried again in smaller ones.
+ * Estimates the size of a mutation in the Raft log, in bytes. A slight overestimate is cheaper than
+ * encoding each mutation twice. If a transaction is still too large, the store rejects it and its
+ * plans are retried in smaller batches.
  */
 final class MutationSize {
-  /** Field names, two ids and small values. */
+  /**
+   * Estimated size in bytes of a mutation that consists of field names, two IDs and small values.
+   */
   private static final int SMALL = 128;
 
   private static final int TASK = 640;
@@ -20,10 +22,13 @@ final class MutationSize {
   private static final int LABEL = 64;
   private static final int ID = 32;
 
-  /** Planners put tasks; anything else is rare and may be large. */
+  /**
+   * Estimated size in bytes of a resource other than a task. Controllers rarely write these, but
+   * they can be large.
+   */
   private static final int OTHER_RESOURCE = 4096;
 
-  /** A precondition. */
+  /** Estimated size of a precondition, in bytes. */
   static final int PRECONDITION = 80;
 
   private MutationSize() {}
@@ -34,20 +39,20 @@ final class MutationSize {
       case Mutation.Put ignored -> OTHER_RESOURCE;
       case Mutation.Delete ignored -> SMALL;
       case Mutation.AssignTask assign -> SMALL + assign.message().length();
-      case Mutation.DesireTask ignored -> SMALL;
+      case Mutation.SetDesiredState ignored -> SMALL;
       case Mutation.ReportUpdate report -> EVENT + ID * report.update().failed().size();
       case Mutation.ReportTask report ->
           EVENT + report.status().message().length() + report.status().error().length();
       case Mutation.ReportNode report -> SMALL + report.status().message().length();
       case Mutation.DescribeNode describe -> description(describe.description());
       case Mutation.AllocateNetwork allocate -> SMALL * (1 + allocate.subnets().size());
-      case Mutation.AllocateBalancers allocate ->
+      case Mutation.AllocateLoadBalancers allocate ->
           SMALL + SMALL * allocate.added().size() + ID * allocate.freed().size();
       case Mutation.AllocateService allocate ->
           SMALL * (1 + allocate.endpoint().addresses().size() + allocate.endpoint().ports().size());
       case Mutation.AllocateTask allocate -> SMALL + ID * allocate.addresses().size();
-      case Mutation.Explain explain -> SMALL + explain.reason().length();
-      case Mutation.Emit emit -> event(emit.event());
+      case Mutation.SetWaitReason explain -> SMALL + explain.reason().length();
+      case Mutation.EmitEvent emit -> event(emit.event());
       case Mutation.StartTerm _, Mutation.RaiseFeatureLevel _ -> SMALL;
     };
   }
@@ -61,7 +66,7 @@ final class MutationSize {
         description.genericResources().size()
             + description.engineLabels().size()
             + description.plugins().size()
-            + description.takenPorts().size();
+            + description.conflictingPorts().size();
     return DESCRIPTION + LABEL * entries;
   }
 }

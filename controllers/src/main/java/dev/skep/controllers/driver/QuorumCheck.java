@@ -6,102 +6,111 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a majority of the managers still answers this leader. Without one it goes on hearing the
- * nodes that have a session, but takes in none that comes back, and whatever it decides is
- * committed when the majority returns, and wrong by then. So it asks for the newest state once a
- * second, which only a majority can confirm.
+ * Checks that this leader can still reach a majority of the managers. A leader without a quorum
+ * keeps its existing sessions but cannot accept reconnecting nodes. Any decisions it made would be
+ * committed once the quorum is restored, by which time they would be stale. The check performs a
+ * linearizable read once per second, which succeeds only with a quorum.
  */
 final class QuorumCheck {
-  private static final Duration EVERY = Duration.ofSeconds(1);
+  private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
 
   /**
-   * A question that takes longer is a gap in the leader's work. A slow disk is none, or no dead
-   * node would be called down; and nodes bear a shorter gap: they wait as long for a leader.
+   * Time after which a pending quorum probe is treated as an interruption of leadership. It is long
+   * enough that a slow disk does not prevent dead nodes from being marked down. Shorter
+   * interruptions are harmless, because nodes wait this long for a leader.
    */
-  private static final Duration PATIENCE = Duration.ofSeconds(3);
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
 
   private final Store store;
-  private final Runnable wake;
-  private @Nullable Question question;
-  private Instant asked = Instant.MIN;
-  private Instant confirmed = Instant.MIN;
-  private boolean lost;
+  private final Runnable wakeUp;
+  private @Nullable Probe probe;
+  private Instant lastProbeAt = Instant.MIN;
+  private Instant confirmedAt = Instant.MIN;
+  private boolean quorumLost;
 
-  private static final class Question {
-    final Instant askedAt;
+  private static final class Probe {
+    final Instant startedAt;
 
-    /** Null as long as there is none; written by any thread. */
-    volatile @Nullable Boolean answer;
+    /** Whether the probe succeeded, or null while it is pending. Written by any thread. */
+    volatile @Nullable Boolean succeeded;
 
-    /** Whether the answer did not come at once, so that somebody has to be told. */
+    /** Whether the probe is completing asynchronously and must wake the driver when it finishes. */
     volatile boolean isAwaited;
 
-    Question(Instant askedAt) {
-      this.askedAt = askedAt;
+    Probe(Instant startedAt) {
+      this.startedAt = startedAt;
     }
   }
 
   /**
-   * @param wake called, by any thread, when there is an answer
+   * Creates a quorum check.
+   *
+   * @param wakeUp called from any thread when a probe completes
    */
-  QuorumCheck(Store store, Runnable wake) {
+  QuorumCheck(Store store, Runnable wakeUp) {
     this.store = store;
-    this.wake = wake;
+    this.wakeUp = wakeUp;
   }
 
-  /** A reign begins, or begins anew: earlier answers say nothing about it. */
-  void begin() {
-    question = null;
-    asked = Instant.MIN;
-    confirmed = Instant.MIN;
-    lost = false;
+  /**
+   * Resets the check at the start of a term or after a process pause, when earlier results are no
+   * longer valid.
+   */
+  void reset() {
+    probe = null;
+    lastProbeAt = Instant.MIN;
+    confirmedAt = Instant.MIN;
+    quorumLost = false;
   }
 
-  /** Looks at the answer, asks again when it is time, and says whether there is no gap now. */
-  boolean holds(Instant now) {
+  /**
+   * Processes the latest probe result, starts a new probe if one is due, and returns whether the
+   * leader currently has a quorum.
+   */
+  boolean hasQuorum(Instant now) {
     boolean inTime = isInTime(now);
-    takeAnswer();
-    if (question == null && !now.isBefore(nextQuestion())) {
-      ask(now);
-      takeAnswer();
+    processResult();
+    if (probe == null && !now.isBefore(nextProbeAt())) {
+      startProbe(now);
+      processResult();
     }
-    return inTime && !lost;
+    return inTime && !quorumLost;
   }
 
-  /** Up to when it is certain that the leader could do its work. */
-  Instant confirmed() {
-    return confirmed;
+  /** Returns the latest time at which the leader is known to have had a quorum. */
+  Instant confirmedAt() {
+    return confirmedAt;
   }
 
-  private Instant nextQuestion() {
-    return asked.equals(Instant.MIN) ? Instant.MIN : asked.plus(EVERY);
+  private Instant nextProbeAt() {
+    return lastProbeAt.equals(Instant.MIN) ? Instant.MIN : lastProbeAt.plus(PROBE_INTERVAL);
   }
 
   private boolean isInTime(Instant now) {
-    Question open = question;
-    return open == null || !now.isAfter(open.askedAt.plus(PATIENCE));
+    Probe pending = probe;
+    return pending == null || !now.isAfter(pending.startedAt.plus(PROBE_TIMEOUT));
   }
 
-  private void takeAnswer() {
-    Question open = question;
-    @Nullable Boolean answer = open == null ? null : open.answer;
-    if (open != null && answer != null) {
-      question = null;
-      lost = !answer;
-      confirmed = answer ? open.askedAt : confirmed;
+  private void processResult() {
+    Probe pending = probe;
+    @Nullable Boolean succeeded = pending == null ? null : pending.succeeded;
+    if (pending != null && succeeded != null) {
+      probe = null;
+      quorumLost = !succeeded;
+      confirmedAt = succeeded ? pending.startedAt : confirmedAt;
     }
   }
 
-  private void ask(Instant now) {
-    Question next = new Question(now);
-    question = next;
-    asked = now;
+  private void startProbe(Instant now) {
+    Probe next = new Probe(now);
+    probe = next;
+    lastProbeAt = now;
     store
         .latest()
         .whenComplete((newest, failure) -> {
-          next.answer = failure == null;
+          next.succeeded = failure == null;
           if (next.isAwaited) {
-            wake.run();
+            wakeUp.run();
           }
         });
     next.isAwaited = true;

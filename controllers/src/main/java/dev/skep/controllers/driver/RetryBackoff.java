@@ -2,15 +2,19 @@ package dev.skep.controllers.driver;
 
 import java.time.Duration;
 
-/** How long to wait after a number of failures in a row. */
+/** Computes the exponential backoff after consecutive failures. */
 final class RetryBackoff {
   private static final int MAX_DOUBLINGS = 20;
 
   private RetryBackoff() {}
 
-  /** Doubles from the first time up to the longest. */
-  static Duration after(int failures, Duration first, Duration longest) {
-    Duration doubled = first.multipliedBy(1L << Math.min(MAX_DOUBLINGS, Math.max(0, failures - 1)));
-    return doubled.compareTo(longest) < 0 ? doubled : longest;
+  /**
+   * Returns the retry delay, which starts at the initial value and doubles with each failure up to
+   * the maximum.
+   */
+  static Duration delayAfter(int failures, Duration initial, Duration max) {
+    Duration doubled =
+        initial.multipliedBy(1L << Math.min(MAX_DOUBLINGS, Math.max(0, failures - 1)));
+    return doubled.compareTo(max) < 0 ? doubled : max;
   }
 }

@@ -1,55 +1,55 @@
 package dev.skep.controllers.driver;
 
 import dev.skep.controllers.Controller;
-import dev.skep.controllers.allocation.Allocation;
-import dev.skep.controllers.enforcement.Deadlines;
-import dev.skep.controllers.enforcement.Enforcement;
-import dev.skep.controllers.global.Global;
-import dev.skep.controllers.job.Job;
-import dev.skep.controllers.nodeavailability.NodeAvailability;
-import dev.skep.controllers.nodeavailability.Orphaning;
-import dev.skep.controllers.reaping.BlobReaping;
-import dev.skep.controllers.reaping.PruneReaping;
-import dev.skep.controllers.reaping.ServiceReaping;
-import dev.skep.controllers.reaping.SetReaping;
-import dev.skep.controllers.reaping.StackReaping;
-import dev.skep.controllers.reaping.TaskReaping;
-import dev.skep.controllers.reaping.VersionReaping;
-import dev.skep.controllers.replicated.Replicated;
-import dev.skep.controllers.restart.Restart;
-import dev.skep.controllers.rollingupdate.RollingUpdate;
-import dev.skep.controllers.scheduling.Scheduling;
+import dev.skep.controllers.allocation.AllocationController;
+import dev.skep.controllers.enforcement.ConstraintEnforcementController;
+import dev.skep.controllers.enforcement.StartDeadlineController;
+import dev.skep.controllers.gc.ApplySetGcController;
+import dev.skep.controllers.gc.BlobGcController;
+import dev.skep.controllers.gc.PayloadVersionGcController;
+import dev.skep.controllers.gc.PruneController;
+import dev.skep.controllers.gc.ServiceGcController;
+import dev.skep.controllers.gc.StackGcController;
+import dev.skep.controllers.gc.TaskGcController;
+import dev.skep.controllers.global.GlobalServiceController;
+import dev.skep.controllers.job.JobController;
+import dev.skep.controllers.nodeavailability.NodeAvailabilityController;
+import dev.skep.controllers.nodeavailability.OrphanedTaskController;
+import dev.skep.controllers.replicated.ReplicatedServiceController;
+import dev.skep.controllers.restart.RestartController;
+import dev.skep.controllers.rollingupdate.RollingUpdateController;
+import dev.skep.controllers.scheduling.SchedulerController;
 import java.util.List;
 
-/** The controllers of a manager. */
+/** Provides the controllers that a manager runs. */
 public final class StandardControllers {
   private StandardControllers() {}
 
-  /** All controllers; they hold no state, so they may be shared. */
+  /** Returns all controllers. They are stateless and can be shared. */
   public static List<Controller<?, ?>> all() {
-    return all(Deadlines.Bounds.standard());
+    return all(StartDeadlineController.Timeouts.defaults());
   }
 
-  /** All controllers, with other bounds for the start of tasks. */
-  public static List<Controller<?, ?>> all(Deadlines.Bounds bounds) {
+  /** Returns all controllers, with custom deadlines for task startup. */
+  public static List<Controller<?, ?>> all(StartDeadlineController.Timeouts timeouts) {
     return List.of(
-        new NodeAvailability(),
-        new Orphaning(),
-        new Restart(),
-        new Replicated(),
-        new Global(),
-        new Job(),
-        new RollingUpdate(),
-        new Allocation(),
-        new Scheduling(),
-        new Enforcement(),
-        new Deadlines(bounds),
-        new TaskReaping(),
-        new ServiceReaping(),
-        new StackReaping(),
-        new SetReaping(),
-        new PruneReaping(),
-        new VersionReaping(),
-        new BlobReaping());
+        new NodeAvailabilityController(),
+        new OrphanedTaskController(),
+        new RestartController(),
+        new ReplicatedServiceController(),
+        new GlobalServiceController(),
+        new JobController(),
+        new RollingUpdateController(),
+        new AllocationController(),
+        new SchedulerController(),
+        new ConstraintEnforcementController(),
+        new StartDeadlineController(timeouts),
+        new TaskGcController(),
+        new ServiceGcController(),
+        new StackGcController(),
+        new ApplySetGcController(),
+        new PruneController(),
+        new PayloadVersionGcController(),
+        new BlobGcController());
   }
 }

@@ -1,6 +1,6 @@
 package dev.skep.controllers.driver;
 
-import dev.skep.controllers.driver.ErasedController.Work;
+import dev.skep.controllers.driver.ErasedController.WorkItem;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -17,36 +17,37 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is to be looked at, now or at a time. Each piece of work is in it at most once per kind of
- * waiting; work that failed is held back for a while whatever asks for it.
+ * The queue of keys to reconcile, either immediately or at a scheduled time. Each item is queued at
+ * most once and has at most one timer. An item that failed is held back until its backoff expires,
+ * even if it is added again.
  *
- * <p>Each controller has a queue of its own, and they take turns: a node that fails does not wait
- * behind a hundred thousand tasks that start.
+ * <p>Each controller has its own queue, and the queues are served round-robin. This prevents the
+ * handling of a node failure from being delayed by, for example, 100,000 starting tasks.
  */
 final class WorkQueue {
-  /** Of the controllers that have work, in the order of their turns. */
-  private final SequencedMap<ErasedController<?, ?>, SequencedSet<Work>> queues =
+  /** The queues of the controllers that have work, in round-robin order. */
+  private final SequencedMap<ErasedController<?, ?>, SequencedSet<WorkItem>> queues =
       new LinkedHashMap<>();
 
-  private final Map<Work, Instant> dueAt = new HashMap<>();
+  private final Map<WorkItem, Instant> dueAt = new HashMap<>();
   private final PriorityQueue<Timer> timers = new PriorityQueue<>(Comparator.comparing(Timer::at));
-  private final Set<Work> heldBack = new HashSet<>();
-  private final Map<Work, Integer> failures = new HashMap<>();
-  private final Duration firstBackOff;
-  private final Duration maxBackOff;
+  private final Set<WorkItem> inBackoff = new HashSet<>();
+  private final Map<WorkItem, Integer> failures = new HashMap<>();
+  private final Duration initialBackoff;
+  private final Duration maxBackoff;
 
-  WorkQueue(Duration firstBackOff, Duration maxBackOff) {
-    this.firstBackOff = firstBackOff;
-    this.maxBackOff = maxBackOff;
+  WorkQueue(Duration initialBackoff, Duration maxBackoff) {
+    this.initialBackoff = initialBackoff;
+    this.maxBackoff = maxBackoff;
   }
 
-  private record Timer(Instant at, Work work) {}
+  private record Timer(Instant at, WorkItem work) {}
 
   void clear() {
     queues.clear();
     dueAt.clear();
     timers.clear();
-    heldBack.clear();
+    inBackoff.clear();
     failures.clear();
   }
 
@@ -54,61 +55,61 @@ final class WorkQueue {
     return queues.isEmpty();
   }
 
-  /** What is to be looked at now. */
+  /** Returns the number of items that are ready for reconciliation. */
   int size() {
     return queues.values().stream().mapToInt(Set::size).sum();
   }
 
-  /** To be looked at now, unless it is held back. */
-  void add(Work work) {
-    if (!heldBack.contains(work)) {
+  /** Queues an item for immediate reconciliation, unless it is in backoff. */
+  void add(WorkItem work) {
+    if (!inBackoff.contains(work)) {
       queueOf(work).add(work);
     }
   }
 
-  /** The next one to look at; null when there is none. */
-  @Nullable Work next() {
+  /** Removes and returns the next item, or returns null if the queue is empty. */
+  @Nullable WorkItem next() {
     if (queues.isEmpty()) {
       return null;
     }
-    Work next = queues.firstEntry().getValue().getFirst();
+    WorkItem next = queues.firstEntry().getValue().getFirst();
     remove(next);
     return next;
   }
 
-  /** The controller whose work comes next; empty when there is none. */
-  Optional<ErasedController<?, ?>> turn() {
+  /** Returns the next controller in round-robin order, or empty if the queue is empty. */
+  Optional<ErasedController<?, ?>> nextController() {
     return queues.isEmpty() ? Optional.empty() : Optional.of(queues.firstEntry().getKey());
   }
 
-  /** What is left of a controller's work waits until all others have had their turn. */
+  /** Moves a controller's remaining items behind those of all other controllers. */
   void endTurn(ErasedController<?, ?> controller) {
-    @Nullable SequencedSet<Work> left = queues.get(controller);
-    if (left != null) {
-      queues.putLast(controller, left);
+    @Nullable SequencedSet<WorkItem> remaining = queues.get(controller);
+    if (remaining != null) {
+      queues.putLast(controller, remaining);
     }
   }
 
-  private SequencedSet<Work> queueOf(Work work) {
+  private SequencedSet<WorkItem> queueOf(WorkItem work) {
     return queues.computeIfAbsent(work.controller(), _ -> new LinkedHashSet<>());
   }
 
-  private void remove(Work work) {
-    @Nullable SequencedSet<Work> queue = queues.get(work.controller());
+  private void remove(WorkItem work) {
+    @Nullable SequencedSet<WorkItem> queue = queues.get(work.controller());
     if (queue != null && queue.remove(work) && queue.isEmpty()) {
       queues.remove(work.controller());
     }
   }
 
-  /** Puts back what was taken last. */
-  void putBack(Work work) {
-    SequencedSet<Work> queue = queueOf(work);
+  /** Puts the most recently removed item back at the front of the queue. */
+  void putBack(WorkItem work) {
+    SequencedSet<WorkItem> queue = queueOf(work);
     queue.addFirst(work);
     queues.putFirst(work.controller(), queue);
   }
 
-  /** Sets or, when empty, cancels the time at which to look again. */
-  void lookAgain(Work work, Optional<Instant> at) {
+  /** Schedules an item for the given time, or cancels its timer if the time is empty. */
+  void requeueAt(WorkItem work, Optional<Instant> at) {
     if (at.isEmpty()) {
       dueAt.remove(work);
     } else if (!at.get().equals(dueAt.put(work, at.get()))) {
@@ -116,33 +117,34 @@ final class WorkQueue {
     }
   }
 
-  /** Holds work back, longer with each failure in a row. */
-  void holdBack(Work work, Instant now) {
-    int inARow = failures.merge(work, 1, Integer::sum);
-    Instant until = now.plus(RetryBackoff.after(inARow, firstBackOff, maxBackOff));
-    heldBack.add(work);
+  /** Delays an item with a backoff that grows with each consecutive failure. */
+  void backOff(WorkItem work, Instant now) {
+    int consecutiveFailures = failures.merge(work, 1, Integer::sum);
+    Instant until =
+        now.plus(RetryBackoff.delayAfter(consecutiveFailures, initialBackoff, maxBackoff));
+    inBackoff.add(work);
     remove(work);
-    lookAgain(work, Optional.of(until));
+    requeueAt(work, Optional.of(until));
   }
 
-  /** Work succeeded, or there is nothing to do any more: the next failure counts as the first. */
-  void forgive(Work work) {
+  /** Resets the failure count of an item that succeeded or needs no more work. */
+  void resetBackoff(WorkItem work) {
     failures.remove(work);
   }
 
-  /** Moves what is due into the queue. */
-  void wake(Instant now) {
+  /** Queues the items whose timers have expired. */
+  void enqueueDue(Instant now) {
     while (!timers.isEmpty() && !timers.peek().at().isAfter(now)) {
       Timer timer = timers.poll();
-      // A timer that was set anew or cancelled is still here, but no longer the one that counts.
+      // Rescheduled and canceled timers remain in the heap and must be ignored.
       if (dueAt.remove(timer.work(), timer.at())) {
-        heldBack.remove(timer.work());
+        inBackoff.remove(timer.work());
         add(timer.work());
       }
     }
   }
 
-  /** When the next timer is due; those that were set anew or cancelled wake nobody. */
+  /** Returns the time at which the next timer expires, ignoring rescheduled and canceled timers. */
   Optional<Instant> nextTimer() {
     @Nullable Timer next = timers.peek();
     while (next != null && !next.at().equals(dueAt.get(next.work()))) {

@@ -1,10 +1,17 @@
 /**
- * The one place where plans become commits. Passive: the shell calls it on one thread with what
- * happened and what time it is, and it says when it wants to be called again.
+ * Runs the controllers and commits their plans. The driver starts no threads: the server calls it
+ * from a single thread with events and the current time, and the driver returns the time of its
+ * next run.
  *
- * <p>What always holds: at most one transaction is under way, bound to the leader's own term and
- * made of plans on one state; a transaction whose outcome is unknown is repeated as it is until the
- * outcome is known; nothing is planned before the leader's term has begun in the state.
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>At most one transaction is in flight. It is bound to the leader's term, and all its plans
+ *       are based on the same state.
+ *   <li>A transaction with an unknown outcome is retried unchanged until the outcome is known.
+ *   <li>Planning starts only after the first Raft log entry of the leader's term has been applied
+ *       to the state.
+ * </ul>
  */
 @NullMarked
 package dev.skep.controllers.driver;

@@ -1,15 +1,20 @@
 /**
- * Enforcing what was promised when a task was placed: its node still satisfies the constraints and
- * has the reserved resources, and takes the task through its start in reasonable time.
+ * Enforces placement requirements after a task has been scheduled. The node must still satisfy the
+ * task's constraints, provide its reserved resources, and start it within a deadline.
  *
- * <p>What always holds: only nodes that are active are judged; what a paused node runs is left
- * alone, and drained or lost nodes are the business of {@link dev.skep.controllers.restart}. A task
- * that must leave does so by a {@link dev.skep.controllers.eviction.Eviction}. Tasks whose slot is
- * a node leave for reservations only, and the next one waits there until the node has room again;
- * by constraints their controller decides on which nodes they are.
+ * <p>Invariants:
  *
- * <p>The rules are those of swarm's constraint enforcer (docs/swarm-semantics.md#enforcement); the
- * deadlines are not swarm's, which leaves such tasks where they are for ever.
+ * <ul>
+ *   <li>Only active nodes are checked. Tasks on paused nodes are left alone, and {@link
+ *       dev.skep.controllers.restart} handles nodes that are drained or down.
+ *   <li>Tasks are always moved through an {@link dev.skep.controllers.eviction.Eviction}.
+ *   <li>Tasks of global services and global jobs are evicted only for resource reservations, and
+ *       the replacement waits until the node has capacity again. Their own controllers enforce
+ *       their constraints.
+ * </ul>
+ *
+ * <p>The rules follow Swarm's constraint enforcer (docs/internals/swarm-semantics.md#enforcement).
+ * The start deadlines are specific to skep; Swarm leaves stuck tasks in place indefinitely.
  */
 @NullMarked
 package dev.skep.controllers.enforcement;

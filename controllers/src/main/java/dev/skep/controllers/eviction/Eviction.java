@@ -8,7 +8,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
-import dev.skep.controllers.restart.Restart;
+import dev.skep.controllers.restart.RestartController;
 import dev.skep.controllers.restart.SlotView;
 import dev.skep.controllers.scheduling.EvictionReason;
 import dev.skep.controllers.slots.PlacedTask;
@@ -19,131 +19,152 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One task that leaves its node.
+ * The eviction of one task from its node.
  *
- * @param controller who decided it, for events
- * @param slot the slot of the task
- * @param leaving the task, which is wanted and has a node
- * @param why it must leave
+ * @param controller the name of the evicting controller, used as the event source
+ * @param slot the task's slot
+ * @param evicted the task to evict, which is desired and assigned to a node
+ * @param reason the reason for the eviction
  */
-public record Eviction(String controller, SlotView slot, PlacedTask leaving, EvictionReason why) {
+public record Eviction(
+    String controller, SlotView slot, PlacedTask evicted, EvictionReason reason) {
   /**
-   * How long one that leaves may wait for its successor to run. As long as a successor waits for
-   * the one before it.
+   * Maximum time that an evicted task waits for its replacement to run. The same timeout applies
+   * when a replacement waits for its predecessor to stop.
    */
-  public static final Duration PATIENCE = Restart.OLD_TASK_TIMEOUT;
+  public static final Duration REPLACEMENT_TIMEOUT = RestartController.OLD_TASK_TIMEOUT;
 
-  /** Evictions of one service that may be under way at once; the rest of it goes on meanwhile. */
-  public static final int MOST_OF_A_SERVICE = 10;
+  /** Maximum number of concurrent evictions per service, so that its other tasks keep running. */
+  public static final int MAX_CONCURRENT_PER_SERVICE = 10;
 
-  /** Before the second eviction from a slot; before every further one it is twice as long. */
-  static final Duration FIRST_PAUSE = Duration.ofSeconds(5);
-
-  /** Never longer, so that what must leave does so in bounded time. */
-  static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
+  /** Delay before the second eviction from a slot. It doubles for each further eviction. */
+  static final Duration INITIAL_BACKOFF = Duration.ofSeconds(5);
 
   /**
-   * When the next eviction from the slot may begin: earlier ones that its history knows of make it
-   * wait, and so does an attempt to follow this task that has failed.
+   * Maximum delay between evictions from a slot, which ensures that required evictions finish in
+   * bounded time.
+   */
+  static final Duration MAX_BACKOFF = Duration.ofMinutes(1);
+
+  /**
+   * Returns the earliest time at which this eviction can begin. It is delayed by earlier evictions
+   * in the slot's history and by a failed attempt to replace this task.
    */
   public Instant notBefore(ClusterState state) {
     Task newest = slot.tasks().getLast().task();
-    if (newest.state().terminal() && !newest.equals(leaving.task())) {
-      return newest.status().at().plus(FIRST_PAUSE);
+    if (newest.state().isTerminal() && !newest.equals(evicted.task())) {
+      return newest.status().at().plus(INITIAL_BACKOFF);
     }
-    long earlier =
-        slot.tasks().stream().filter(o -> EvictionReason.of(o.task(), state).isPresent()).count();
-    Instant created = leaving.task().meta().createdAt();
-    if (earlier == 0) {
+    long previousEvictions =
+        slot.tasks().stream()
+            .filter(placed -> EvictionReason.of(placed.task(), state).isPresent())
+            .count();
+    Instant created = evicted.task().meta().createdAt();
+    if (previousEvictions == 0) {
       return created;
     }
-    Duration pause = FIRST_PAUSE.multipliedBy(1L << Math.min(earlier - 1, 10));
-    return created.plus(pause.compareTo(LONGEST_PAUSE) > 0 ? LONGEST_PAUSE : pause);
+    Duration backoff = INITIAL_BACKOFF.multipliedBy(1L << Math.min(previousEvictions - 1, 10));
+    return created.plus(backoff.compareTo(MAX_BACKOFF) > 0 ? MAX_BACKOFF : backoff);
   }
 
   /**
-   * Whether the next task runs before this one stops; never beside a third one, and not where it
-   * needs the room that this one leaves.
+   * Returns whether the replacement starts before the evicted task stops. This is not the case if
+   * the slot already has two desired tasks, or if the replacement needs resources that the evicted
+   * task holds on the same node.
    */
   private boolean startsFirst() {
-    long wanted = slot.tasks().stream().filter(o -> o.task().isWanted()).count();
-    return wanted == 1
-        && leaving.task().slotNode() == null
+    long desiredCount = slot.tasks().stream().filter(placed -> placed.task().shouldRun()).count();
+    return desiredCount == 1
+        && evicted.task().slotNode() == null
         && slot.spec().policyFor(slot.service().update()).order() == Order.START_FIRST
-        && leaving.task().state() == TaskState.RUNNING
+        && evicted.task().state() == TaskState.RUNNING
         && slot.gate().isOpen()
         && slot.mayBeReplaced();
   }
 
-  /** What begins the eviction. */
+  /** Returns the mutations that begin the eviction. */
   public List<Mutation> begin() {
-    return startsFirst() ? start() : replace();
+    return startsFirst() ? startReplacementFirst() : stopAndReplace();
   }
 
-  /** The next task begins beside this one. */
-  private List<Mutation> start() {
-    boolean waits = slot.tasks().stream().anyMatch(o -> o.mayRun() && !o.equals(leaving));
-    Task next = slot.taskAfter(leaving.task(), waits ? TaskState.READY : slot.spec().goal());
+  /** Starts the replacement while the evicted task keeps running. */
+  private List<Mutation> startReplacementFirst() {
+    boolean mustWait =
+        slot.tasks().stream().anyMatch(placed -> placed.mayBeRunning() && !placed.equals(evicted));
+    Task next =
+        slot.createReplacement(
+            evicted.task(), mustWait ? TaskState.READY : slot.spec().targetState());
     return List.of(
-        new Mutation.Put(next), event(why.words() + "; it stays until the next one runs"));
+        new Mutation.Put(next),
+        event(reason.message() + "; it will be stopped once its replacement is running"));
   }
 
-  /** This one stops, and the next one follows. */
-  private List<Mutation> replace() {
+  /** Stops the evicted task and creates a replacement that waits for it. */
+  private List<Mutation> stopAndReplace() {
     List<Mutation> mutations = new ArrayList<>(stop());
     if (slot.mayBeReplaced()) {
-      mutations.add(new Mutation.Put(slot.taskAfter(leaving.task(), TaskState.READY)));
-      mutations.add(event(why.words() + "; the next one starts when it has stopped"));
+      mutations.add(new Mutation.Put(slot.createReplacement(evicted.task(), TaskState.READY)));
+      mutations.add(event(reason.message() + "; its replacement will start after it has stopped"));
     } else {
-      mutations.add(event(why.words() + "; the restart policy does not allow another attempt"));
+      mutations.add(event(reason.message() + "; the restart policy does not allow a replacement"));
     }
     return mutations;
   }
 
-  /** What ends an eviction that began with the next task. */
+  /** Returns the mutations that complete a start-first eviction. */
   public List<Mutation> finish() {
     List<Mutation> mutations = new ArrayList<>(stop());
-    mutations.add(event(why.words() + "; it stops now"));
+    mutations.add(event(reason.message() + "; stopping it now"));
     return mutations;
   }
 
   private List<Mutation> stop() {
-    Task task = leaving.task();
+    Task task = evicted.task();
     return List.of(
-        new Mutation.DesireTask(task.id(), TaskState.SHUTDOWN),
-        new Mutation.Explain(Kind.TASK, task.id(), why.words()));
+        new Mutation.SetDesiredState(task.id(), TaskState.SHUTDOWN, reason.cause()),
+        new Mutation.SetWaitReason(Kind.TASK, task.id(), reason.message()));
   }
 
   /**
-   * When this one has waited long enough for the tasks that were made to follow it: one runs, one
-   * failed, or {@link #PATIENCE} is over. Empty when none was made.
+   * Returns the time at which the evicted task stops waiting for its replacement: as soon as a
+   * replacement runs or fails, or after {@link #REPLACEMENT_TIMEOUT}. Returns empty if there is no
+   * replacement.
    */
-  public Optional<Instant> patienceEnds() {
+  public Optional<Instant> replacementDeadline() {
     List<Task> next =
         slot.tasks().stream()
-            .skip(slot.tasks().indexOf(leaving) + 1L)
+            .skip(slot.tasks().indexOf(evicted) + 1L)
             .map(PlacedTask::task)
             .toList();
     if (next.isEmpty()) {
       return Optional.empty();
     }
-    Instant made = next.getFirst().meta().createdAt();
+    Instant createdAt = next.getFirst().meta().createdAt();
     boolean decided = next.stream().anyMatch(task -> !TaskState.RUNNING.isAfter(task.state()));
-    return Optional.of(decided ? made : made.plus(PATIENCE));
+    return Optional.of(decided ? createdAt : createdAt.plus(REPLACEMENT_TIMEOUT));
   }
 
-  /** What was deleted meanwhile is not replaced, and a node that changed is looked at again. */
-  public List<Precondition> restsOn() {
+  /**
+   * Returns the commit preconditions for the eviction. They ensure that a concurrently deleted task
+   * is not replaced and that a concurrently modified node is re-evaluated.
+   */
+  public List<Precondition> preconditions() {
     List<Precondition> conditions = new ArrayList<>();
-    conditions.add(Precondition.unchanged(leaving.task()));
-    leaving.node().map(Precondition::unchanged).ifPresent(conditions::add);
+    conditions.add(Precondition.unchanged(evicted.task()));
+    evicted.node().map(Precondition::unchanged).ifPresent(conditions::add);
     return conditions;
   }
 
   private Mutation event(String message) {
-    Task task = leaving.task();
+    Task task = evicted.task();
     String name = task.shortName(slot.service().meta().name());
-    return new Mutation.Emit(
-        Event.of(controller, Kind.TASK, task.id(), name, "TaskLeaves", name + " " + message));
+    return new Mutation.EmitEvent(
+        Event.of(
+            controller,
+            Kind.TASK,
+            task.id(),
+            name,
+            "TaskEvicted",
+            "evicting " + name + ": " + message));
   }
 }

@@ -1,19 +1,25 @@
 /**
- * Evictions: how a task leaves a node on which it could go on. One way for everybody who decides
- * that a task shall leave, whether it must ({@link dev.skep.controllers.enforcement}) or would only
- * be better off elsewhere.
+ * Implements evictions. An eviction moves a task off a node where it could otherwise keep running.
+ * All controllers use this mechanism, whether the move is required ({@link
+ * dev.skep.controllers.enforcement}) or only improves placement.
  *
- * <p>What always holds: an eviction is a replacement in the task's slot, made as the restart policy
- * allows. It changes where a task runs, never what it runs: a slot that an update has not reached
- * stays as it is. It follows the update order of the service. With {@code start-first} the next
- * task runs before the one that leaves is stopped, otherwise that one is stopped first, so a slot
- * never has more running tasks than an update may make. A slot is evicted again only after a pause
- * that doubles. Of one service only some slots are evicted at once. What left a node because it had
- * to ends as {@code rejected}, with the reason; until it has stopped, the reason stands as what it
- * waits for.
+ * <p>Invariants:
  *
- * <p>An eviction is data in the state: the replacement, the desired state and that reason. So a new
- * leader goes on where the old one stopped.
+ * <ul>
+ *   <li>An eviction replaces the task in its slot, subject to the restart policy.
+ *   <li>It changes where a task runs, but never what it runs. A slot that has not been updated yet
+ *       keeps its revision.
+ *   <li>It follows the service's update order. With {@code start-first}, the replacement runs
+ *       before the evicted task is stopped; otherwise the evicted task is stopped first. A slot
+ *       therefore never has more running tasks than during an update.
+ *   <li>Repeated evictions from a slot are delayed with exponential backoff.
+ *   <li>The number of concurrent evictions per service is limited.
+ *   <li>After a required eviction, the task ends in the {@code rejected} state with the eviction
+ *       reason as its error. Until it has stopped, the reason is stored as its wait reason.
+ * </ul>
+ *
+ * <p>An eviction is fully recorded in the cluster state as the replacement task, the desired state
+ * and the reason, so a new leader can resume it.
  */
 @NullMarked
 package dev.skep.controllers.eviction;

@@ -1,14 +1,20 @@
 /**
- * Global services: one task on each node that is neither drained nor down and satisfies the
- * service's constraints.
+ * The controller for global services, which run one task on each node that satisfies the service's
+ * constraints and is neither drained nor down.
  *
- * <p>What always holds: the slot of such a task is its node, so it is never moved. A node that is
- * drained, goes down or stops to satisfy the constraints has its tasks told to shut down, and gets
- * a new one when it qualifies again; a paused node keeps what it runs and gets nothing new; what
- * was made for a node that left the cluster is removed. A task that ended on a node that qualifies
- * is the business of {@link dev.skep.controllers.restart}, a changed spec that of {@link
- * dev.skep.controllers.rollingupdate}. Whether a task fits on its node is for the scheduler to say;
- * until it does the task waits there.
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>The slot of a global task is its node, so the task is never moved.
+ *   <li>If a node is drained, goes down or no longer satisfies the constraints, its tasks are shut
+ *       down. It gets a new task when it becomes eligible again.
+ *   <li>A paused node keeps its running tasks but gets no new ones.
+ *   <li>The tasks of a node that left the cluster are removed.
+ * </ul>
+ *
+ * <p>{@link dev.skep.controllers.restart} replaces tasks that terminate on an eligible node, and
+ * {@link dev.skep.controllers.rollingupdate} handles spec changes. The scheduler decides whether a
+ * node has enough resources; until it does, the task stays pending.
  */
 @NullMarked
 package dev.skep.controllers.global;

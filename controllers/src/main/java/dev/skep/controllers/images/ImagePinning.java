@@ -3,7 +3,7 @@ package dev.skep.controllers.images;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.Problem;
-import dev.skep.api.model.EngineOptions.Pull;
+import dev.skep.api.model.EngineOptions.PullPolicy;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.TaskSpec.Placement;
@@ -19,35 +19,36 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Puts the content that was found under a tag, and the platforms that it runs on, into services.
+ * Writes the resolved digest and the supported platforms of each image into service specs.
  *
- * @param when as the user asked
- * @param found by image, as services name them
+ * @param mode the resolution mode that the user selected
+ * @param resolved the lookup results, by image reference as written in the services
  */
-public record ImagePinning(Resolution when, Map<String, FoundImage> found) {
-  /** More names make a warning longer and nobody wiser. */
+public record ImagePinning(ResolveImageMode mode, Map<String, ResolvedImage> resolved) {
+  /** Maximum number of image names listed in one warning. */
   private static final int MAX_NAMES = 5;
 
   public ImagePinning {
-    found = Map.copyOf(found);
+    resolved = Map.copyOf(resolved);
   }
 
-  /** Leaves all as it is written. */
+  /** Returns an instance that leaves all image references unchanged. */
   public static ImagePinning none() {
-    return new ImagePinning(Resolution.AS_WRITTEN, Map.of());
+    return new ImagePinning(ResolveImageMode.AS_WRITTEN, Map.of());
   }
 
-  /** The images that have to be looked up before stacks can become what is wanted. */
-  public static Set<String> questions(
-      ClusterState state, Collection<DesiredStack> wanted, Resolution when) {
+  /** Returns the images that must be looked up before the given stacks can be applied. */
+  public static Set<String> imagesToResolve(
+      ClusterState state, Collection<DesiredStack> desired, ResolveImageMode mode) {
     Set<String> images = new TreeSet<>();
-    if (when == Resolution.ALWAYS || when == Resolution.CHANGED) {
-      for (ServiceSpec spec : wanted.stream().flatMap(s -> s.services().stream()).toList()) {
+    if (mode == ResolveImageMode.ALWAYS || mode == ResolveImageMode.CHANGED) {
+      for (ServiceSpec spec : desired.stream().flatMap(s -> s.services().stream()).toList()) {
         ImageName name = image(spec);
-        boolean known = present(state, spec).filter(live -> isSame(name, live)).isPresent();
-        boolean mayDiffer = !known || (when == Resolution.ALWAYS && !name.isPinned());
-        // Without a tag and a digest it is the id of an image, which no registry knows.
-        if (mayDiffer && !isLocal(spec) && (name.hasTag() || name.isPinned())) {
+        boolean known = current(state, spec).filter(live -> isSameImage(name, live)).isPresent();
+        boolean mayDiffer = !known || (mode == ResolveImageMode.ALWAYS && !name.isPinned());
+        // A reference with neither a tag nor a digest is an image ID, which a registry cannot
+        // resolve.
+        if (mayDiffer && !neverPulls(spec) && (name.hasTag() || name.isPinned())) {
           images.add(name.toString());
         }
       }
@@ -55,107 +56,122 @@ public record ImagePinning(Resolution when, Map<String, FoundImage> found) {
     return images;
   }
 
-  /** Everything with the images that it shall have. */
-  public DesiredObjects on(ClusterState state, DesiredObjects wanted) {
-    return wanted.withStacks(wanted.stacks().stream().map(stack -> on(state, stack)).toList());
+  /** Returns the objects with the images of all their stacks pinned. */
+  public DesiredObjects applyTo(ClusterState state, DesiredObjects desired) {
+    return desired.withStacks(
+        desired.stacks().stream().map(stack -> applyTo(state, stack)).toList());
   }
 
-  /** The stack with the images that it shall have. */
-  public DesiredStack on(ClusterState state, DesiredStack wanted) {
-    return wanted.withServices(
-        wanted.services().stream().map(spec -> on(spec, present(state, spec))).toList());
+  /** Returns the stack with its images pinned. */
+  public DesiredStack applyTo(ClusterState state, DesiredStack desired) {
+    return desired.withServices(
+        desired.services().stream().map(spec -> applyTo(spec, current(state, spec))).toList());
   }
 
   /**
-   * A service with the image that it shall have.
+   * Returns the service spec with its image pinned.
    *
-   * @param wanted as the user wrote it; a digest stays, and so does a platform
-   * @param present the service as it is, if there is one. When nobody could be asked, it keeps its
-   *     content if the tag is the same
+   * @param desired the spec as the user wrote it; an explicit digest or platform is preserved
+   * @param current the current spec, if the service exists; if the lookup failed and the tag is
+   *     unchanged, its digest is kept
    */
-  public ServiceSpec on(ServiceSpec wanted, Optional<ServiceSpec> present) {
-    if (when == Resolution.AS_WRITTEN || isLocal(wanted)) {
-      return wanted;
+  public ServiceSpec applyTo(ServiceSpec desired, Optional<ServiceSpec> current) {
+    if (mode == ResolveImageMode.AS_WRITTEN || neverPulls(desired)) {
+      return desired;
     }
-    ImageName name = image(wanted);
-    Optional<ServiceSpec> same = present.filter(live -> isSame(name, live));
-    Optional<FoundImage> answer =
-        Optional.ofNullable(found.get(name.toString()))
-            .filter(image -> same.isEmpty() || when == Resolution.ALWAYS);
-    String digest = answer.map(FoundImage::digest).orElse("");
-    // One that was made on this host takes the place of what a registry had under its name.
-    boolean madeHere =
-        answer.filter(a -> a.digest().isEmpty() && a.problem().isEmpty()).isPresent();
+    ImageName name = image(desired);
+    Optional<ServiceSpec> unchanged = current.filter(live -> isSameImage(name, live));
+    Optional<ResolvedImage> result =
+        Optional.ofNullable(resolved.get(name.toString()))
+            .filter(image -> unchanged.isEmpty() || mode == ResolveImageMode.ALWAYS);
+    String digest = result.map(ResolvedImage::digest).orElse("");
+    // A locally built image takes precedence over a previously pinned registry digest for the same
+    // name.
+    boolean builtLocally =
+        result.filter(a -> a.digest().isEmpty() && a.problem().isEmpty()).isPresent();
     ImageName image =
-        name.isPinned() || (digest.isEmpty() && !madeHere)
-            ? same.map(ImagePinning::image).orElse(name)
-            : madeHere ? name : name.pinned(digest);
-    List<String> platforms = answer.map(FoundImage::platforms).orElse(List.of());
-    return with(
-        wanted,
+        name.isPinned() || (digest.isEmpty() && !builtLocally)
+            ? unchanged.map(ImagePinning::image).orElse(name)
+            : builtLocally ? name : name.withDigest(digest);
+    List<String> platforms = result.map(ResolvedImage::platforms).orElse(List.of());
+    return withImage(
+        desired,
         image,
-        same.filter(live -> image(live).equals(image))
+        unchanged
+            .filter(live -> image(live).equals(image))
             .map(live -> platforms(live.task().placement().platforms(), platforms))
             .orElse(platforms));
   }
 
-  /** Of the same content; to learn more about it alone is no reason to replace tasks. */
-  private static List<String> platforms(List<String> present, List<String> found) {
-    return present.isEmpty() || found.isEmpty() ? present : found;
+  /**
+   * Returns the platforms to use when the image digest is unchanged. Discovering new platforms must
+   * not by itself cause tasks to be replaced.
+   */
+  private static List<String> platforms(List<String> current, List<String> resolved) {
+    return current.isEmpty() || resolved.isEmpty() ? current : resolved;
   }
 
-  private static ServiceSpec with(ServiceSpec wanted, ImageName image, List<String> platforms) {
-    TaskSpec task = wanted.task();
+  private static ServiceSpec withImage(
+      ServiceSpec desired, ImageName image, List<String> platforms) {
+    TaskSpec task = desired.task();
     Placement placement = task.placement();
-    return wanted.withTask(
+    return desired.withTask(
         task.withContainer(task.container().withImage(image.toString()))
             .withPlacement(
                 placement.platforms().isEmpty() ? placement.withPlatforms(platforms) : placement));
   }
 
-  /** Nodes that may not pull have a tag, but perhaps not the content that a registry has. */
-  private static boolean isLocal(ServiceSpec spec) {
-    return spec.task().container().engine().pull() == Pull.NEVER;
+  /**
+   * Returns whether a service is configured never to pull its image. In that case, the local image
+   * on its nodes may not match the registry's digest.
+   */
+  private static boolean neverPulls(ServiceSpec spec) {
+    return spec.task().container().engine().pull() == PullPolicy.NEVER;
   }
 
   private static ImageName image(ServiceSpec spec) {
     return ImageName.of(spec.task().container().image());
   }
 
-  /** Whether a service has what is asked for, as far as the name tells. */
-  private static boolean isSame(ImageName wanted, ServiceSpec live) {
+  /**
+   * Returns whether a service already uses the requested image, based only on the image reference.
+   */
+  private static boolean isSameImage(ImageName desired, ServiceSpec live) {
     ImageName image = image(live);
-    return wanted.isPinned() ? wanted.equals(image) : wanted.tagged().equals(image.tagged());
+    return desired.isPinned() ? desired.equals(image) : desired.tagged().equals(image.tagged());
   }
 
-  private static Optional<ServiceSpec> present(ClusterState state, ServiceSpec wanted) {
-    return state.serviceNamed(wanted.name()).flatMap(service -> state.spec(service.id()));
+  private static Optional<ServiceSpec> current(ClusterState state, ServiceSpec desired) {
+    return state.serviceByName(desired.name()).flatMap(service -> state.spec(service.id()));
   }
 
-  /** What users should know of tags whose content nobody could tell: one line for each reason. */
+  /** Returns warnings for the tags that could not be resolved, one for each cause. */
   public List<Problem> warnings() {
     Map<String, List<String>> tags = new TreeMap<>();
-    new TreeMap<>(found)
-        .forEach((image, answer) -> {
-          if (!answer.problem().isEmpty() && !ImageName.of(image).isPinned()) {
-            tags.computeIfAbsent(answer.problem(), problem -> new ArrayList<>()).add(image);
+    new TreeMap<>(resolved)
+        .forEach((image, result) -> {
+          if (!result.problem().isEmpty() && !ImageName.of(image).isPinned()) {
+            tags.computeIfAbsent(result.problem(), problem -> new ArrayList<>()).add(image);
           }
         });
-    return tags.entrySet().stream().map(each -> warning(each.getValue(), each.getKey())).toList();
+    return tags.entrySet().stream()
+        .map(entry -> warning(entry.getValue(), entry.getKey()))
+        .toList();
   }
 
   private static Problem warning(List<String> images, String problem) {
-    int more = images.size() - MAX_NAMES;
+    int omitted = images.size() - MAX_NAMES;
     String names =
         String.join(", ", images.subList(0, Math.min(MAX_NAMES, images.size())))
-            + (more > 0 ? " and " + more + " more" : "");
+            + (omitted > 0 ? " and " + omitted + " more" : "");
     return new Problem(
         Problem.Severity.WARNING,
         "",
         0,
         0,
-        ("the present content of %s is not known (%s): services keep what they have under the "
-                + "same tag, and of a new tag each node takes what it finds")
+        ("could not resolve %s to a digest (%s). Check the image name, the tag and access to the"
+                + " registry. A service that already uses the tag keeps its current digest; any"
+                + " other service is deployed without a digest.")
             .formatted(names, problem));
   }
 }

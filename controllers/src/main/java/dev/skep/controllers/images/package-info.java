@@ -1,9 +1,9 @@
 /**
- * Which content an image's tag stands for in a request.
+ * Pins the image tags in a request to digests.
  *
- * <p>What always holds: everything is a pure function of the request, the state and what was found
- * out; whoever asks engines and registries stands outside. Nothing that is not known refuses a
- * request, and a request that is repeated while a registry is away changes nothing.
+ * <p>All functions here are pure: they depend only on the request, the cluster state and the lookup
+ * results. The caller queries the engines and registries. A failed lookup never causes a request to
+ * be rejected, and repeating a request while a registry is unreachable changes nothing.
  */
 @NullMarked
 package dev.skep.controllers.images;

@@ -1,17 +1,23 @@
 /**
- * Jobs: services whose tasks run to completion. A replicated job wants a number of completions, so
- * many at a time; a global job wants one on each node that qualifies, those that join later
- * included.
+ * The controller for jobs, which are services whose tasks run to completion. A replicated job
+ * requires a total number of completions and limits how many tasks run concurrently. A global job
+ * requires one completion on each eligible node, including nodes that join later.
  *
- * <p>What always holds: a run of a job is all tasks whose spec runs alike, so that a change that
- * needs new tasks, or a forced one, begins another run, and one of labels does not; the tasks of an
- * earlier run are removed, and none of the new run takes the place of one of them before it has
- * stopped. Of a run, each slot gives one completion, which is kept as long as the run counts. What
- * fails is replaced in its slot by {@link dev.skep.controllers.restart} as the restart policy says;
- * a slot for which that allows no other attempt is given up, and is not filled again: a job never
- * fails without end, it says how many completions were given up. A completion counts when it is
- * reported while it is desired; a task that completes on a node that was given up for lost is run
- * again.
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>A job run consists of all tasks with an equivalent task template. A change that requires
+ *       new tasks, or a forced update, starts a new run; a label change does not.
+ *   <li>The tasks of an earlier run are removed. A task of the new run does not start in a slot
+ *       until the earlier task has stopped.
+ *   <li>Each slot contributes one completion to a run, and the completed task is kept until the run
+ *       is superseded.
+ *   <li>{@link dev.skep.controllers.restart} replaces failed tasks according to the restart policy.
+ *       If the policy allows no further attempts, the slot is abandoned and not refilled. This
+ *       prevents a failing job from retrying forever. The job reports its abandoned slots.
+ *   <li>A completion counts only if it is reported while the task is still desired. A task that
+ *       completes on a node that was marked down is run again.
+ * </ul>
  */
 @NullMarked
 package dev.skep.controllers.job;

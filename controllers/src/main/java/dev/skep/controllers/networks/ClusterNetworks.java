@@ -14,64 +14,67 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * All networks of one state, from which each node's part is taken. It does not keep the state.
+ * The cluster-wide network configuration for one cluster state, from which each node's
+ * configuration is derived. It does not retain a reference to the state.
  *
- * <p>The whole costs one pass over the tasks; a part then costs one over the addresses on the
- * node's networks, and shares everything else with the other parts. With 5,000 tasks on one network
- * of 100 nodes that is some 20 ms for the whole, and as much for all the parts.
+ * <p>Building it takes one pass over the tasks. Deriving a node's configuration takes one pass over
+ * the addresses on that node's networks; all other data is shared between nodes. With 5,000 tasks
+ * on one network across 100 nodes, building takes about 20 ms, and deriving all node configurations
+ * takes about as long.
  */
 public final class ClusterNetworks {
   private final long revision;
   private final int port;
   private final List<OverlayPlan> overlays;
-  private final Shared shared;
+  private final LineInterner interner;
 
-  private ClusterNetworks(ClusterState state, Shared shared) {
+  private ClusterNetworks(ClusterState state, LineInterner interner) {
     this.revision = state.revision().value();
     this.port =
         state
             .cluster()
             .map(cluster -> cluster.spec().dataPathPort())
-            .orElse(Cluster.Spec.DATA_PATH_PORT);
-    this.overlays = new Collector(state, shared).overlays();
-    this.shared = shared;
+            .orElse(Cluster.Spec.DEFAULT_DATA_PATH_PORT);
+    this.overlays = new NetworkCollector(state, interner).overlays();
+    this.interner = interner;
   }
 
-  /** The networks of a state. */
+  /** Computes the network configuration of a state. */
   public static ClusterNetworks of(ClusterState state) {
-    return new ClusterNetworks(state, Shared.nothing());
+    return new ClusterNetworks(state, LineInterner.empty());
   }
 
   /**
-   * The networks of a later state: equal to {@code of(later)}, but sharing what has not changed, so
-   * that it is cheap to find out what has.
+   * Computes the configuration of a later state. The result equals {@code of(later)} but shares
+   * unchanged objects with this one, which makes differences cheap to find.
    */
   public ClusterNetworks next(ClusterState later) {
-    return new ClusterNetworks(later, shared.next());
+    return new ClusterNetworks(later, interner.next());
   }
 
-  /** The revision of the state. */
+  /** Returns the revision of the state that this configuration was computed from. */
   public long revision() {
     return revision;
   }
 
-  /** What a node has to know. */
-  public NodeNetworks on(Id node) {
-    List<Overlay> needed = overlays.stream().flatMap(overlay -> overlay.on(node).stream()).toList();
+  /** Returns the network configuration of one node. */
+  public NodeNetworks forNode(Id node) {
+    List<Overlay> needed =
+        overlays.stream().flatMap(overlay -> overlay.forNode(node).stream()).toList();
     return new NodeNetworks(revision, port, needed);
   }
 
-  /** Whether a change of the state may change what any node has to know. */
-  public static boolean concerns(Change change) {
+  /** Returns whether a state change can affect the network configuration of any node. */
+  public static boolean isAffectedBy(Change change) {
     return switch (change) {
       case Change.Created(Task task) -> task.holdsAddresses();
-      case Change.Updated(Task before, Task after) -> concerns(before, after);
+      case Change.Updated(Task before, Task after) -> isAffectedBy(before, after);
       case Change.Deleted(Task task) -> task.holdsAddresses();
       case Change.Created(Service ignored) -> true;
-      case Change.Updated(Service before, Service after) -> concerns(before, after);
+      case Change.Updated(Service before, Service after) -> isAffectedBy(before, after);
       case Change.Deleted(Service _), Change.Created(Node _) -> true;
       case Change.Updated(Node before, Node after) ->
-          Collector.isDown(before) != Collector.isDown(after)
+          NetworkCollector.isDown(before) != NetworkCollector.isDown(after)
               || !before.dataPathAddress().equals(after.dataPathAddress())
               || !before.description().hostname().equals(after.description().hostname());
       case Change.Deleted(Node _),
@@ -83,17 +86,17 @@ public final class ClusterNetworks {
     };
   }
 
-  private static boolean concerns(Task before, Task after) {
+  private static boolean isAffectedBy(Task before, Task after) {
     return before.holdsAddresses() != after.holdsAddresses()
         || after.holdsAddresses()
             && (!Objects.equals(before.node(), after.node())
-                || Collector.isRunning(before) != Collector.isRunning(after)
-                || before.isWanted() != after.isWanted());
+                || NetworkCollector.isRunning(before) != NetworkCollector.isRunning(after)
+                || before.shouldRun() != after.shouldRun());
   }
 
-  private static boolean concerns(Service before, Service after) {
+  private static boolean isAffectedBy(Service before, Service after) {
     return !before.revision().equals(after.revision())
         || before.isRemoving() != after.isRemoving()
-        || !before.chosen().equals(after.chosen());
+        || !before.allocatedEndpoint().equals(after.allocatedEndpoint());
   }
 }

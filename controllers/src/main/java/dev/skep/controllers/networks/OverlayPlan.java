@@ -10,7 +10,7 @@ import dev.skep.api.session.NodeNetworks;
 import dev.skep.api.session.NodeNetworks.Backend;
 import dev.skep.api.session.NodeNetworks.Endpoint;
 import dev.skep.api.session.NodeNetworks.Overlay;
-import dev.skep.api.state.index.NetworkUse;
+import dev.skep.api.state.index.NetworkUsage;
 import dev.skep.api.value.Ipv4;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -20,84 +20,102 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** One network while it is collected, and then what all nodes share of it. */
+/**
+ * Collects the endpoints and services of one overlay network. Once complete, it holds the
+ * configuration data shared by all nodes.
+ */
 final class OverlayPlan {
   private final Network network;
   private final Network.Status status;
-  private final NetworkUse use;
+  private final NetworkUsage usage;
   private final Map<Id, String> hosts;
-  private final Shared shared;
-  private final Map<Id, Network.Balancer> balancers = new HashMap<>();
-  private final TreeMap<Ipv4, Placed> placed = new TreeMap<>();
+  private final LineInterner interner;
+  private final Map<Id, Network.LoadBalancer> loadBalancers = new HashMap<>();
+  private final TreeMap<Ipv4, NodeEndpoint> endpointsByAddress = new TreeMap<>();
   private final TreeMap<Id, ServicePlan> plans = new TreeMap<>();
-  private List<Placed> endpoints = List.of();
+  private List<NodeEndpoint> endpoints = List.of();
   private List<NodeNetworks.Service> services = List.of();
 
-  /** An address on the network, and the node that has it. */
-  private record Placed(Id node, Endpoint endpoint) {}
+  /** An address on the network and the node that hosts it. */
+  private record NodeEndpoint(Id node, Endpoint endpoint) {}
 
   /**
-   * @param hosts where each node takes the traffic between nodes, as far as that is known
+   * Creates a plan for one network.
+   *
+   * @param hosts the data path address of each node, where known
    */
   OverlayPlan(
       Network network,
       Network.Status status,
-      NetworkUse use,
+      NetworkUsage usage,
       Map<Id, String> hosts,
-      Shared shared) {
-    this.shared = shared;
+      LineInterner interner) {
+    this.interner = interner;
     this.network = network;
     this.status = status;
-    this.use = use;
+    this.usage = usage;
     this.hosts = hosts;
-    for (Network.Balancer balancer : status.balancers()) {
-      balancers.put(balancer.node(), balancer);
-      place(balancer.node(), balancer.address());
-      if (balancer.plain() != null) {
-        // Their containers come without a word, so they are everywhere known from the beginning.
-        balancer.plain().addresses().forEach(address -> place(balancer.node(), address));
+    for (Network.LoadBalancer balancer : status.loadBalancers()) {
+      loadBalancers.put(balancer.node(), balancer);
+      addEndpoint(balancer.node(), balancer.address());
+      if (balancer.standaloneBlock() != null) {
+        // Standalone containers are not reported to the managers, so every address in the block
+        // reserved for them is announced in advance.
+        balancer
+            .standaloneBlock()
+            .addresses()
+            .forEach(address -> addEndpoint(balancer.node(), address));
       }
     }
   }
 
-  private void place(Id node, Ipv4 address) {
+  private void addEndpoint(Id node, Ipv4 address) {
     @Nullable String host = hosts.get(node);
     if (host != null) {
-      placed.put(address, new Placed(node, shared.line(new Endpoint(address, host))));
+      endpointsByAddress.put(
+          address, new NodeEndpoint(node, interner.intern(new Endpoint(address, host))));
     }
   }
 
-  /** A service that asks for the network, or has tasks on it. */
+  /**
+   * Returns the plan of a service that is attached to the network or still has tasks on it,
+   * creating the plan if necessary.
+   */
   ServicePlan service(Service service, ServiceSpec spec) {
     return plans.computeIfAbsent(service.id(), ignored -> new ServicePlan(service, spec));
   }
 
-  /** A task of a service that was added. */
+  /** Adds a task to a previously registered service. */
   void add(ServicePlan service, Task task, Id node, Backend backend) {
-    place(node, backend.address());
+    addEndpoint(node, backend.address());
     service.add(task, backend);
   }
 
-  /** Everything was added; from now on nothing is kept but what nodes have to know. */
+  /** Finalizes the overlay plan and discards intermediate data that nodes do not need. */
   void complete() {
-    endpoints = List.copyOf(placed.values());
+    endpoints = List.copyOf(endpointsByAddress.values());
     services =
-        plans.values().stream().flatMap(plan -> plan.on(network.meta().name()).stream()).toList();
-    placed.clear();
+        plans.values().stream()
+            .flatMap(plan -> plan.forNetwork(network.meta().name()).stream())
+            .toList();
+    endpointsByAddress.clear();
     plans.clear();
   }
 
-  /** What a node has to know of it; empty when it does not need it, or has no balancer yet. */
-  Optional<Overlay> on(Id node) {
-    Network.@Nullable Balancer balancer = balancers.get(node);
+  /**
+   * Returns this network's configuration for a node, or empty if the node is not on the network or
+   * has no load balancer address yet.
+   */
+  Optional<Overlay> forNode(Id node) {
+    Network.@Nullable LoadBalancer balancer = loadBalancers.get(node);
     Network.Spec spec = network.spec();
-    if (balancer == null || !use.isOn(node)) {
+    if (balancer == null || !usage.hasTasksOn(node)) {
       return Optional.empty();
     }
-    List<Endpoint> elsewhere = new ArrayList<>(endpoints.size());
-    for (Placed one : endpoints) {
-      if (!one.node.equals(node)) {
-        elsewhere.add(one.endpoint);
+    List<Endpoint> remoteEndpoints = new ArrayList<>(endpoints.size());
+    for (NodeEndpoint entry : endpoints) {
+      if (!entry.node.equals(node)) {
+        remoteEndpoints.add(entry.endpoint);
       }
     }
     return Optional.of(
@@ -108,10 +126,10 @@ final class OverlayPlan {
             status.subnets(),
             balancer.address(),
             spec.internal(),
-            balancer.plain(),
-            // Checked when the network was made.
+            balancer.standaloneBlock(),
+            // The MTU was validated when the network was created.
             Integer.parseInt(spec.options().getOrDefault(OverlayOptions.MTU, "0")),
-            elsewhere,
+            remoteEndpoints,
             services));
   }
 }

@@ -7,14 +7,14 @@ import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.Task;
 import dev.skep.api.session.NodeNetworks;
 import dev.skep.api.session.NodeNetworks.Backend;
-import dev.skep.api.session.NodeNetworks.MeshPort;
+import dev.skep.api.session.NodeNetworks.IngressPort;
 import dev.skep.api.value.Ipv4;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** A service on one network while its tasks are collected. */
+/** Accumulates the tasks of one service on one network. */
 final class ServicePlan {
   private static final Comparator<Member> BY_SLOT =
       Comparator.comparing((Member member) -> member.task.slotKey())
@@ -25,11 +25,13 @@ final class ServicePlan {
   private final ServiceSpec spec;
   private final List<Member> members = new ArrayList<>();
 
-  /** A task and what others see of it. */
+  /** A task and its load balancer backend. */
   private record Member(Task task, Backend backend) {}
 
   /**
-   * @param spec the service's present one, which may not ask for the network any more
+   * Creates a plan for one service.
+   *
+   * @param spec the service's current spec, which might no longer include the network
    */
   ServicePlan(Service service, ServiceSpec spec) {
     this.service = service;
@@ -40,14 +42,15 @@ final class ServicePlan {
     members.add(new Member(task, backend));
   }
 
-  /** What others see of it; empty while it waits for its virtual address. */
-  Optional<NodeNetworks.Service> on(String network) {
-    Optional<Ipv4> address = service.chosen().on(network);
-    boolean waits =
-        address.isEmpty()
-            && !service.isRemoving()
-            && spec.virtuallyAddressedNetworks().contains(network);
-    return waits
+  /**
+   * Returns the service's entry in the network configuration, or empty if its virtual IP has not
+   * been allocated yet.
+   */
+  Optional<NodeNetworks.Service> forNetwork(String network) {
+    Optional<Ipv4> address = service.allocatedEndpoint().findAddress(network);
+    boolean awaitsVirtualIp =
+        address.isEmpty() && !service.isRemoving() && spec.vipNetworks().contains(network);
+    return awaitsVirtualIp
         ? Optional.empty()
         : Optional.of(
             new NodeNetworks.Service(
@@ -55,22 +58,24 @@ final class ServicePlan {
                 service.isRemoving() ? "" : spec.name(),
                 service.isRemoving() ? List.of() : aliases(network),
                 address.orElse(null),
-                service.isRemoving() || !network.equals(Network.INGRESS) ? List.of() : meshPorts(),
+                service.isRemoving() || !network.equals(Network.INGRESS)
+                    ? List.of()
+                    : ingressPorts(),
                 tasks()));
   }
 
   private List<String> aliases(String network) {
     return spec.task().networks().stream()
-        .filter(attached -> attached.network().equals(network))
-        .flatMap(attached -> attached.aliases().stream())
+        .filter(attachment -> attachment.network().equals(network))
+        .flatMap(attachment -> attachment.aliases().stream())
         .distinct()
         .toList();
   }
 
-  private List<MeshPort> meshPorts() {
-    return spec.endpoint().numbered(service.chosen().ports()).stream()
+  private List<IngressPort> ingressPorts() {
+    return spec.endpoint().resolvePorts(service.allocatedEndpoint().ports()).stream()
         .filter(port -> port.mode() == PublishMode.INGRESS && port.published() != 0)
-        .map(port -> new MeshPort(port.protocol(), port.published(), port.target()))
+        .map(port -> new IngressPort(port.protocol(), port.published(), port.target()))
         .toList();
   }
 

@@ -1,9 +1,13 @@
 /**
- * What each node has to know of the cluster's networks, as a pure function of the state.
+ * Computes the network configuration of each node as a pure function of the cluster state.
  *
- * <p>What always holds: equal states give equal networks, in the same order; a task is on a network
- * as long as it holds its address there; nothing is sent to a task that was told to stop, or whose
- * node is down.
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>Equal states produce equal configurations, in the same order.
+ *   <li>A task is part of a network for as long as it holds an address there.
+ *   <li>No new connections are routed to a task that is stopping or whose node is down.
+ * </ul>
  */
 @NullMarked
 package dev.skep.controllers.networks;

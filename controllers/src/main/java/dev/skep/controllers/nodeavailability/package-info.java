@@ -1,17 +1,23 @@
 /**
- * Whether nodes are alive, as the managers believe: {@code ready} while the lease that heartbeats
- * extend lasts, {@code disconnected} when the session is over and nothing was heard for half a
- * lease, {@code down} when the lease ended, {@code unknown} while a new leader has not heard of a
- * node yet. A node that is lost again and again is held back for a while when it returns, see
- * {@link dev.skep.controllers.nodeavailability.Flapping}; the tasks of one that stays away for very
- * long are orphaned.
+ * Tracks node liveness. A node is in one of these states:
  *
- * <p>What always holds: only transitions are written, heartbeats are not. A node is called down
- * only by a leader that has been listening all the while: what a leader missed before its term, or
- * while it was asleep itself, makes a node unknown, and unknown nodes have {@link
- * dev.skep.controllers.nodeavailability.NodeAvailability#GRACE_LEASES} leases to report. What
- * happens to the tasks of a node that is down is the business of the controllers that own the
- * tasks.
+ * <ul>
+ *   <li>{@code ready} while its lease, which heartbeats extend, is valid.
+ *   <li>{@code disconnected} if its session has ended and there has been no contact for half a
+ *       lease.
+ *   <li>{@code down} if its lease has expired.
+ *   <li>{@code unknown} until it has contacted a new leader.
+ * </ul>
+ *
+ * <p>A node that goes down repeatedly receives no new tasks for a while after it returns; see
+ * {@link dev.skep.controllers.nodeavailability.FlapDamping}. The tasks of a node that stays down
+ * for a long time are orphaned.
+ *
+ * <p>Only state transitions are written to the store, not heartbeats. A leader marks a node down
+ * only after observing it without interruption. If the leader may have missed heartbeats, before
+ * its term or during a process pause, the node becomes unknown and has {@link
+ * dev.skep.controllers.nodeavailability.NodeAvailabilityController#GRACE_LEASES} lease periods to
+ * reconnect. The controllers that own the tasks of a down node decide what happens to them.
  */
 @NullMarked
 package dev.skep.controllers.nodeavailability;

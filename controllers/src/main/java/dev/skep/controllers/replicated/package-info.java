@@ -1,10 +1,11 @@
 /**
- * Replicated services: as many slots as there are replicas, each with one wanted task.
+ * The controller for replicated services, which have one slot per replica and one desired task per
+ * slot.
  *
- * <p>What always holds: a new task takes the lowest free slot; when there are too many, the slots
- * go whose tasks are not running or share a node with most others. What ended or lost its node in a
- * slot that stays is the business of {@link dev.skep.controllers.restart}, and a changed spec that
- * of {@link dev.skep.controllers.rollingupdate}; this package never touches such a task.
+ * <p>A new task takes the lowest free slot. When scaling down, the controller first removes slots
+ * whose tasks are not running or are on the nodes with the most replicas. It never touches tasks in
+ * the remaining slots: {@link dev.skep.controllers.restart} replaces tasks that terminated or lost
+ * their node, and {@link dev.skep.controllers.rollingupdate} handles spec changes.
  */
 @NullMarked
 package dev.skep.controllers.replicated;

@@ -8,59 +8,67 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 
 /**
- * How long a slot waits between tasks that engines refuse for what their spec asks for. Another one
- * like them is hardly worth a try: the first comes after the policy's delay, and from then on each
- * waits twice as long as the one before it. All of it follows from when the tasks were created.
+ * Computes the restart backoff for tasks that the engine rejects because of their spec. Retrying
+ * the same spec rarely succeeds, so the first retry uses the restart policy's delay, and each
+ * further retry waits twice as long. The backoff is derived entirely from task creation times.
  */
 final class RestartBackoff {
-  /** Somebody who mends a node need not wait longer; who mends the spec waits for nothing. */
-  static final Duration LONGEST = Duration.ofMinutes(5);
+  /**
+   * Maximum restart backoff, which limits how long a task waits after the problem on a node has
+   * been fixed. The backoff does not apply to a changed spec.
+   */
+  static final Duration MAX_BACKOFF = Duration.ofMinutes(5);
 
-  /** Where the policy has no delay. */
-  private static final Duration SHORTEST = Duration.ofSeconds(5);
+  /** Minimum backoff, which applies even if the restart policy has no delay. */
+  private static final Duration MIN_BACKOFF = Duration.ofSeconds(5);
 
   private RestartBackoff() {}
 
   /**
-   * The delay of the next task of a slot.
+   * Returns the delay before the next task in a slot starts.
    *
-   * @param before the slot's tasks that run like it, oldest first; at least one
-   * @param created when the next one is made
+   * @param history the slot's tasks with the same task template, oldest first; at least one
+   * @param created the creation time of the next task
    */
-  static Duration delay(RestartPolicy policy, List<Task> before, Instant created) {
-    if (!isRepeated(before)) {
+  static Duration delay(RestartPolicy policy, List<Task> history, Instant created) {
+    if (!isRepeated(history)) {
       return policy.delay();
     }
-    Duration twice = Duration.between(before.getLast().meta().createdAt(), created).multipliedBy(2);
-    Duration whole = Duration.ofSeconds(twice.toSeconds());
-    return longer(policy.delay(), shorter(LONGEST, longer(SHORTEST, whole)));
+    Duration doubled =
+        Duration.between(history.getLast().meta().createdAt(), created).multipliedBy(2);
+    Duration truncated = Duration.ofSeconds(doubled.toSeconds());
+    return max(policy.delay(), min(MAX_BACKOFF, max(MIN_BACKOFF, truncated)));
   }
 
   /**
-   * Why the next task waits, for people; empty if the last one was not refused for what it asks.
+   * Returns the wait reason of the next task, or an empty string if the last task was not rejected
+   * because of its spec.
    *
-   * @param next when it is tried again
+   * @param next the time of the next attempt
    */
-  static String reason(Task last, Instant next) {
+  static String waitReason(Task last, Instant next) {
     return last.status().misconfigured()
-        ? "refused for what the service asks for, tried again at %s: %s"
+        ? ("back-off until %s because the engine rejected the service's configuration: %s")
             .formatted(next.truncatedTo(ChronoUnit.SECONDS), last.status().error())
         : "";
   }
 
-  /** Whether the last two were refused; a single refusal may be the node's. */
-  private static boolean isRepeated(List<Task> before) {
-    int size = before.size();
+  /**
+   * Returns whether the last two tasks were rejected. A single rejection can be specific to one
+   * node.
+   */
+  private static boolean isRepeated(List<Task> history) {
+    int size = history.size();
     return size > 1
-        && before.get(size - 1).status().misconfigured()
-        && before.get(size - 2).status().misconfigured();
+        && history.get(size - 1).status().misconfigured()
+        && history.get(size - 2).status().misconfigured();
   }
 
-  private static Duration longer(Duration one, Duration other) {
-    return one.compareTo(other) > 0 ? one : other;
+  private static Duration max(Duration first, Duration second) {
+    return first.compareTo(second) > 0 ? first : second;
   }
 
-  private static Duration shorter(Duration one, Duration other) {
-    return one.compareTo(other) < 0 ? one : other;
+  private static Duration min(Duration first, Duration second) {
+    return first.compareTo(second) < 0 ? first : second;
   }
 }

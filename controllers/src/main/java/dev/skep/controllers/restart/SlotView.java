@@ -9,11 +9,11 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Observations;
-import dev.skep.controllers.slots.Attempts;
-import dev.skep.controllers.slots.Fence;
-import dev.skep.controllers.slots.Gate;
+import dev.skep.controllers.slots.DependencyGate;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.RestartRule;
+import dev.skep.controllers.slots.RolloutAttempts;
+import dev.skep.controllers.slots.SingletonFence;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotId;
 import java.time.Duration;
@@ -23,151 +23,181 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 
 /**
- * A slot in which one task is to follow another, and what its service wants.
+ * A slot in which a task is being replaced, together with the relevant state of its service.
  *
- * @param service the living service
- * @param slot as it stands
- * @param next what the next task runs, and whether it may start
- * @param gate of the newest wanted task
- * @param attempts which tasks are attempts at what the next one runs
- * @param fence around the tasks of the service, if the one that waits, or else the next one, may
- *     only run alone
- * @param startsFirst whether an update may now run the next task beside the one that it replaces
- * @param explained what the state says that the newest wanted task waits for; empty when nothing
+ * @param service the service, which is not being removed
+ * @param slot the slot and its tasks
+ * @param next the revision and dependency gate of the next task
+ * @param gate the dependency gate of the newest desired task
+ * @param attempts identifies the tasks that count as attempts to run the next task's spec
+ * @param fence the singleton fence, if the waiting task or the next task is a singleton
+ * @param startsFirst whether the current update order lets the next task run alongside the one that
+ *     it replaces
+ * @param waitReason the stored wait reason of the newest desired task; empty if there is none
  */
 public record SlotView(
     Service service,
     Slot slot,
-    NextTask next,
-    Gate gate,
-    Attempts attempts,
-    Fence fence,
+    ReplacementSpec next,
+    DependencyGate gate,
+    RolloutAttempts attempts,
+    SingletonFence fence,
     boolean startsFirst,
-    String explained) {
+    String waitReason) {
 
-  /** For a task that cannot go on; empty without a living service. */
-  public static Optional<SlotView> forRestart(ClusterState state, Observations seen, SlotId id) {
-    return of(state, seen, id, (service, slot) -> NextTask.afterAnEnd(state, service, slot));
+  /**
+   * Returns the view for restarting a task, or empty if the service does not exist or is being
+   * removed.
+   */
+  public static Optional<SlotView> forRestart(
+      ClusterState state, Observations observations, SlotId id) {
+    return of(
+        state,
+        observations,
+        id,
+        (service, slot) -> ReplacementSpec.forRestart(state, service, slot));
   }
 
-  /** For a task that shall go on elsewhere; empty without a living service. */
-  public static Optional<SlotView> forMove(ClusterState state, Observations seen, SlotId id) {
-    return of(state, seen, id, (service, slot) -> NextTask.elsewhere(state, service, slot));
+  /**
+   * Returns the view for evicting a task, or empty if the service does not exist or is being
+   * removed.
+   */
+  public static Optional<SlotView> forEviction(
+      ClusterState state, Observations observations, SlotId id) {
+    return of(
+        state,
+        observations,
+        id,
+        (service, slot) -> ReplacementSpec.forEviction(state, service, slot));
   }
 
   private static Optional<SlotView> of(
       ClusterState state,
-      Observations seen,
+      Observations observations,
       SlotId id,
-      BiFunction<Service, Slot, NextTask> follows) {
+      BiFunction<Service, Slot, ReplacementSpec> selectNext) {
     return state
         .service(id.service())
         .filter(service -> !service.isRemoving())
         .map(service -> {
           Slot slot = Slot.of(state, id);
-          return of(state, seen, service, slot, follows.apply(service, slot));
+          return of(state, observations, service, slot, selectNext.apply(service, slot));
         });
   }
 
   private static SlotView of(
-      ClusterState state, Observations seen, Service service, Slot slot, NextTask next) {
-    Optional<PlacedTask> wanted = slot.newestWanted();
-    Id about =
-        wanted
-            .filter(o -> o.task().desired() == TaskState.READY && !o.needsReplacement())
-            .map(o -> o.task().revision())
+      ClusterState state,
+      Observations observations,
+      Service service,
+      Slot slot,
+      ReplacementSpec next) {
+    Optional<PlacedTask> newestDesired = slot.newestDesired();
+    Id revisionId =
+        newestDesired
+            .filter(
+                placed -> placed.task().desired() == TaskState.READY && !placed.needsReplacement())
+            .map(placed -> placed.task().revision())
             .orElse(next.revision().id());
-    boolean alone =
-        spec(state, about).filter(s -> s.task().isolation().lease() != null).isPresent();
-    // Behind a closed gate a slot goes on with what it ran before the present rollout; of that all
-    // count.
+    boolean singleton =
+        spec(state, revisionId).filter(s -> s.task().isolation().lease() != null).isPresent();
+    // While the dependency gate is closed, the slot keeps running its previous revision, for which
+    // all attempts count.
     long since = next.revision().id().equals(service.revision()) ? service.rollout() : 0;
     return new SlotView(
         service,
         slot,
         next,
-        wanted.map(o -> next.gateOf(o.task(), state, service)).orElse(Gate.OPEN),
-        new Attempts(Attempts.alike(state, service.id(), next.revision().spec()), since),
-        alone ? Fence.around(service.id(), state, seen) : Fence.none(),
+        newestDesired
+            .map(placed -> next.gateOf(placed.task(), state, service))
+            .orElse(DependencyGate.OPEN),
+        new RolloutAttempts(
+            RolloutAttempts.equivalentRevisions(state, service.id(), next.revision().spec()),
+            since),
+        singleton
+            ? SingletonFence.forService(service.id(), state, observations)
+            : SingletonFence.none(),
         spec(state, service.revision())
             .filter(spec -> spec.policyFor(service.update()).order() == Order.START_FIRST)
             .isPresent(),
-        wanted.flatMap(o -> state.waitingOn(o.task().id())).orElse(""));
+        newestDesired.flatMap(placed -> state.waitReason(placed.task().id())).orElse(""));
   }
 
   private static Optional<ServiceSpec> spec(ClusterState state, Id revision) {
     return state.serviceRevision(revision).map(ServiceRevision::spec);
   }
 
-  /** What the next task runs. */
+  /** Returns the spec that the next task runs. */
   public ServiceSpec spec() {
     return next.revision().spec();
   }
 
-  /** The slot's tasks, oldest first. */
+  /** Returns the slot's tasks, oldest first. */
   public List<PlacedTask> tasks() {
     return slot.tasks();
   }
 
-  /** The newest task that is wanted. */
-  public Optional<PlacedTask> wanted() {
-    return slot.newestWanted();
+  /** Returns the newest desired task. */
+  public Optional<PlacedTask> newestDesired() {
+    return slot.newestDesired();
   }
 
-  /** Whether a task runs like the next one. */
-  boolean isAlike(Task task) {
-    return attempts.alike().contains(task.revision());
+  /** Returns whether a task has the same task template as the next task. */
+  boolean matchesNextSpec(Task task) {
+    return attempts.equivalentRevisions().contains(task.revision());
   }
 
-  /** Whether the restart policy allows one more task. */
+  /** Returns whether the restart policy allows another replacement. */
   public boolean mayBeReplaced() {
-    return RestartRule.allows(spec().restart(), attemptsIn(slot.staying()));
+    return RestartRule.allows(spec().restart(), attemptsIn(slot.retainedTasks()));
   }
 
   /**
-   * Whether it is of an earlier run of a job than the next task: what belongs to that is let go as
-   * a whole.
+   * Returns whether a task belongs to a previous job run, relative to the slot's next task. The job
+   * controller removes such tasks.
    */
   public boolean isOfEarlierRun(Task task) {
-    return spec().isJob() && !isAlike(task);
+    return spec().isJob() && !matchesNextSpec(task);
   }
 
   /**
-   * Whether beside one that cannot go on there is a better one: an update started first what it is
-   * not to bring any more, and the task before it is well. A task that moves is no such case.
+   * Returns whether the slot has a healthy task that makes replacing the failed one unnecessary.
+   * This happens if a start-first update created the failed task for a revision that is now
+   * obsolete, and the previous task is still healthy. It does not apply to evictions.
    */
-  boolean hasBetterThan(PlacedTask failed) {
+  boolean hasHealthyAlternative(PlacedTask failed) {
     Id revision = failed.task().revision();
-    return !isAlike(failed.task())
-        && slot.wanted().stream()
-            .anyMatch(o -> !o.needsReplacement() && !o.task().revision().equals(revision));
+    return !matchesNextSpec(failed.task())
+        && slot.desiredTasks().stream()
+            .anyMatch(
+                placed -> !placed.needsReplacement() && !placed.task().revision().equals(revision));
   }
 
   /**
-   * The task that follows another one in the slot.
+   * Creates the replacement for a task in this slot.
    *
-   * @param before whose place it takes
-   * @param desired {@code ready} when it has to wait
+   * @param previous the task to replace
+   * @param desired the initial desired state; {@code ready} if the replacement must wait
    */
-  public Task taskAfter(Task before, TaskState desired) {
+  public Task createReplacement(Task previous, TaskState desired) {
     Task task = Slot.replacement(tasks().getLast().task(), next.revision().id(), desired);
-    boolean rollsOut = !isAlike(before) || (before.rollsOut() && !before.wasTried());
-    return rollsOut ? task.withRollsOut(true) : task;
+    boolean rollsOut =
+        !matchesNextSpec(previous) || (previous.partOfRollout() && !previous.wasAttempted());
+    return rollsOut ? task.withPartOfRollout(true) : task;
   }
 
   /**
-   * How long the task that follows another one in the slot waits.
+   * Returns the restart delay for the replacement of a task.
    *
-   * @param before the last of those that count
-   * @param created when the next one is made
+   * @param previous the last task to include in the history
+   * @param created the creation time of the replacement
    */
-  Duration delayAfter(PlacedTask before, Instant created) {
-    List<PlacedTask> until = tasks().subList(0, tasks().indexOf(before) + 1);
-    return RestartBackoff.delay(spec().task().restart(), attemptsIn(until), created);
+  Duration delayAfter(PlacedTask previous, Instant created) {
+    List<PlacedTask> history = tasks().subList(0, tasks().indexOf(previous) + 1);
+    return RestartBackoff.delay(spec().task().restart(), attemptsIn(history), created);
   }
 
   private List<Task> attemptsIn(List<PlacedTask> tasks) {
-    return tasks.stream().map(PlacedTask::task).filter(attempts::include).toList();
+    return tasks.stream().map(PlacedTask::task).filter(attempts::includes).toList();
   }
 
   String nameOf(Task task) {

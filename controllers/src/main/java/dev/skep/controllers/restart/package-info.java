@@ -1,15 +1,23 @@
 /**
- * Restarting: a task that ended, or whose node is down or drained, is replaced in its slot as the
- * restart policy says. Swarm's rules and numbers (docs/swarm-semantics.md#restarts).
+ * The restart controller, which replaces a task that has terminated or whose node is down or
+ * drained, according to the restart policy. The rules and timeouts follow Docker Swarm
+ * (docs/internals/swarm-semantics.md#restarts).
  *
- * <p>What always holds: a task has at most one replacement, whose id follows from the task's. The
- * replacement is made at once with desired state {@code ready}, so that it is placed and prepared
- * meanwhile, and is let go when the policy's delay is over and the task before it has left; after
- * one minute it no longer waits for that. On a node that is down there is nothing to wait for, so
- * the replacement may run at once. Where the slot is a node, only what ended by itself on a node
- * that qualifies is replaced; the rest is for {@link dev.skep.controllers.global}. A task that
- * completed its job is not replaced. Times are those in the state, so a new leader goes on where
- * the old one stopped.
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>A task has at most one replacement, whose ID is derived from the task's ID.
+ *   <li>The replacement is created immediately with the desired state {@code ready}, so that it is
+ *       scheduled and prepared while it waits. It is allowed to start after the restart delay has
+ *       elapsed and the previous task has stopped. It waits at most one minute for the previous
+ *       task.
+ *   <li>If the previous task's node is down, the replacement can start immediately.
+ *   <li>A task of a global service is replaced only if it terminated on its own on an eligible
+ *       node. {@link dev.skep.controllers.global} handles all other cases.
+ *   <li>A job task that completed is not replaced.
+ *   <li>All timing is based on timestamps in the cluster state, so a new leader continues where the
+ *       previous one stopped.
+ * </ul>
  */
 @NullMarked
 package dev.skep.controllers.restart;

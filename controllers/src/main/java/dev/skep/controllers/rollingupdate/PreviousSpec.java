@@ -8,44 +8,49 @@ import dev.skep.api.state.ClusterState;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What a rollback makes of a service, whether somebody asks for it or a failed update goes back.
- */
+/** Determines the target spec for a manual or automatic service rollback. */
 public final class PreviousSpec {
   private PreviousSpec() {}
 
   /**
-   * The spec before the last rollout. A service that was scaled since then keeps its number of
-   * tasks, unless it was a singleton before: who scaled it was not asking for the update. A change
-   * of the number alone is taken back, and replaces no tasks, even if they were replaced by their
-   * like since then. Empty when there is no way back.
+   * Returns the spec from before the last rollout, or empty if there is none.
+   *
+   * <p>If the service was scaled after that rollout, it keeps its current replica count, because
+   * scaling is independent of the update. This does not apply if the previous spec is a singleton.
+   * If only the replica count changed, the rollback reverts it without replacing tasks, even after
+   * a forced update.
    */
   public static Optional<ServiceSpec> of(ClusterState state, Service service) {
     return Optional.ofNullable(service.previousRevision())
         .flatMap(state::serviceRevision)
-        .map(previous -> back(service, state.spec(service.id()).orElseThrow(), previous));
+        .map(previous -> rollbackTarget(service, state.spec(service.id()).orElseThrow(), previous));
   }
 
-  private static ServiceSpec back(Service service, ServiceSpec present, ServiceRevision previous) {
+  private static ServiceSpec rollbackTarget(
+      Service service, ServiceSpec current, ServiceRevision previous) {
     ServiceSpec spec = previous.spec();
-    ServiceSpec unforced = spec.withTask(spec.task().withForceUpdate(present.task().forceUpdate()));
-    if (unforced.runsLike(present) && isAtRest(service.update())) {
+    ServiceSpec unforced = spec.withTask(spec.task().withForceUpdate(current.task().forceUpdate()));
+    if (unforced.hasSameTaskConfig(current) && isUpdateIdle(service.update())) {
       return unforced;
     }
     boolean keepsCount =
-        !spec.runsLike(present)
+        !spec.hasSameTaskConfig(current)
             && spec.task().isolation().lease() == null
             && wasScaledSince(service, previous.number());
-    return keepsCount ? spec.withMode(present.mode()) : spec;
+    return keepsCount ? spec.withMode(current.mode()) : spec;
   }
 
-  /** While tasks are being replaced by their like, going back has to replace them as well. */
-  private static boolean isAtRest(@Nullable UpdateStatus update) {
+  /**
+   * Returns whether no update is in progress or paused. During a forced update, a rollback must
+   * replace tasks as well.
+   */
+  private static boolean isUpdateIdle(@Nullable UpdateStatus update) {
     return update == null || update.isCompleted();
   }
 
   private static boolean wasScaledSince(Service service, long revision) {
     return service.changes().stream()
-        .anyMatch(change -> change.revision() > revision && change.count() && !change.tasks());
+        .anyMatch(change ->
+            change.revision() > revision && change.changesCount() && !change.replacesTasks());
   }
 }

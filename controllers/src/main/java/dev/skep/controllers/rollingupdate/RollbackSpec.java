@@ -14,21 +14,24 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The earlier spec of a service, while the cluster can still carry it out: another service may have
- * taken its port meanwhile, and a network, secret or config that nobody used any more may be gone.
+ * A service's previous spec that can still be deployed. A spec is no longer deployable if another
+ * service has taken one of its ports, or if one of its networks, secrets or configs has been
+ * deleted.
  *
- * @param spec the earlier one
- * @param needs its networks, secrets and configs; going back rests on them
+ * @param spec the previous spec
+ * @param dependencies the networks, secrets and configs that the spec refers to, which become
+ *     preconditions of the rollback
  */
-public record RollbackSpec(ServiceSpec spec, List<Resource> needs) {
+public record RollbackSpec(ServiceSpec spec, List<Resource> dependencies) {
   public RollbackSpec {
-    needs = List.copyOf(needs);
+    dependencies = List.copyOf(dependencies);
   }
 
   static Optional<RollbackSpec> of(ClusterState state, Service service) {
     return PreviousSpec.of(state, service)
         .filter(spec -> portsAreFree(state, service, spec))
-        .flatMap(spec -> needs(state, spec).map(needs -> new RollbackSpec(spec, needs)));
+        .flatMap(spec ->
+            dependencies(state, spec).map(dependencies -> new RollbackSpec(spec, dependencies)));
   }
 
   private static boolean portsAreFree(ClusterState state, Service service, ServiceSpec spec) {
@@ -36,16 +39,16 @@ public record RollbackSpec(ServiceSpec spec, List<Resource> needs) {
         .filter(port -> port.mode() == PublishMode.INGRESS && port.published() != 0)
         .allMatch(port ->
             state
-                .ingressPort(port.protocol(), port.published())
+                .ingressPortOwner(port.protocol(), port.published())
                 .map(service.id()::equals)
                 .orElse(true));
   }
 
-  /** What the spec refers to; empty if any of it is gone. */
-  private static Optional<List<Resource>> needs(ClusterState state, ServiceSpec spec) {
+  /** Returns the objects that the spec refers to, or empty if any of them no longer exists. */
+  private static Optional<List<Resource>> dependencies(ClusterState state, ServiceSpec spec) {
     List<Optional<? extends Resource>> found = new ArrayList<>();
     for (NetworkAttachment attachment : spec.task().networks()) {
-      found.add(state.networkNamed(attachment.network()));
+      found.add(state.networkByName(attachment.network()));
     }
     for (FileReference file : spec.task().container().secrets()) {
       found.add(payload(state, Kind.SECRET, file));

@@ -6,10 +6,10 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Task.ContainerStatus;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.value.SlotKey;
-import dev.skep.controllers.scheduling.Eligibility;
-import dev.skep.controllers.slots.Attempts;
+import dev.skep.controllers.scheduling.NodeEligibility;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.RestartRule;
+import dev.skep.controllers.slots.RolloutAttempts;
 import dev.skep.controllers.slots.ServiceSlots;
 import dev.skep.controllers.slots.Slot;
 import java.time.Duration;
@@ -23,112 +23,123 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What the tasks say of an update that is under way.
+ * The progress of a rolling update, derived from the service's tasks.
  *
- * @param service whose update it is; what failed in one of its slots counts, also when that is in
- *     use no more
- * @param status the update
- * @param policy that counts for it
+ * @param service the service and all its slots; failures also count in slots that are no longer in
+ *     use
+ * @param status the stored status of the update
+ * @param policy the update or rollback policy that applies
  * @param slots the slots in use
- * @param resting those of them that are nodes which get nothing new at the moment
+ * @param unavailable the slots of a global service whose nodes currently accept no new tasks
  */
 record Rollout(
     ServiceSlots service,
     UpdateStatus status,
     UpdatePolicy policy,
     List<Slot> slots,
-    Set<SlotKey> resting) {
+    Set<SlotKey> unavailable) {
 
   static Rollout of(ServiceSlots service, UpdateStatus status) {
     List<Slot> slots = service.inUse();
-    Set<SlotKey> resting =
+    Set<SlotKey> unavailable =
         slots.stream().map(Slot::key).filter(SlotKey::isNode).collect(Collectors.toSet());
-    if (!resting.isEmpty()) {
-      Eligibility eligibility = Eligibility.of(service.spec());
+    if (!unavailable.isEmpty()) {
+      NodeEligibility eligibility = NodeEligibility.of(service.spec());
       service.nodes().stream()
-          .filter(eligibility::takes)
-          .forEach(node -> resting.remove(SlotKey.on(node.id())));
+          .filter(eligibility::canAcceptTask)
+          .forEach(node -> unavailable.remove(SlotKey.forNode(node.id())));
     }
-    return new Rollout(service, status, service.spec().policyFor(status), slots, resting);
+    return new Rollout(service, status, service.spec().policyFor(status), slots, unavailable);
   }
 
-  private Attempts attempts() {
+  private RolloutAttempts attempts() {
     return service.attempts();
   }
 
-  /** Whether slots wait to be scaled away; which ones is not decided here. */
+  /** Returns whether the service has more slots than replicas, so that a scale-down is pending. */
   boolean hasSurplus() {
     OptionalLong replicas = service.spec().replicas();
     return replicas.isPresent() && slots.size() > replicas.getAsLong();
   }
 
-  /** Slots that do not run the present spec yet, those first whose tasks do not run. */
+  /**
+   * Returns the slots that do not have the current spec yet. Slots without a running task come
+   * first.
+   */
   List<Slot> outdated() {
     return slots.stream()
         .filter(slot -> slot.isOutdated(attempts()) && !slot.isRestarting())
-        .filter(slot -> !resting.contains(slot.key()))
+        .filter(slot -> !unavailable.contains(slot.key()))
         .sorted(Comparator.comparing(Slot::isRunning).thenComparing(Slot::key))
         .toList();
   }
 
   /**
-   * Whether a slot is still to get its first task of the present spec because its old one ended.
+   * Returns whether an outdated slot is waiting for the restart controller to create its first task
+   * with the current spec.
    */
   boolean awaitsRestart() {
     return slots.stream()
         .anyMatch(slot ->
-            slot.isOutdated(attempts()) && slot.isRestarting() && !resting.contains(slot.key()));
+            slot.isOutdated(attempts())
+                && slot.isRestarting()
+                && !unavailable.contains(slot.key()));
   }
 
   /**
-   * What to say of slots that keep the task that they had because the restart policy allows no
-   * other attempt at a new one; empty when there are none.
+   * Returns the wait reason for slots that keep their old task because the new task failed and the
+   * restart policy allows no further attempt. Returns an empty string if there are no such slots.
    */
-  String leftBehind() {
-    List<Slot> slots = this.slots.stream().filter(slot -> slot.isLeftBehind(attempts())).toList();
+  String stalledSlotsMessage() {
+    List<Slot> slots =
+        this.slots.stream().filter(slot -> slot.isAbandonedByRollout(attempts())).toList();
     return slots.isEmpty()
         ? ""
-        : ("update: %s: an earlier revision runs on; the new task failed, and the restart policy"
-                + " allows no other attempt")
-            .formatted(Slot.names(slots));
+        : ("update: an earlier revision is still running in %s because the new task failed and the"
+                + " restart policy allows no further attempts")
+            .formatted(Slot.describe(slots));
   }
 
   /**
-   * The wanted tasks that are of no use any more, because a slot has a better one: the one that
-   * they were replaced by, once it runs; or the one that they were to replace, where that is what
-   * is wanted again.
+   * Returns the desired tasks that have been superseded in their slot. These are old tasks whose
+   * replacement is running, and new tasks whose update was reverted while the old task was still
+   * healthy.
    */
-  List<PlacedTask> spare() {
-    return slots.stream().flatMap(this::spare).toList();
+  List<PlacedTask> supersededTasks() {
+    return slots.stream().flatMap(this::supersededTasks).toList();
   }
 
-  /** Whether in some slot a new task still has the old one beside it. */
-  boolean isDoubled() {
-    return slots.stream().anyMatch(slot -> slot.wanted().size() > 1);
+  /** Returns whether any slot has both an old and a new desired task. */
+  boolean hasOverlappingTasks() {
+    return slots.stream().anyMatch(slot -> slot.desiredTasks().size() > 1);
   }
 
-  private Stream<PlacedTask> spare(Slot slot) {
-    List<PlacedTask> wanted = slot.wanted();
-    if (wanted.size() < 2) {
+  private Stream<PlacedTask> supersededTasks(Slot slot) {
+    List<PlacedTask> desiredTasks = slot.desiredTasks();
+    if (desiredTasks.size() < 2) {
       return Stream.empty();
     }
-    PlacedTask newest = wanted.getLast();
-    boolean isPresent = attempts().alike().contains(newest.task().revision());
-    Optional<PlacedTask> standing = slot.standing(attempts().alike());
-    if (!isPresent && standing.isPresent()) {
-      return wanted.stream().filter(o -> !o.equals(standing.get()));
+    PlacedTask newest = desiredTasks.getLast();
+    boolean isCurrent = attempts().equivalentRevisions().contains(newest.task().revision());
+    Optional<PlacedTask> healthy = slot.findUpToDateTask(attempts().equivalentRevisions());
+    if (!isCurrent && healthy.isPresent()) {
+      return desiredTasks.stream().filter(placed -> !placed.equals(healthy.get()));
     }
-    // While the new one is being replaced, its replacement counts on the old one to stay.
-    boolean all =
+    // Keep the old task while the new one is being restarted, because the replacement relies on it.
+    boolean stopAllOlder =
         !slot.isRestarting()
-            && (slot.isRunning() || (isPresent && policy.order() == Order.STOP_FIRST));
-    return wanted.stream().filter(o -> !o.equals(newest) && (all || o.needsReplacement()));
+            && (slot.isRunning() || (isCurrent && policy.order() == Order.STOP_FIRST));
+    return desiredTasks.stream()
+        .filter(placed -> !placed.equals(newest) && (stopAllOlder || placed.needsReplacement()));
   }
 
-  /** Slots whose first new task does not run yet, or not longer than the policy's delay. */
-  List<Slot> inWork(Instant now) {
+  /**
+   * Returns the slots that are still being updated: their first new task is not running yet, or has
+   * been running for less than the update delay.
+   */
+  List<Slot> inProgress(Instant now) {
     return slots.stream()
-        .filter(slot -> first(slot).filter(task -> !isSettled(task, now)).isPresent())
+        .filter(slot -> firstUpdatedTask(slot).filter(task -> !isSettled(task, now)).isPresent())
         .toList();
   }
 
@@ -136,80 +147,98 @@ record Rollout(
     return settledAt(task, policy.delay()).filter(at -> !at.isAfter(now)).isPresent();
   }
 
-  /** When the next slot may be changed because a delay is over; empty while tasks still start. */
-  Optional<Instant> nextDelayOver(Instant now) {
-    return settled(policy.delay()).filter(now::isBefore).min(Comparator.naturalOrder());
+  /**
+   * Returns the next time at which the update delay of a slot elapses, or empty if the tasks are
+   * still starting.
+   */
+  Optional<Instant> nextDelayEnd(Instant now) {
+    return settleTimes(policy.delay()).filter(now::isBefore).min(Comparator.naturalOrder());
   }
 
-  /** When all new tasks have been watched long enough; empty while one has not begun to run. */
-  Optional<Instant> watchedUntil() {
-    List<Task> all = slots.stream().flatMap(slot -> first(slot).stream()).toList();
-    Duration watch =
+  /**
+   * Returns the time at which the monitoring period of all new tasks ends, or empty if one of them
+   * has not started yet.
+   */
+  Optional<Instant> monitorDeadline() {
+    List<Task> all = slots.stream().flatMap(slot -> firstUpdatedTask(slot).stream()).toList();
+    Duration monitorPeriod =
         policy.delay().compareTo(policy.monitor()) > 0 ? policy.delay() : policy.monitor();
-    List<Instant> ends = all.stream().flatMap(task -> settledAt(task, watch).stream()).toList();
+    List<Instant> ends =
+        all.stream().flatMap(task -> settledAt(task, monitorPeriod).stream()).toList();
     return ends.size() < all.size()
         ? Optional.empty()
         : Optional.of(ends.stream().max(Comparator.naturalOrder()).orElse(status.startedAt()));
   }
 
-  private Stream<Instant> settled(Duration after) {
+  private Stream<Instant> settleTimes(Duration after) {
     return slots.stream()
-        .flatMap(slot -> first(slot).stream())
+        .flatMap(slot -> firstUpdatedTask(slot).stream())
         .flatMap(task -> settledAt(task, after).stream());
   }
 
   /**
-   * The first task that the update made in a slot; one that was given up before it ran, because its
-   * node was lost or drained, leaves that place to its successor. Later tasks of the slot are
-   * restarts, and those of a slot that was new are no part of the update, as in swarm.
+   * Returns the first task that the update created in a slot. A task that was replaced before it
+   * ran, because its node was lost or drained, is skipped. As in Swarm, later tasks in the slot
+   * count as restarts, and tasks in new slots are not part of the update.
    */
-  private Optional<Task> first(Slot slot) {
+  private Optional<Task> firstUpdatedTask(Slot slot) {
     return slot.tasks().stream()
-        .filter(o -> !o.isLeaving())
+        .filter(placed -> !placed.isMarkedForRemoval())
         .map(PlacedTask::task)
-        .filter(task -> task.rollsOut() && attempts().alike().contains(task.revision()))
+        .filter(task ->
+            task.partOfRollout() && attempts().equivalentRevisions().contains(task.revision()))
         .filter(task -> !task.meta().createdAt().isBefore(status.startedAt()))
-        .filter(task -> task.wasTried() || task.isWanted())
+        .filter(task -> task.wasAttempted() || task.shouldRun())
         .findFirst();
   }
 
-  /** So long after it began to run, or ended without; empty before. */
+  /**
+   * Returns the time at which the task started running, or terminated without running, plus the
+   * given duration. Returns empty if neither has happened yet.
+   */
   private static Optional<Instant> settledAt(Task task, Duration after) {
     return Optional.ofNullable(task.status().runningSince())
-        .or(() -> Optional.of(task.status().at()).filter(at -> task.state().terminal()))
+        .or(() -> Optional.of(task.status().at()).filter(at -> task.state().isTerminal()))
         .map(at -> at.plus(after));
   }
 
-  /** The tasks that failed early and do not count yet, the last one last. */
+  /**
+   * Returns the tasks that failed within the monitoring period and have not been counted yet,
+   * oldest first.
+   */
   List<Task> newFailures() {
     return service.slots().stream()
-        .flatMap(slot -> first(slot).stream())
+        .flatMap(slot -> firstUpdatedTask(slot).stream())
         .filter(this::failedEarly)
         .filter(task -> !status.failed().contains(task.id()))
         .sorted(Comparator.comparing((Task task) -> task.status().at()).thenComparing(Task::id))
         .toList();
   }
 
-  /** A service's task that ends by itself has failed, whatever its exit code. */
+  /**
+   * Returns whether a task terminated on its own within the monitoring period. For a service task,
+   * this is a failure regardless of the exit code.
+   */
   private boolean failedEarly(Task task) {
-    return RestartRule.endedByItself(task) && ranFor(task).compareTo(policy.monitor()) <= 0;
+    return RestartRule.terminatedOnItsOwn(task)
+        && runDuration(task).compareTo(policy.monitor()) <= 0;
   }
 
   /**
-   * Reports of a busy node come late, and those of its last tasks together: what its own clock says
-   * of a short run counts as well.
+   * Returns how long a task ran. A busy node can delay and batch its status reports, so the
+   * duration measured on the node is used if it is shorter.
    */
-  private static Duration ranFor(Task task) {
+  private static Duration runDuration(Task task) {
     Instant since = task.status().runningSince();
     Duration reported = since == null ? Duration.ZERO : Duration.between(since, task.status().at());
     ContainerStatus container = task.status().container();
-    Duration measured = container == null ? null : container.ranFor();
+    Duration measured = container == null ? null : container.runDuration();
     return measured == null || measured.compareTo(reported) > 0 ? reported : measured;
   }
 
-  /** Whether so many failures are more than the policy tolerates. */
-  boolean isTooMuch(int failures) {
-    return failures >= UpdateStatus.MOST_FAILED
+  /** Returns whether the given number of failures exceeds the policy's limit. */
+  boolean exceedsFailureLimit(int failures) {
+    return failures >= UpdateStatus.MAX_FAILED_TASKS
         || failures > policy.maxFailureRatio() * Math.max(1, status.slots());
   }
 }

@@ -20,88 +20,93 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Collects what one plan does for the update of one service. */
+/** Builds the reconciliation plan for the next step of a service's rolling update. */
 final class UpdateSteps {
-  /** Slots changed by one plan, so that it fits well into one transaction. */
-  static final int MOST_SLOTS = 500;
+  /** Maximum number of slots updated in one plan, so that the plan fits in one transaction. */
+  static final int MAX_SLOTS_PER_PLAN = 500;
 
-  private final RollingUpdate.View view;
+  private final RollingUpdateController.View view;
   private final Service service;
   private final Instant now;
   private final SlotChanges changes;
-  private Optional<Instant> lookAgainAt = Optional.empty();
+  private Optional<Instant> requeueAt = Optional.empty();
 
-  UpdateSteps(RollingUpdate.View view, Instant now) {
+  UpdateSteps(RollingUpdateController.View view, Instant now) {
     this.view = view;
     this.service = view.slots().service();
     this.now = now;
-    this.changes = new SlotChanges(RollingUpdate.NAME, view.slots());
+    this.changes = new SlotChanges(RollingUpdateController.NAME, view.slots());
   }
 
-  /** The next steps of an update that is under way, or that begins. */
-  Plan proceed(Rollout rollout) {
+  /** Plans the next steps of an update that is starting or in progress. */
+  Plan advance(Rollout rollout) {
     UpdateStatus status = rollout.status();
     if (rollout.policy().onFailure() != FailureAction.CONTINUE) {
       List<Id> failed =
           Stream.concat(status.failed().stream(), rollout.newFailures().stream().map(Task::id))
-              .limit(UpdateStatus.MOST_FAILED)
+              .limit(UpdateStatus.MAX_FAILED_TASKS)
               .toList();
       status = status.withFailed(failed);
-      // Also without a new one: the policy may have become stricter meanwhile.
-      if (!failed.isEmpty() && rollout.isTooMuch(failed.size())) {
-        return fail(rollout, status, failed.getLast());
+      // Check the limit even without a new failure, because the policy might have become stricter.
+      if (!failed.isEmpty() && rollout.exceedsFailureLimit(failed.size())) {
+        return handleFailure(rollout, status, failed.getLast());
       }
     }
-    shutDown(rollout.spare());
-    String waiting = rollout.hasSurplus() ? "" : change(rollout);
+    shutDown(rollout.supersededTasks());
+    String waitReason = rollout.hasSurplus() ? "" : updateNextBatch(rollout);
     if (rollout.outdated().isEmpty() && changes.isEmpty()) {
-      status = completedIfWatched(rollout, status);
-      waiting = rollout.leftBehind();
+      status = completeIfMonitored(rollout, status);
+      waitReason = rollout.stalledSlotsMessage();
     }
     report(status);
-    return toPlan(waiting);
+    return toPlan(waitReason);
   }
 
-  /** No slot is changed now, but one that has two wanted tasks gets down to one. */
-  Plan tidy(Rollout rollout, String waiting) {
-    shutDown(rollout.spare());
-    return toPlan(waiting);
+  /** Stops superseded tasks without updating any further slots. */
+  Plan stopSuperseded(Rollout rollout, String waitReason) {
+    shutDown(rollout.supersededTasks());
+    return toPlan(waitReason);
   }
 
   private void shutDown(List<PlacedTask> tasks) {
-    tasks.forEach(o -> changes.add(new Mutation.DesireTask(o.task().id(), TaskState.SHUTDOWN)));
+    tasks.forEach(placed ->
+        changes.add(new Mutation.SetDesiredState(placed.task().id(), TaskState.SHUTDOWN)));
   }
 
   /**
-   * Changes as many slots as the policy allows now.
+   * Updates as many slots as the policy currently allows.
    *
-   * @return what the rest waits for; empty when there is no rest
+   * @return the wait reason for the remaining slots, or an empty string if none remain
    */
-  private String change(Rollout rollout) {
+  private String updateNextBatch(Rollout rollout) {
     List<Slot> outdated = rollout.outdated();
-    List<Slot> inWork = rollout.inWork(now);
+    List<Slot> inProgress = rollout.inProgress(now);
     int parallelism = rollout.policy().parallelism();
-    int free = parallelism == 0 ? MOST_SLOTS : Math.max(0, parallelism - inWork.size());
-    List<Slot> next = outdated.subList(0, Math.min(outdated.size(), Math.min(free, MOST_SLOTS)));
+    int free = parallelism == 0 ? MAX_SLOTS_PER_PLAN : Math.max(0, parallelism - inProgress.size());
+    List<Slot> next =
+        outdated.subList(0, Math.min(outdated.size(), Math.min(free, MAX_SLOTS_PER_PLAN)));
     next.forEach(slot -> replace(slot, rollout.policy()));
     if (!next.isEmpty()) {
       changes.event(
-          "UpdateProceeds",
-          Slot.names(sorted(next.stream())) + ": the spec is that of revision " + service.number());
+          "UpdateProgressing",
+          Slot.describe(sorted(next.stream())) + ": updating to revision " + service.number());
     }
-    int rest = outdated.size() - next.size();
-    if (rest == 0) {
+    int remaining = outdated.size() - next.size();
+    if (remaining == 0) {
       return "";
     }
-    lookAgainAt = rollout.nextDelayOver(now);
+    requeueAt = rollout.nextDelayEnd(now);
     List<Slot> waitedFor =
-        Stream.concat(sorted(inWork.stream()).stream(), sorted(next.stream()).stream()).toList();
+        Stream.concat(sorted(inProgress.stream()).stream(), sorted(next.stream()).stream())
+            .toList();
     return "update: %s of %s slots still run an earlier revision; waiting for %s%s"
         .formatted(
-            rest,
+            remaining,
             rollout.slots().size(),
-            Slot.names(waitedFor),
-            rollout.policy().delay().isZero() ? " to run" : " to run and for the delay to pass");
+            Slot.describe(waitedFor),
+            rollout.policy().delay().isZero()
+                ? " to start"
+                : " to start and for the update delay to elapse");
   }
 
   private static List<Slot> sorted(Stream<Slot> slots) {
@@ -111,28 +116,29 @@ final class UpdateSteps {
   private void replace(Slot slot, UpdatePolicy policy) {
     List<PlacedTask> kept =
         policy.order() == Order.START_FIRST
-            ? slot.wanted().reversed().stream()
-                .filter(o -> o.task().state() == TaskState.RUNNING && !o.needsReplacement())
+            ? slot.desiredTasks().reversed().stream()
+                .filter(placed ->
+                    placed.task().state() == TaskState.RUNNING && !placed.needsReplacement())
                 .limit(1)
                 .toList()
             : List.of();
-    shutDown(slot.wanted().stream().filter(o -> !kept.contains(o)).toList());
-    boolean waits =
-        slot.tasks().stream().anyMatch(o -> o.mayRun() && !kept.contains(o))
+    shutDown(slot.desiredTasks().stream().filter(placed -> !kept.contains(placed)).toList());
+    boolean mustWait =
+        slot.tasks().stream().anyMatch(placed -> placed.mayBeRunning() && !kept.contains(placed))
             || view.slots().fenced();
     Task newest = slot.tasks().getLast().task();
-    TaskState desired = waits ? TaskState.READY : TaskState.RUNNING;
+    TaskState desired = mustWait ? TaskState.READY : TaskState.RUNNING;
     Task next = Slot.replacement(newest, service.revision(), desired);
-    changes.add(new Mutation.Put(next.withRollsOut(true)));
+    changes.add(new Mutation.Put(next.withPartOfRollout(true)));
   }
 
-  private UpdateStatus completedIfWatched(Rollout rollout, UpdateStatus status) {
-    Optional<Instant> end = rollout.watchedUntil();
-    if (end.isEmpty() || rollout.isDoubled() || rollout.awaitsRestart()) {
+  private UpdateStatus completeIfMonitored(Rollout rollout, UpdateStatus status) {
+    Optional<Instant> end = rollout.monitorDeadline();
+    if (end.isEmpty() || rollout.hasOverlappingTasks() || rollout.awaitsRestart()) {
       return status;
     }
     if (now.isBefore(end.get())) {
-      lookAgainAt = end;
+      requeueAt = end;
       return status;
     }
     UpdateStatus done = status.completed(now);
@@ -140,26 +146,34 @@ final class UpdateSteps {
     return done;
   }
 
-  /** More failed than is tolerated. Going back needs a spec to go back to, and is done once. */
-  private Plan fail(Rollout rollout, UpdateStatus status, Id last) {
-    boolean goesBack =
+  /**
+   * Handles an update that exceeded its failure limit. The update is rolled back if the policy
+   * requires it, a previous spec is available and this is not already a rollback. Otherwise it is
+   * paused.
+   */
+  private Plan handleFailure(Rollout rollout, UpdateStatus status, Id lastFailedTask) {
+    boolean rollsBack =
         rollout.policy().onFailure() == FailureAction.ROLLBACK
             && !status.isRollback()
             && view.previous().isPresent();
-    if (goesBack) {
-      String why = "update rolled back due to failure or early termination of task " + last;
-      rollBack(why, why + errorOf(rollout, last));
-      changes.event("UpdateRolledBack", why);
+    if (rollsBack) {
+      String reason =
+          "update rolled back due to failure or early termination of task " + lastFailedTask;
+      rollBack(reason, reason + errorSuffix(rollout, lastFailedTask));
+      changes.event("UpdateRolledBack", reason);
       return toPlan("");
     }
-    UpdateStatus paused = status.paused(last, errorOf(rollout, last));
+    UpdateStatus paused = status.paused(lastFailedTask, errorSuffix(rollout, lastFailedTask));
     changes.event(paused.isRollback() ? "RollbackPaused" : "UpdatePaused", paused.message());
     report(paused);
     return toPlan(paused.message());
   }
 
-  /** For who waits for the update: the task may be forgotten when they ask. */
-  private static String errorOf(Rollout rollout, Id task) {
+  /**
+   * Returns a task's error as a message suffix. It is copied into the update status because the
+   * task might be deleted before a client reads it.
+   */
+  private static String errorSuffix(Rollout rollout, Id task) {
     return rollout.service().slots().stream()
         .flatMap(slot -> slot.tasks().stream())
         .map(PlacedTask::task)
@@ -172,23 +186,23 @@ final class UpdateSteps {
   }
 
   /**
-   * Makes the spec before the update the present one.
+   * Restores the spec that the service had before the update.
    *
-   * @param status what is shown while the rollback goes on, in swarm's words
-   * @param cause what is remembered of it
+   * @param status the status message shown during the rollback, which matches Swarm's
+   * @param cause the cause to record in the new revision
    */
   private void rollBack(String status, String cause) {
-    RollbackSpec way = view.previous().orElseThrow();
-    way.needs().forEach(changes::restOn);
+    RollbackSpec target = view.previous().orElseThrow();
+    target.dependencies().forEach(changes::requireUnchanged);
     Id id = Id.derive(service.revision(), "rollback");
-    ServiceRevision back =
-        ServiceRevision.of(id, service.id(), service.number() + 1, way.spec())
+    ServiceRevision revision =
+        ServiceRevision.of(id, service.id(), service.number() + 1, target.spec())
             .withCause(ServiceRevision.Cause.failure(cause));
-    changes.add(new Mutation.Put(back));
+    changes.add(new Mutation.Put(revision));
     changes.add(
         new Mutation.Put(
             service
-                .revised(back)
+                .startRollout(revision)
                 .withPreviousRevision(null)
                 .withUpdate(UpdateStatus.rollingBack(id, now, status))));
   }
@@ -199,7 +213,7 @@ final class UpdateSteps {
     }
   }
 
-  private Plan toPlan(String waiting) {
-    return changes.toPlan(waiting).andLookAgainAt(lookAgainAt);
+  private Plan toPlan(String waitReason) {
+    return changes.toPlan(waitReason).withRequeueAt(requeueAt);
   }
 }

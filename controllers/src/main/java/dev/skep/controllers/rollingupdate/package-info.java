@@ -1,16 +1,23 @@
 /**
- * Rolling out a changed spec: slots get tasks of the present revision, a few at a time, as the
- * update policy says; a roll-out that fails is paused, goes on, or goes back.
+ * The rolling update controller, which replaces outdated tasks in batches, according to the update
+ * policy. A failed update is paused, continued or rolled back.
  *
- * <p>What always holds: no more slots than the policy's parallelism are being changed at once; only
- * with {@code start-first} does a slot have two wanted tasks, and then the older one goes as soon
- * as the newer one runs; a paused update changes no slot until somebody asks for tasks again or
- * changes how updates are done; a rollback that fails pauses, so it cannot loop. A slot that is a
- * node is not changed while the node is paused. Jobs are not rolled out: a changed job begins
- * another run. Where the update stands is in the service's {@link dev.skep.api.model.UpdateStatus};
- * everything else follows from the tasks, so that a new leader goes on where the old one stopped.
+ * <p>Invariants:
  *
- * <p>Rules and words are those of swarm's update supervisor (docs/swarm-semantics.md#updates).
+ * <ul>
+ *   <li>The number of slots being updated never exceeds the policy's parallelism.
+ *   <li>A slot has two desired tasks only with {@code start-first}, and the older one is stopped as
+ *       soon as the newer one runs.
+ *   <li>A paused update changes no slots until a user requests new tasks or changes the update
+ *       policy.
+ *   <li>A failed rollback is paused, so rollbacks cannot loop.
+ *   <li>The task of a global service is not updated while its node is paused.
+ *   <li>Jobs have no rolling updates; a changed job starts a new run.
+ * </ul>
+ *
+ * <p>Progress is stored in the service's {@link dev.skep.api.model.UpdateStatus}, and everything
+ * else is derived from the tasks, so a new leader can resume an update. The rules and messages
+ * follow Swarm's update supervisor (docs/internals/swarm-semantics.md#updates).
  */
 @NullMarked
 package dev.skep.controllers.rollingupdate;

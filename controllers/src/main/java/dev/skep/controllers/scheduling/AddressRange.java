@@ -5,17 +5,20 @@ import java.net.InetAddress;
 import java.util.Optional;
 
 /**
- * An IP address or a CIDR; an address is the range of itself.
+ * An IP address range in CIDR notation. A single address is a range of size one.
  *
- * @param base any address of the range
- * @param prefix how many leading bits are common to all of them
+ * @param base any address in the range
+ * @param prefix the prefix length in bits
  */
 record AddressRange(InetAddress base, int prefix) {
 
-  /** Reads an address or a CIDR; empty when it is neither. Names are not looked up. */
+  /**
+   * Parses an IP address or a CIDR range, or returns empty if the string is neither. No DNS lookup
+   * is performed.
+   */
   static Optional<AddressRange> parse(String text) {
     int slash = text.indexOf('/');
-    Optional<InetAddress> base = literal(slash < 0 ? text : text.substring(0, slash));
+    Optional<InetAddress> base = parseLiteral(slash < 0 ? text : text.substring(0, slash));
     if (base.isEmpty()) {
       return Optional.empty();
     }
@@ -30,22 +33,25 @@ record AddressRange(InetAddress base, int prefix) {
     return Optional.of(new AddressRange(base.get(), Integer.parseInt(digits)));
   }
 
-  /** Whether an address, as text, lies in the range; a text that is no address does not. */
+  /**
+   * Returns whether the given address is in this range. Returns false if the string is not an IP
+   * address.
+   */
   boolean contains(String address) {
-    return literal(address).filter(this::contains).isPresent();
+    return parseLiteral(address).filter(this::contains).isPresent();
   }
 
   private boolean contains(InetAddress address) {
-    byte[] mine = base.getAddress();
-    byte[] others = address.getAddress();
-    int irrelevant = mine.length * Byte.SIZE - prefix;
-    return mine.length == others.length
-        && new BigInteger(1, mine)
-            .shiftRight(irrelevant)
-            .equals(new BigInteger(1, others).shiftRight(irrelevant));
+    byte[] baseBytes = base.getAddress();
+    byte[] addressBytes = address.getAddress();
+    int hostBits = baseBytes.length * Byte.SIZE - prefix;
+    return baseBytes.length == addressBytes.length
+        && new BigInteger(1, baseBytes)
+            .shiftRight(hostBits)
+            .equals(new BigInteger(1, addressBytes).shiftRight(hostBits));
   }
 
-  private static Optional<InetAddress> literal(String text) {
+  private static Optional<InetAddress> parseLiteral(String text) {
     try {
       return Optional.of(InetAddress.ofLiteral(text));
     } catch (IllegalArgumentException e) {

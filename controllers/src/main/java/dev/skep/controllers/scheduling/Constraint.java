@@ -7,31 +7,36 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A placement constraint, for example {@code node.labels.disk == ssd}. As in swarm, keys that are
- * names of the system and all values compare without regard to case, label keys with it; a label
- * that a node does not have reads as empty; an unknown key matches no node.
+ * A placement constraint, for example {@code node.labels.disk == ssd}. As in Swarm, built-in keys
+ * and all values are case-insensitive, and label keys are case-sensitive. A missing label is
+ * treated as an empty string, and an unknown key matches no node.
  *
- * @param key what is looked at
- * @param equal whether it must be equal, or else must differ
- * @param value what it is compared with
+ * @param key the node attribute to compare
+ * @param equal true for {@code ==} and false for {@code !=}
+ * @param value the value to compare with
  */
 public record Constraint(String key, boolean equal, String value) {
   private static final String NODE_LABELS = "node.labels.";
   private static final String ENGINE_LABELS = "engine.labels.";
 
-  /** Reads a constraint as written; one that cannot be read matches no node. */
+  /**
+   * Parses a constraint expression. An invalid expression results in a constraint that matches no
+   * node.
+   */
   public static Constraint parse(String text) {
-    return ConstraintSyntax.read(text)
-        .map(read -> new Constraint(read.key(), read.equal(), read.value()))
+    return ConstraintSyntax.parse(text)
+        .map(parsed -> new Constraint(parsed.key(), parsed.equal(), parsed.value()))
         .orElse(new Constraint("", true, text));
   }
 
-  /** The constraint as users write it; what could not be read stands as it was written. */
+  /**
+   * Returns the constraint as an expression. An invalid expression is returned as it was written.
+   */
   String text() {
     return key.isEmpty() ? value : key + (equal ? " == " : " != ") + value;
   }
 
-  /** Whether the node satisfies this. */
+  /** Returns whether the node satisfies this constraint. */
   public boolean matches(Node node) {
     String lowerCase = key.toLowerCase(Locale.ROOT);
     if (lowerCase.equals("node.ip")) {
@@ -43,7 +48,7 @@ public record Constraint(String key, boolean equal, String value) {
     return actual != null && actual.equalsIgnoreCase(value) == equal;
   }
 
-  /** What the node has for a key; null for an unknown key. */
+  /** Returns the node's value for a key, or null if the key is unknown. */
   private static @Nullable String actual(Node node, String key, String lowerCase) {
     Node.Description description = node.description();
     return switch (lowerCase) {
@@ -57,8 +62,8 @@ public record Constraint(String key, boolean equal, String value) {
   }
 
   /**
-   * The value of a label by its full key; empty when the node does not have it, null when the key
-   * is none of a label.
+   * Returns the value of a node or engine label, given its full key. Returns an empty string if the
+   * node does not have the label, and null if the key is not a label key.
    */
   static @Nullable String label(Node node, String key) {
     return label(node, key, key.toLowerCase(Locale.ROOT));

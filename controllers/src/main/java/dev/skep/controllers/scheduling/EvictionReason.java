@@ -1,60 +1,67 @@
 package dev.skep.controllers.scheduling;
 
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Task.EvictionCause;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
 import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Why a task had to leave its node. It stands in the state as the explanation of a task that has
- * not stopped yet, and as the error of one that has.
+ * The reason why a task was evicted from its node. The cause is stored on the task. The message is
+ * stored as the task's wait reason until the task has stopped, and as its error afterward.
  *
- * @param words for people
+ * @param cause the cause, on which controllers base their decisions
+ * @param message the human-readable message
  */
-public record EvictionReason(String words) {
-  /** Swarm's words. */
-  private static final EvictionReason UNFIT =
-      new EvictionReason("assigned node no longer meets constraints");
+public record EvictionReason(EvictionCause cause, String message) {
+  /** Eviction reason for unmet constraints. The message matches Swarm's. */
+  private static final EvictionReason CONSTRAINTS_NOT_MET =
+      new EvictionReason(
+          EvictionCause.CONSTRAINTS_NOT_MET, "assigned node no longer meets constraints");
 
-  private static final String OVERDUE = "took too long: ";
-
-  /** Constraints or reservations do not fit the node any more. */
-  public static EvictionReason unfit() {
-    return UNFIT;
+  /**
+   * Returns the eviction reason for a task whose node no longer satisfies its constraints or
+   * reservations.
+   */
+  public static EvictionReason constraintsNotMet() {
+    return CONSTRAINTS_NOT_MET;
   }
 
-  /** It did not get on. */
-  public static EvictionReason overdue(TaskState in, Duration time, String host) {
-    return new EvictionReason(OVERDUE + in.word() + " for " + words(time) + " on node " + host);
+  /** Returns the eviction reason for a task that exceeded its start deadline in the given state. */
+  public static EvictionReason deadlineExceeded(TaskState state, Duration time, String host) {
+    return new EvictionReason(
+        EvictionCause.START_DEADLINE_EXCEEDED,
+        "start deadline exceeded: "
+            + state.wireName()
+            + " for "
+            + formatDuration(time)
+            + " on node "
+            + host);
   }
 
-  private static String words(Duration time) {
+  private static String formatDuration(Duration time) {
     return time.toSeconds() < 120 ? time.toSeconds() + " s" : time.toMinutes() + " min";
   }
 
-  /** Why a task that is not wanted any more left its node; empty when it had not to. */
+  /** Returns the reason why a task was evicted, or empty if it was not evicted. */
   public static Optional<EvictionReason> of(Task task, ClusterState state) {
-    if (task.isWanted() || task.node() == null) {
+    EvictionCause cause = task.eviction();
+    if (cause == null || task.node() == null) {
       return Optional.empty();
     }
-    return task.state() == TaskState.REJECTED
-        ? read(task.status().error())
-        : state.waitingOn(task.id()).flatMap(EvictionReason::read);
-  }
-
-  /** The text as an eviction; empty when it is something else. */
-  public static Optional<EvictionReason> read(String text) {
-    return text.equals(UNFIT.words) || text.startsWith(OVERDUE)
-        ? Optional.of(new EvictionReason(text))
-        : Optional.empty();
+    Optional<String> message =
+        task.state() == TaskState.REJECTED
+            ? Optional.of(task.status().error())
+            : state.waitReason(task.id());
+    return message.map(text -> new EvictionReason(cause, text));
   }
 
   /**
-   * Whether the task did not get on with its start, so that the same node is of no use for another
-   * try.
+   * Returns whether the task exceeded its start deadline, in which case the next attempt should
+   * avoid the same node.
    */
-  public boolean isOverdue() {
-    return words.startsWith(OVERDUE);
+  public boolean isDeadlineExceeded() {
+    return cause == EvictionCause.START_DEADLINE_EXCEEDED;
   }
 }

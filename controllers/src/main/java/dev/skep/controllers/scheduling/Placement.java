@@ -19,38 +19,40 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the tasks that wait for a node go.
+ * The result of one scheduling pass over the unassigned tasks.
  *
- * @param assignments in the order in which they were decided
- * @param unplaced tasks that found no node, with the reason
- * @param complete whether all waiting tasks were looked at; false when the limit was reached
+ * @param assignments the assignments, in the order in which they were decided
+ * @param unschedulable the tasks that no node can run, with the reasons
+ * @param complete whether all unassigned tasks were processed; false if the limit was reached
  */
-public record Placement(List<Assignment> assignments, List<Unplaced> unplaced, boolean complete) {
-  /** Failures longer ago than this count no more; swarm's number. */
+public record Placement(
+    List<Assignment> assignments, List<Unschedulable> unschedulable, boolean complete) {
+  /** Time window in which task failures count against a node. The value is the same as in Swarm. */
   static final Duration FAILURE_WINDOW = Duration.ofMinutes(5);
 
-  /** A task and its node. */
+  /** The assignment of a task to a node. */
   public record Assignment(Task task, Node node) {}
 
   /**
-   * Tasks of one service revision for which there is no node.
+   * Unschedulable tasks that belong to the same service revision.
    *
-   * @param reason counts why nodes were passed over, see {@link Explanation}
+   * @param reason a message that lists how many nodes were excluded for each cause; see {@link
+   *     UnschedulableReason}
    */
-  public record Unplaced(List<Task> tasks, String reason) {}
+  public record Unschedulable(List<Task> tasks, String reason) {}
 
   /**
-   * Places the tasks of a state that wait for a node, service by service and oldest first.
+   * Schedules the unassigned tasks of a state, one service at a time and oldest first.
    *
-   * @param now for the age of failures
-   * @param limit how many tasks to place at most
+   * @param now the current time, used to determine which failures are recent
+   * @param limit the maximum number of tasks to assign
    */
   public static Placement of(ClusterState state, Instant now, int limit) {
-    return new Run(state, now, limit).place();
+    return new SchedulingPass(state, now, limit).place();
   }
 
-  /** One computation; its fields change while it goes on. */
-  private static final class Run {
+  /** The mutable state of one scheduling pass. */
+  private static final class SchedulingPass {
     private static final Comparator<Task> BY_AGE =
         Comparator.comparingLong((Task task) -> task.meta().version())
             .thenComparingInt(Task::slot)
@@ -59,36 +61,37 @@ public record Placement(List<Assignment> assignments, List<Unplaced> unplaced, b
     private final ClusterState state;
     private final Instant failuresSince;
     private final int limit;
-    private final Map<Id, Candidate> candidates = new LinkedHashMap<>();
+    private final Map<Id, CandidateNode> candidates = new LinkedHashMap<>();
     private final List<Assignment> assignments = new ArrayList<>();
-    private final List<Unplaced> unplaced = new ArrayList<>();
+    private final List<Unschedulable> unschedulable = new ArrayList<>();
 
-    Run(ClusterState state, Instant now, int limit) {
+    SchedulingPass(ClusterState state, Instant now, int limit) {
       this.state = state;
       this.failuresSince = now.minus(FAILURE_WINDOW);
       this.limit = limit;
     }
 
     Placement place() {
-      List<Id> services = waitingServices();
+      List<Id> services = pendingServices();
       if (services.isEmpty()) {
         return new Placement(List.of(), List.of(), true);
       }
       for (Node node : state.nodesById()) {
-        Candidate candidate = new Candidate(node, candidates.size(), state.use(node.id()));
+        CandidateNode candidate =
+            new CandidateNode(node, candidates.size(), state.reservations(node.id()));
         candidates.put(node.id(), candidate);
       }
       for (Id service : services) {
         if (assignments.size() >= limit) {
-          return new Placement(assignments, unplaced, false);
+          return new Placement(assignments, unschedulable, false);
         }
         placeService(service);
       }
-      return new Placement(assignments, unplaced, assignments.size() < limit);
+      return new Placement(assignments, unschedulable, assignments.size() < limit);
     }
 
-    /** Those come first that have been as they are for longest. */
-    private List<Id> waitingServices() {
+    /** Returns the services that have unassigned tasks, least recently modified first. */
+    private List<Id> pendingServices() {
       return state
           .servicesWithUnassignedTasks()
           .flatMap(id -> state.service(id).stream())
@@ -100,30 +103,30 @@ public record Placement(List<Assignment> assignments, List<Unplaced> unplaced, b
     }
 
     private void placeService(Id service) {
-      List<Task> waiting = state.unassignedTasks(service).sorted(BY_AGE).toList();
-      List<Task> present = state.tasksOfService(service).toList();
-      candidates.values().forEach(Candidate::resetService);
-      for (Task task : present) {
-        @Nullable Candidate candidate = candidateOf(task);
-        if (candidate != null && task.occupiesNode() && task.isWanted()) {
+      List<Task> pending = state.unassignedTasks(service).sorted(BY_AGE).toList();
+      List<Task> existing = state.tasksOfService(service).toList();
+      candidates.values().forEach(CandidateNode::resetService);
+      for (Task task : existing) {
+        @Nullable CandidateNode candidate = candidateOf(task);
+        if (candidate != null && task.occupiesNode() && task.shouldRun()) {
           candidate.countTask();
         }
       }
       Map<Id, List<Task>> byRevision =
-          waiting.stream()
+          pending.stream()
               .collect(
                   Collectors.groupingBy(Task::revision, LinkedHashMap::new, Collectors.toList()));
       for (Map.Entry<Id, List<Task>> group : byRevision.entrySet()) {
-        countFailures(present, group.getKey());
-        PlacingSpec.of(state, service, group.getKey())
+        countFailures(existing, group.getKey());
+        SchedulingSpec.of(state, service, group.getKey())
             .ifPresent(spec -> placeGroup(group.getValue(), spec));
       }
     }
 
-    private void countFailures(List<Task> present, Id revision) {
-      candidates.values().forEach(Candidate::resetFailures);
-      for (Task task : present) {
-        @Nullable Candidate candidate = candidateOf(task);
+    private void countFailures(List<Task> existing, Id revision) {
+      candidates.values().forEach(CandidateNode::resetFailures);
+      for (Task task : existing) {
+        @Nullable CandidateNode candidate = candidateOf(task);
         if (candidate != null && task.revision().equals(revision)) {
           candidate.countFailures(failuresOf(task));
         }
@@ -131,34 +134,40 @@ public record Placement(List<Assignment> assignments, List<Unplaced> unplaced, b
     }
 
     /**
-     * One that did not get on counts like so many failures: there, the next one would not either.
+     * Returns how many failures to count against a node for the given task. A missed start deadline
+     * reaches the threshold immediately, because the next task would probably get stuck on that
+     * node too.
      */
     private int failuresOf(Task task) {
       boolean failed = task.state() == TaskState.FAILED || task.state() == TaskState.REJECTED;
-      boolean stuck = EvictionReason.of(task, state).filter(EvictionReason::isOverdue).isPresent();
-      boolean lately = !task.state().terminal() || task.status().at().isAfter(failuresSince);
-      return !lately ? 0 : stuck ? Candidate.TOLERATED_FAILURES : failed ? 1 : 0;
+      boolean stuck =
+          EvictionReason.of(task, state).filter(EvictionReason::isDeadlineExceeded).isPresent();
+      boolean recent = !task.state().isTerminal() || task.status().at().isAfter(failuresSince);
+      return !recent ? 0 : stuck ? CandidateNode.FAILURE_THRESHOLD : failed ? 1 : 0;
     }
 
-    private @Nullable Candidate candidateOf(Task task) {
+    private @Nullable CandidateNode candidateOf(Task task) {
       return task.node() == null ? null : candidates.get(task.node());
     }
 
-    private void placeGroup(List<Task> waiting, ServiceSpec spec) {
-      Demand demand = Demand.of(spec, state);
-      placeOnTheirNodes(waiting.stream().filter(task -> task.slotNode() != null).toList(), demand);
-      List<Task> tasks = waiting.stream().filter(task -> task.slotNode() == null).toList();
+    private void placeGroup(List<Task> pending, ServiceSpec spec) {
+      TaskRequirements requirements = TaskRequirements.of(spec, state);
+      placePreassigned(
+          pending.stream().filter(task -> task.slotNode() != null).toList(), requirements);
+      List<Task> tasks = pending.stream().filter(task -> task.slotNode() == null).toList();
       if (tasks.isEmpty()) {
         return;
       }
-      Branch tree =
-          Branch.of(fitting(demand, candidates.values()), spec.task().placement().spread());
+      SpreadTree tree =
+          SpreadTree.of(
+              feasibleNodes(requirements, candidates.values()), spec.task().placement().spread());
       int placed = 0;
       while (placed < tasks.size() && assignments.size() < limit) {
-        @Nullable Candidate chosen = tree.placeOne(node -> give(node, demand));
+        @Nullable CandidateNode chosen =
+            tree.selectNode(node -> assignAndCheckCapacity(node, requirements));
         if (chosen == null) {
-          String reason = Explanation.of(candidates.values(), demand);
-          unplaced.add(new Unplaced(tasks.subList(placed, tasks.size()), reason));
+          String reason = UnschedulableReason.of(candidates.values(), requirements);
+          unschedulable.add(new Unschedulable(tasks.subList(placed, tasks.size()), reason));
           return;
         }
         assignments.add(new Assignment(tasks.get(placed), chosen.node()));
@@ -166,40 +175,47 @@ public record Placement(List<Assignment> assignments, List<Unplaced> unplaced, b
       }
     }
 
-    /** Tasks whose slot is a node run there or nowhere; the filters are those of all tasks. */
-    private void placeOnTheirNodes(List<Task> tasks, Demand demand) {
-      Map<String, List<Task>> waiting = new LinkedHashMap<>();
+    /**
+     * Schedules tasks of global services and global jobs, which can run only on their own node.
+     * They must pass the same filters as other tasks.
+     */
+    private void placePreassigned(List<Task> tasks, TaskRequirements requirements) {
+      Map<String, List<Task>> pending = new LinkedHashMap<>();
       for (Task task : tasks) {
         if (assignments.size() >= limit) {
           break;
         }
-        @Nullable Candidate node = candidates.get(task.slotNode());
-        if (node != null && node.firstFailure(demand) == null) {
-          node.place(demand);
+        @Nullable CandidateNode node = candidates.get(task.slotNode());
+        if (node != null && node.firstFailedFilter(requirements) == null) {
+          node.assign(requirements);
           assignments.add(new Assignment(task, node.node()));
         } else {
           String reason =
-              node == null ? Explanation.ofALostNode() : Explanation.of(List.of(node), demand);
-          waiting.computeIfAbsent(reason, same -> new ArrayList<>()).add(task);
+              node == null
+                  ? UnschedulableReason.forRemovedNode()
+                  : UnschedulableReason.of(List.of(node), requirements);
+          pending.computeIfAbsent(reason, key -> new ArrayList<>()).add(task);
         }
       }
-      waiting.forEach((reason, group) -> unplaced.add(new Unplaced(group, reason)));
+      pending.forEach((reason, group) -> unschedulable.add(new Unschedulable(group, reason)));
     }
 
-    private static List<Candidate> fitting(Demand demand, Collection<Candidate> all) {
-      List<Candidate> fitting = new ArrayList<>(all.size());
-      for (Candidate candidate : all) {
-        if (candidate.firstFailure(demand) == null) {
-          candidate.begin(demand);
-          fitting.add(candidate);
+    private static List<CandidateNode> feasibleNodes(
+        TaskRequirements requirements, Collection<CandidateNode> all) {
+      List<CandidateNode> feasibleNodes = new ArrayList<>(all.size());
+      for (CandidateNode candidate : all) {
+        if (candidate.firstFailedFilter(requirements) == null) {
+          candidate.beginGroup(requirements);
+          feasibleNodes.add(candidate);
         }
       }
-      return fitting;
+      return feasibleNodes;
     }
 
-    private static boolean give(Candidate node, Demand demand) {
-      node.place(demand);
-      return node.hasRoomFor(demand);
+    private static boolean assignAndCheckCapacity(
+        CandidateNode node, TaskRequirements requirements) {
+      node.assign(requirements);
+      return node.hasCapacityFor(requirements);
     }
   }
 }

@@ -1,13 +1,14 @@
 /**
- * Placing tasks on nodes: filters say where a task may run, spreading says where it runs best.
- * Swarm's filters, their order, its ranking and its words (docs/swarm-semantics.md#scheduling); one
- * key of the ranking is added, see {@link dev.skep.controllers.scheduling.Candidate#compareTo}.
+ * The scheduler, which assigns tasks to nodes. Filters determine the nodes on which a task can run,
+ * and the spread strategy selects the best one. The filters, their order, the ranking and the
+ * messages follow Docker Swarm (docs/internals/swarm-semantics.md#scheduling). skep adds one
+ * ranking criterion; see {@link dev.skep.controllers.scheduling.CandidateNode#compareTo}.
  *
- * <p>What always holds: one plan sees the whole cluster, so that what it places first counts for
- * what it places next. Tasks of one service revision are alike and placed together: each node is
- * checked once for all of them, and again only after it was given one, so the effort grows with the
- * nodes plus the tasks and not with their product. Every task that finds no place gets an
- * explanation that counts why each node was passed over.
+ * <p>Each plan covers the whole cluster, so every assignment takes the earlier ones into account.
+ * Tasks of the same service revision are scheduled as a group: each node is checked once per group,
+ * and again only after it receives a task. The cost is therefore proportional to the sum of nodes
+ * and tasks instead of their product. Every unschedulable task gets a wait reason that lists how
+ * many nodes were excluded for each cause.
  */
 @NullMarked
 package dev.skep.controllers.scheduling;

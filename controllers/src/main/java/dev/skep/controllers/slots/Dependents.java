@@ -8,53 +8,55 @@ import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
-import dev.skep.controllers.scheduling.Eligibility;
+import dev.skep.controllers.scheduling.NodeEligibility;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Whose gate may have opened. */
+/** Finds the services whose dependency gate might have changed. */
 public final class Dependents {
   private Dependents() {}
 
   /**
-   * The services whose gates are worth another look because of a change: those that depend on the
-   * service in which something went forward, and a service whose own spec changed.
+   * Returns the services whose dependency gates must be reevaluated after a change: the dependents
+   * of a service that made progress, and a service whose own spec changed.
    *
-   * @param state a state that contains the change
+   * @param state a state that includes the change
    */
-  public static List<Service> touchedBy(Change change, ClusterState state) {
+  public static List<Service> affectedBy(Change change, ClusterState state) {
     return switch (change) {
-      case Change.Updated(Task before, Task after) when wentOn(before, after) ->
-          ofService(after.service(), state);
-      // A slot that gets a task again is given up no more, which the reason may have named.
-      case Change.Created(Task task) -> ofService(task.service(), state);
-      case Change.Deleted(Task task) -> ofService(task.service(), state);
-      case Change.Created(Service service) -> of(service, state);
+      case Change.Updated(Task before, Task after) when hasProgressed(before, after) ->
+          dependentsOf(after.service(), state);
+      // A slot that receives a new task is no longer abandoned, which can change the wait reason.
+      case Change.Created(Task task) -> dependentsOf(task.service(), state);
+      case Change.Deleted(Task task) -> dependentsOf(task.service(), state);
+      case Change.Created(Service service) -> dependentsOf(service, state);
       case Change.Updated(Service before, Service after) when !before.equals(after) -> {
-        List<Service> touched = new ArrayList<>();
+        List<Service> affected = new ArrayList<>();
         if (!after.isRemoving()) {
-          touched.add(after);
+          affected.add(after);
         }
-        touched.addAll(of(before, state));
-        yield touched;
+        affected.addAll(dependentsOf(before, state));
+        yield affected;
       }
-      case Change.Updated(Node before, Node after) when Eligibility.mayDiffer(before, after) ->
-          Stream.concat(state.tasksOnNode(after.id()).map(Task::service), onEveryNode(state))
+      case Change.Updated(Node before, Node after)
+          when NodeEligibility.isAffectedBy(before, after) ->
+          Stream.concat(state.tasksOnNode(after.id()).map(Task::service), globalServices(state))
               .distinct()
-              .flatMap(service -> ofService(service, state).stream())
+              .flatMap(service -> dependentsOf(service, state).stream())
               .toList();
       case Change.Deleted(Node ignored) ->
-          onEveryNode(state).flatMap(service -> ofService(service, state).stream()).toList();
+          globalServices(state).flatMap(service -> dependentsOf(service, state).stream()).toList();
       default -> List.of();
     };
   }
 
   /**
-   * On how many nodes such a service must be depends on the nodes, also on those without a task.
+   * Returns the global services and global jobs. Their required task count depends on all nodes,
+   * including nodes that have no task.
    */
-  private static Stream<Id> onEveryNode(ClusterState state) {
+  private static Stream<Id> globalServices(ClusterState state) {
     return state
         .services()
         .map(Service::id)
@@ -66,21 +68,27 @@ public final class Dependents {
                 .isPresent());
   }
 
-  /** The name of a task, which reasons tell, may be that of its node: until that is removed. */
-  private static boolean wentOn(Task before, Task after) {
+  /**
+   * Returns whether a task changed in a way that affects dependents. This includes losing its node,
+   * because wait reasons contain task names, which can include the node's name.
+   */
+  private static boolean hasProgressed(Task before, Task after) {
     return before.state() != after.state()
         || before.desired() != after.desired()
         || (before.node() != null && after.node() == null)
-        || Requirement.hasStarted(before) != Requirement.hasStarted(after);
+        || DependencyCondition.hasStarted(before) != DependencyCondition.hasStarted(after);
   }
 
-  private static List<Service> ofService(Id service, ClusterState state) {
+  private static List<Service> dependentsOf(Id service, ClusterState state) {
     Optional<Service> found = state.service(service);
-    return found.isEmpty() ? List.of() : of(found.get(), state);
+    return found.isEmpty() ? List.of() : dependentsOf(found.get(), state);
   }
 
-  /** Most services have none, and tasks change often. */
-  private static List<Service> of(Service service, ClusterState state) {
+  /**
+   * Returns the services that depend on the given service. The fast path matters because most
+   * services have no dependents and tasks change often.
+   */
+  private static List<Service> dependentsOf(Service service, ClusterState state) {
     String name = service.meta().name();
     return state.hasDependents(name) ? state.dependents(name).toList() : List.of();
   }

@@ -7,53 +7,58 @@ import dev.skep.api.value.TaskState;
 import java.util.Optional;
 
 /**
- * A task of a slot together with its node.
+ * A task and its assigned node.
  *
  * @param task the task
- * @param node where it is; empty when it has no node yet or its node left the cluster
+ * @param node the task's node; empty if the task is unassigned or its node left the cluster
  */
 public record PlacedTask(Task task, Optional<Node> node) {
 
-  /** The task as it stands in a state. */
+  /** Returns the task together with its node in the given state. */
   public static PlacedTask of(Task task, ClusterState state) {
     return new PlacedTask(task, Optional.ofNullable(task.node()).flatMap(state::node));
   }
 
-  /** Whether the task will never run (again): it ended, or was given up before it had a node. */
-  public boolean hasEnded() {
-    return task.state().terminal() || (task.node() == null && !task.isWanted());
+  /**
+   * Returns whether the task will never run again: it has terminated, or it was stopped before it
+   * was assigned to a node.
+   */
+  public boolean hasTerminated() {
+    return task.state().isTerminal() || (task.node() == null && !task.shouldRun());
   }
 
-  /** Whether the task is on a node that is down or that left the cluster. */
+  /** Returns whether the task is on a node that is down or has left the cluster. */
   public boolean isOnLostNode() {
     return task.node() != null && node.map(n -> n.status().state() == Node.State.DOWN).orElse(true);
   }
 
-  /** Whether the task is on a drained node. */
+  /** Returns whether the task is on a drained node. */
   public boolean isOnDrainedNode() {
     return node.map(n -> n.availability() == Node.Availability.DRAIN).orElse(false);
   }
 
-  /** Whether a container of it may be running, as far as the managers can tell. */
-  public boolean mayRun() {
-    return task.node() != null && !hasEnded() && !isOnLostNode();
+  /** Returns whether the task's container might be running, according to the cluster state. */
+  public boolean mayBeRunning() {
+    return task.node() != null && !hasTerminated() && !isOnLostNode();
   }
 
   /**
-   * Whether it must not be forgotten yet: a container of it may be running, or may come back with
-   * its node and with the addresses that it has there.
+   * Returns whether the task must not be deleted yet, because its container might be running, or
+   * might reappear with its addresses when its node reconnects.
    */
   public boolean mustBeKept() {
-    return mayRun() || (task.holdsAddresses() && node.isPresent());
+    return mayBeRunning() || (task.holdsAddresses() && node.isPresent());
   }
 
-  /** Whether the task is wanted but cannot go on: it ended, or its node is lost or drained. */
+  /** Returns whether the task is desired but has terminated, or is on a lost or drained node. */
   public boolean needsReplacement() {
-    return task.isWanted() && (task.state().terminal() || isOnLostNode() || isOnDrainedNode());
+    return task.shouldRun() && (task.state().isTerminal() || isOnLostNode() || isOnDrainedNode());
   }
 
-  /** Whether the task only waits to be deleted and counts in its slot no more. */
-  public boolean isLeaving() {
+  /**
+   * Returns whether the task is marked for removal, in which case it no longer occupies its slot.
+   */
+  public boolean isMarkedForRemoval() {
     return task.desired() == TaskState.REMOVE;
   }
 }

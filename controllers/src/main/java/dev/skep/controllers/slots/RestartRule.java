@@ -7,34 +7,35 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-/** Whether a restart policy allows one more replacement in a slot. */
+/** Decides whether a restart policy allows another replacement in a slot. */
 public final class RestartRule {
   private RestartRule() {}
 
   /**
-   * Decides for the newest task of a slot.
+   * Returns whether the newest task of a slot can be replaced.
    *
-   * @param history the slot's tasks that run alike, oldest first, ending with the task in question;
-   *     tasks of an earlier spec do not count, so a changed spec starts afresh; where the slot is a
-   *     node, neither do those before one that was told to stop there
+   * @param history the slot's tasks with an equivalent task template, oldest first and ending with
+   *     the task to replace. Tasks of an earlier spec are excluded, so a spec change resets the
+   *     count. For a global service, the count also resets after a task was shut down on the node
    */
   public static boolean allows(RestartPolicy policy, List<Task> history) {
     if (history.isEmpty()) {
       return policy.condition() != RestartPolicy.Condition.NONE;
     }
-    Task ended = history.getLast();
-    return conditionHolds(policy.condition(), ended.state()) && attemptsAreLeft(policy, history);
+    Task terminated = history.getLast();
+    return matchesCondition(policy.condition(), terminated.state())
+        && hasAttemptsLeft(policy, history);
   }
 
-  /** Whether a task ended because of what it ran, and not because it was told to. */
-  public static boolean endedByItself(Task task) {
+  /** Returns whether a task terminated on its own instead of being shut down. */
+  public static boolean terminatedOnItsOwn(Task task) {
     return switch (task.state()) {
       case COMPLETE, FAILED, REJECTED -> true;
       default -> false;
     };
   }
 
-  private static boolean conditionHolds(RestartPolicy.Condition condition, TaskState state) {
+  private static boolean matchesCondition(RestartPolicy.Condition condition, TaskState state) {
     return switch (condition) {
       case NONE -> false;
       case ON_FAILURE -> state != TaskState.COMPLETE;
@@ -42,30 +43,36 @@ public final class RestartRule {
     };
   }
 
-  /** Every task but the first one of the history is a restart. */
-  private static boolean attemptsAreLeft(RestartPolicy policy, List<Task> history) {
+  /**
+   * Returns whether restart attempts remain. Every task in the history except the first counts as a
+   * restart.
+   */
+  private static boolean hasAttemptsLeft(RestartPolicy policy, List<Task> history) {
     if (policy.maxAttempts() == 0) {
       return true;
     }
     List<Task> restarts = history.subList(firstAttempt(history) + 1, history.size());
-    return counted(policy.window(), history.getLast(), restarts) < policy.maxAttempts();
+    return countInWindow(policy.window(), history.getLast(), restarts) < policy.maxAttempts();
   }
 
-  /** A node that comes back gets a new task, which is no restart; swarm counts none either. */
+  /**
+   * Returns the index of the task from which restarts are counted. As in Swarm, a task created
+   * because its node became eligible again does not count as a restart.
+   */
   private static int firstAttempt(List<Task> history) {
     for (int i = history.size() - 1; i > 0; i--) {
-      if (history.get(i).slotNode() != null && !endedByItself(history.get(i - 1))) {
+      if (history.get(i).slotNode() != null && !terminatedOnItsOwn(history.get(i - 1))) {
         return i;
       }
     }
     return 0;
   }
 
-  private static long counted(Duration window, Task ended, List<Task> restarts) {
+  private static long countInWindow(Duration window, Task terminated, List<Task> restarts) {
     if (window.isZero()) {
       return restarts.size();
     }
-    Instant from = ended.status().at().minus(window);
+    Instant from = terminated.status().at().minus(window);
     return restarts.stream().filter(task -> !task.meta().createdAt().isBefore(from)).count();
   }
 }

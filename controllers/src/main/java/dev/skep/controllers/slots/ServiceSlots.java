@@ -14,35 +14,35 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A service with all its tasks, sorted into slots: what the controllers of services look at.
+ * A service with all its tasks grouped by slot. This is the input of the service controllers.
  *
- * @param service living or being removed
- * @param spec its current spec
- * @param slots its slots that have tasks, by key
- * @param nodes all of the cluster, by id, if the slots are nodes; none if they are numbered
- * @param attempts which of its tasks are attempts at what it shall be
- * @param gate whether new tasks may start
- * @param fenced whether it is a singleton and another task of it may hold a lease, so that a new
- *     one waits
- * @param explained what the state says it waits for; empty when nothing
- * @param revision of the observed state
+ * @param service the service, which might be marked for removal
+ * @param spec the current spec
+ * @param slots the slots that have tasks, sorted by key
+ * @param nodes all nodes, sorted by ID, for a global service or global job; otherwise empty
+ * @param attempts identifies the tasks that belong to the current rollout
+ * @param gate the dependency gate for new tasks
+ * @param fenced whether new tasks must wait because the service is a singleton and another task
+ *     might hold a lease
+ * @param waitReason the stored wait reason of the service; empty if there is none
+ * @param revision the revision of the observed state
  */
 public record ServiceSlots(
     Service service,
     ServiceSpec spec,
     List<Slot> slots,
     List<Node> nodes,
-    Attempts attempts,
-    Gate gate,
+    RolloutAttempts attempts,
+    DependencyGate gate,
     boolean fenced,
-    String explained,
+    String waitReason,
     long revision) {
   public ServiceSlots {
     slots = List.copyOf(slots);
     nodes = List.copyOf(nodes);
   }
 
-  /** A service as it stands; empty when there is none. */
+  /** Returns the slots of a service, or empty if the service does not exist. */
   public static Optional<ServiceSlots> of(ClusterState state, Id service) {
     return state
         .service(service)
@@ -50,7 +50,9 @@ public record ServiceSlots(
             state.serviceRevision(found.revision()).map(revision -> of(state, found, revision)));
   }
 
-  /** A service of a mode as it stands; empty when there is none of that id and mode. */
+  /**
+   * Returns the slots of a service, or empty if the service does not exist or has a different mode.
+   */
   public static Optional<ServiceSlots> of(
       ClusterState state, Id service, Class<? extends Mode> mode) {
     return hasMode(state, service, mode) ? of(state, service) : Optional.empty();
@@ -59,75 +61,74 @@ public record ServiceSlots(
   private static ServiceSlots of(ClusterState state, Service service, ServiceRevision revision) {
     ServiceSpec spec = revision.spec();
     List<Slot> slots = Slot.all(state, service.id());
-    Attempts attempts = Attempts.of(state, service, spec);
-    boolean onEachNode =
-        spec.mode() instanceof Mode.Global || spec.mode() instanceof Mode.GlobalJob;
+    RolloutAttempts attempts = RolloutAttempts.of(state, service, spec);
+    boolean global = spec.mode() instanceof Mode.Global || spec.mode() instanceof Mode.GlobalJob;
     return new ServiceSlots(
         service,
         spec,
         slots,
-        onEachNode ? state.nodesById() : List.of(),
+        global ? state.nodesById() : List.of(),
         attempts,
-        Gate.of(state, service, revision, slots, attempts.alike()),
-        Fence.before(service.id(), spec, state),
-        state.waitingOn(service.id()).orElse(""),
+        DependencyGate.of(state, service, revision, slots, attempts.equivalentRevisions()),
+        SingletonFence.mustWait(service.id(), spec, state),
+        state.waitReason(service.id()).orElse(""),
         state.revision().value());
   }
 
-  /** The service that changed, or in one of whose slots a change may call for a decision. */
-  public static Optional<Id> touchedBy(Change change) {
+  /** Returns the service that a change affects, either directly or through one of its slots. */
+  public static Optional<Id> affectedBy(Change change) {
     return switch (change) {
       case Change.Created(Service service) -> Optional.of(service.id());
       case Change.Updated(Service ignored, Service service) -> Optional.of(service.id());
-      default -> SlotId.touchedBy(change).map(SlotId::service);
+      default -> SlotId.affectedBy(change).map(SlotId::service);
     };
   }
 
-  /** The ids of all services of a mode. */
+  /** Returns the IDs of all services that have the given mode. */
   public static Stream<Id> withMode(ClusterState state, Class<? extends Mode> mode) {
     return state.services().map(Service::id).filter(id -> hasMode(state, id, mode));
   }
 
-  /** Whether there is a service of that id and mode. */
+  /** Returns whether the service exists and has the given mode. */
   public static boolean hasMode(ClusterState state, Id service, Class<? extends Mode> mode) {
     return state.spec(service).map(ServiceSpec::mode).filter(mode::isInstance).isPresent();
   }
 
-  /** The slots that count as the service's. */
+  /** Returns the slots that are in use. */
   public List<Slot> inUse() {
-    return slots.stream().filter(this::counts).toList();
+    return slots.stream().filter(this::isInUse).toList();
   }
 
   /**
-   * Whether a slot counts as one of the service's: something is wanted in it, or its newest task
-   * ended and the restart policy allows no other. A slot that is a node is free again after its
-   * task was told to stop there, because the node may have come back.
+   * Returns whether a slot is in use: it has a desired task, or its newest task terminated and the
+   * restart policy allows no replacement. The slot of a global service is free again after its task
+   * was shut down, because the node can become eligible again.
    */
-  public boolean counts(Slot slot) {
-    if (!slot.wanted().isEmpty()) {
+  public boolean isInUse(Slot slot) {
+    if (!slot.desiredTasks().isEmpty()) {
       return true;
     }
-    List<Task> staying = slot.staying().stream().map(PlacedTask::task).toList();
-    if (staying.isEmpty()) {
+    List<Task> retained = slot.retainedTasks().stream().map(PlacedTask::task).toList();
+    if (retained.isEmpty()) {
       return false;
     }
-    Task newest = staying.getLast();
-    if (slot.key().isNode() && !RestartRule.endedByItself(newest)) {
+    Task newest = retained.getLast();
+    if (slot.key().isNode() && !RestartRule.terminatedOnItsOwn(newest)) {
       return false;
     }
     List<Task> history =
-        staying.stream()
+        retained.stream()
             .filter(task ->
-                attempts.include(newest)
-                    ? attempts.include(task)
+                attempts.includes(newest)
+                    ? attempts.includes(task)
                     : task.revision().equals(newest.revision()))
             .toList();
     return !RestartRule.allows(spec.restart(), history);
   }
 
-  /** A copy with other slots. */
+  /** Returns a copy with different slots. */
   public ServiceSlots withSlots(List<Slot> changed) {
     return new ServiceSlots(
-        service, spec, changed, nodes, attempts, gate, fenced, explained, revision);
+        service, spec, changed, nodes, attempts, gate, fenced, waitReason, revision);
   }
 }

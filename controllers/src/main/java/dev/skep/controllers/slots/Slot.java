@@ -16,23 +16,26 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * One of the places of a service, a number or a node, with all its tasks.
+ * A position in a service, identified by a number or a node, together with all its tasks.
  *
- * @param key which of the service's slots
- * @param label what sentences call it: its number, or the host name of its node
- * @param tasks its tasks, oldest first, those included that only wait to be deleted; none before
- *     its first use
+ * @param key the key that identifies the slot within the service
+ * @param label the name used in messages: the slot number or the node's hostname
+ * @param tasks the tasks, oldest first, including those that are waiting to be deleted; empty if
+ *     the slot has never been used
  */
 public record Slot(SlotKey key, String label, List<PlacedTask> tasks) {
-  /** Slots named in one sentence; more are only counted. */
-  private static final int MOST_NAMES = 20;
+  /** Maximum number of slots listed in one message. Additional slots are only counted. */
+  private static final int MAX_LISTED_SLOTS = 20;
 
-  /** Versions are commits, so there are no ties between tasks of one slot. */
+  /**
+   * Orders tasks by creation, oldest first. Each commit has a distinct version, so there are no
+   * ties within a slot.
+   */
   private static final Comparator<PlacedTask> BY_AGE =
-      Comparator.comparingLong((PlacedTask o) -> o.task().meta().version())
-          .thenComparing(o -> o.task().id());
+      Comparator.comparingLong((PlacedTask candidate) -> candidate.task().meta().version())
+          .thenComparing(candidate -> candidate.task().id());
 
-  /** A slot with all its tasks, as a state has them. */
+  /** Returns a slot with all its tasks in the given state. */
   public static Slot of(ClusterState state, SlotId id) {
     List<PlacedTask> tasks = new ArrayList<>();
     state
@@ -41,7 +44,7 @@ public record Slot(SlotKey key, String label, List<PlacedTask> tasks) {
     return of(state, id.key(), tasks);
   }
 
-  /** The slots of a service that have tasks, in the order of their keys. */
+  /** Returns the slots of a service that have tasks, sorted by key. */
   public static List<Slot> all(ClusterState state, Id service) {
     TreeMap<SlotKey, List<PlacedTask>> bySlot = new TreeMap<>();
     state
@@ -67,112 +70,128 @@ public record Slot(SlotKey key, String label, List<PlacedTask> tasks) {
     return new Slot(key, label, tasks);
   }
 
-  /** A numbered slot that had no task yet. */
+  /** Returns an empty numbered slot. */
   public static Slot unused(int number) {
     SlotKey key = SlotKey.numbered(number);
     return new Slot(key, key.toString(), List.of());
   }
 
-  /** The slot of a node that had no task yet. */
+  /** Returns an empty slot for a node. */
   public static Slot unused(Node node) {
-    return new Slot(SlotKey.on(node.id()), node.meta().name(), List.of());
+    return new Slot(SlotKey.forNode(node.id()), node.meta().name(), List.of());
   }
 
   /**
-   * The one task that follows in a slot. Its id follows from that of the newest task there, so that
-   * however often the decision is taken, and by whomever, there is one.
+   * Creates the next task of a slot. Its ID is derived from the ID of the slot's newest task, so
+   * only one replacement is created even if it is planned repeatedly or by several controllers.
    *
-   * @param newest the task of the slot that was created last, whatever became of it
-   * @param revision which revision of the service it runs
-   * @param desired {@code ready} when it has to wait, {@code running} when not
+   * @param newest the most recently created task in the slot, in any state
+   * @param revision the service revision that the new task runs
+   * @param desired {@code ready} if the task must wait, otherwise {@code running}
    */
   public static Task replacement(Task newest, Id revision, TaskState desired) {
     Id id = Id.derive(newest.id(), "replacement");
     return Task.pending(id, newest.service(), revision, newest.slotKey(), desired);
   }
 
-  /** The tasks that count. */
-  public List<PlacedTask> staying() {
-    return those(o -> !o.isLeaving());
+  /** Returns the tasks that are not marked for removal. */
+  public List<PlacedTask> retainedTasks() {
+    return filterTasks(candidate -> !candidate.isMarkedForRemoval());
   }
 
-  /** The wanted tasks, oldest first; two while an update starts the new one first. */
-  public List<PlacedTask> wanted() {
-    return those(o -> o.task().isWanted());
+  /** Returns the desired tasks, oldest first. There are two during a start-first update. */
+  public List<PlacedTask> desiredTasks() {
+    return filterTasks(candidate -> candidate.task().shouldRun());
   }
 
-  /** Nearly always all there are. */
-  private List<PlacedTask> those(Predicate<PlacedTask> kind) {
+  /** Filters the tasks. The list is not copied in the common case that all of them match. */
+  private List<PlacedTask> filterTasks(Predicate<PlacedTask> predicate) {
     int count = 0;
     for (PlacedTask placed : tasks) {
-      count += kind.test(placed) ? 1 : 0;
+      count += predicate.test(placed) ? 1 : 0;
     }
-    return count == tasks.size() ? tasks : tasks.stream().filter(kind).toList();
-  }
-
-  /** The task that stands for the slot: the newest wanted one, or else the newest. */
-  public Optional<PlacedTask> current() {
-    return newestWanted()
-        .or(() -> staying().isEmpty() ? Optional.empty() : Optional.of(staying().getLast()));
-  }
-
-  /** The newest task that is wanted. */
-  public Optional<PlacedTask> newestWanted() {
-    List<PlacedTask> wanted = wanted();
-    return wanted.isEmpty() ? Optional.empty() : Optional.of(wanted.getLast());
-  }
-
-  /** Whether its task runs and is wanted. */
-  public boolean isRunning() {
-    return newestWanted().filter(o -> o.task().state() == TaskState.RUNNING).isPresent();
+    return count == tasks.size() ? tasks : tasks.stream().filter(predicate).toList();
   }
 
   /**
-   * Whether the present rollout has not reached it. A newest task that was given up counts as
-   * reached: the task before it, which may still run, is better than the same attempt over and
-   * over.
+   * Returns the task that represents the slot: the newest desired task, or otherwise the newest
+   * task.
    */
-  public boolean isOutdated(Attempts attempts) {
-    List<PlacedTask> staying = staying();
-    return !staying.isEmpty()
-        && !attempts.include(staying.getLast().task())
-        && standing(attempts.alike()).isEmpty();
+  public Optional<PlacedTask> current() {
+    return newestDesired()
+        .or(() ->
+            retainedTasks().isEmpty() ? Optional.empty() : Optional.of(retainedTasks().getLast()));
   }
 
-  /** Whether the present rollout gave it up and left it the task that it had. */
-  public boolean isLeftBehind(Attempts attempts) {
-    List<PlacedTask> wanted = wanted();
-    return !wanted.isEmpty()
-        && attempts.include(staying().getLast().task())
-        && wanted.stream().noneMatch(o -> attempts.alike().contains(o.task().revision()));
+  /** Returns the newest desired task. */
+  public Optional<PlacedTask> newestDesired() {
+    List<PlacedTask> desiredTasks = desiredTasks();
+    return desiredTasks.isEmpty() ? Optional.empty() : Optional.of(desiredTasks.getLast());
   }
 
-  /** The wanted task that is as it shall be: of these revisions, and well. */
-  public Optional<PlacedTask> standing(Set<Id> alike) {
-    return wanted().reversed().stream()
-        .filter(o -> alike.contains(o.task().revision()) && !o.needsReplacement())
+  /** Returns whether the newest desired task is running. */
+  public boolean isRunning() {
+    return newestDesired()
+        .filter(candidate -> candidate.task().state() == TaskState.RUNNING)
+        .isPresent();
+  }
+
+  /**
+   * Returns whether the current rollout has yet to update this slot. A slot whose new task was
+   * abandoned counts as updated, because keeping the previous task is better than retrying forever.
+   */
+  public boolean isOutdated(RolloutAttempts attempts) {
+    List<PlacedTask> retainedTasks = retainedTasks();
+    return !retainedTasks.isEmpty()
+        && !attempts.includes(retainedTasks.getLast().task())
+        && findUpToDateTask(attempts.equivalentRevisions()).isEmpty();
+  }
+
+  /**
+   * Returns whether the current rollout abandoned this slot, leaving its previous task in place.
+   */
+  public boolean isAbandonedByRollout(RolloutAttempts attempts) {
+    List<PlacedTask> desiredTasks = desiredTasks();
+    return !desiredTasks.isEmpty()
+        && attempts.includes(retainedTasks().getLast().task())
+        && desiredTasks.stream()
+            .noneMatch(
+                candidate -> attempts.equivalentRevisions().contains(candidate.task().revision()));
+  }
+
+  /**
+   * Returns the newest desired task that has one of the given revisions and does not need to be
+   * replaced.
+   */
+  public Optional<PlacedTask> findUpToDateTask(Set<Id> revisions) {
+    return desiredTasks().reversed().stream()
+        .filter(candidate ->
+            revisions.contains(candidate.task().revision()) && !candidate.needsReplacement())
         .findFirst();
   }
 
-  /** Whether its task is being taken care of by the restart controller. */
+  /** Returns whether the restart controller is responsible for replacing the slot's task. */
   public boolean isRestarting() {
-    return newestWanted().filter(PlacedTask::needsReplacement).isPresent();
+    return newestDesired().filter(PlacedTask::needsReplacement).isPresent();
   }
 
-  /** Whether a container of any of its tasks may be running. */
-  public boolean mayRun() {
-    return tasks.stream().anyMatch(PlacedTask::mayRun);
+  /** Returns whether the container of any task in the slot might be running. */
+  public boolean hasPossiblyRunningTask() {
+    return tasks.stream().anyMatch(PlacedTask::mayBeRunning);
   }
 
-  /** At least one slot as a sentence names them: {@code slots 1, 2, 5} or {@code node ant}. */
-  public static String names(List<Slot> slots) {
+  /**
+   * Formats a non-empty list of slots for a message, for example {@code slots 1, 2, 5} or {@code
+   * node worker-1}.
+   */
+  public static String describe(List<Slot> slots) {
     String noun = slots.getFirst().key().isNode() ? "node" : "slot";
-    String names =
-        slots.stream().limit(MOST_NAMES).map(Slot::label).collect(Collectors.joining(", "));
-    int more = slots.size() - MOST_NAMES;
+    String labels =
+        slots.stream().limit(MAX_LISTED_SLOTS).map(Slot::label).collect(Collectors.joining(", "));
+    int omitted = slots.size() - MAX_LISTED_SLOTS;
     return noun
         + (slots.size() == 1 ? " " : "s ")
-        + names
-        + (more > 0 ? " and " + more + " more" : "");
+        + labels
+        + (omitted > 0 ? " and " + omitted + " more" : "");
   }
 }

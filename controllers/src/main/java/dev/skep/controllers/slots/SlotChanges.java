@@ -11,7 +11,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Plan;
-import dev.skep.controllers.Waiting;
+import dev.skep.controllers.WaitReason;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -19,129 +19,141 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Collects what one plan does to the slots of one service. */
+/** Collects the changes to a service's slots during one reconciliation pass. */
 public final class SlotChanges {
-  /** Tasks made or let go by one plan, so that it fits well into one transaction. */
-  public static final int MOST_TASKS = 1_000;
+  /**
+   * Maximum number of tasks created or stopped in one plan, so that the plan fits in one
+   * transaction.
+   */
+  public static final int MAX_TASKS_PER_PLAN = 1_000;
 
   private final String controller;
   private final ServiceSlots view;
-  private final Set<Precondition> restsOn = new LinkedHashSet<>();
+  private final Set<Precondition> preconditions = new LinkedHashSet<>();
   private final List<Mutation> mutations = new ArrayList<>();
-  private int room = MOST_TASKS;
+  private int remainingCapacity = MAX_TASKS_PER_PLAN;
 
   /**
-   * Collects changes of a service, none so far.
+   * Creates an empty collector for a service.
    *
-   * @param controller the name under which events are recorded
+   * @param controller the name of the controller, used as the event source
    */
   public SlotChanges(String controller, ServiceSlots view) {
     this.controller = controller;
     this.view = view;
   }
 
-  /** How many more tasks this plan may make or let go. */
-  public int room() {
-    return room;
+  /** Returns how many more tasks this plan can create or stop. */
+  public int remainingCapacity() {
+    return remainingCapacity;
   }
 
-  /** Whether no change was collected so far. */
+  /** Returns whether no changes have been collected. */
   public boolean isEmpty() {
     return mutations.isEmpty();
   }
 
-  /** Lets every task of the slots go, history included. */
-  public void remove(Collection<Slot> slots, String reason, String why) {
-    tell(
-        slots.stream().filter(slot -> desire(slot.staying(), TaskState.REMOVE)).toList(),
+  /** Marks all tasks in the slots for removal, including their history. */
+  public void remove(Collection<Slot> slots, String reason, String message) {
+    emitSlotEvent(
+        slots.stream()
+            .filter(slot -> setDesiredState(slot.retainedTasks(), TaskState.REMOVE))
+            .toList(),
         reason,
-        why);
+        message);
   }
 
-  /** Stops what is wanted in the slots; it stays as history. */
-  public void shutDown(Collection<Slot> slots, String reason, String why) {
-    tell(
-        slots.stream().filter(slot -> desire(slot.wanted(), TaskState.SHUTDOWN)).toList(),
+  /** Shuts down the desired tasks in the slots. They are kept as history. */
+  public void shutDown(Collection<Slot> slots, String reason, String message) {
+    emitSlotEvent(
+        slots.stream()
+            .filter(slot -> setDesiredState(slot.desiredTasks(), TaskState.SHUTDOWN))
+            .toList(),
         reason,
-        why);
+        message);
   }
 
-  /** All or nothing, so that a sentence about a slot is true of all of it. */
-  private boolean desire(List<PlacedTask> tasks, TaskState desired) {
-    if (tasks.isEmpty() || room < tasks.size()) {
+  /**
+   * Sets the desired state of all the given tasks, or of none of them, so that an event about a
+   * slot always applies to the whole slot.
+   */
+  private boolean setDesiredState(List<PlacedTask> tasks, TaskState desired) {
+    if (tasks.isEmpty() || remainingCapacity < tasks.size()) {
       return false;
     }
-    tasks.forEach(o -> add(new Mutation.DesireTask(o.task().id(), desired)));
-    room -= tasks.size();
+    tasks.forEach(placed -> add(new Mutation.SetDesiredState(placed.task().id(), desired)));
+    remainingCapacity -= tasks.size();
     return true;
   }
 
   /**
-   * Makes the tasks of free slots. Where a task of an earlier use of a slot may still run, the new
-   * one waits for it, so that a slot never has two running tasks; behind a closed gate all wait.
+   * Creates a task in each free slot. The new task waits if an earlier task in the slot might still
+   * be running, so that a slot never has two running tasks. All new tasks wait while the dependency
+   * gate is closed.
    */
-  public void fill(List<Slot> slots, String reason, String why) {
+  public void fill(List<Slot> slots, String reason, String message) {
     Service service = view.service();
     for (Slot slot : slots) {
-      boolean waits = slot.mayRun() || !view.gate().isOpen() || view.fenced();
-      TaskState desired = waits ? TaskState.READY : view.spec().goal();
+      boolean mustWait = slot.hasPossiblyRunningTask() || !view.gate().isOpen() || view.fenced();
+      TaskState desired = mustWait ? TaskState.READY : view.spec().targetState();
       SlotKey key = slot.key();
       add(
           new Mutation.Put(
-              Task.pending(newTask(key), service.id(), service.revision(), key, desired)));
+              Task.pending(newTaskId(key), service.id(), service.revision(), key, desired)));
     }
-    room -= slots.size();
-    tell(slots, reason, why);
+    remainingCapacity -= slots.size();
+    emitSlotEvent(slots, reason, message);
   }
 
-  /** Derived from the state, so that a task is made once. */
-  private Id newTask(SlotKey key) {
+  /** Derives the task ID from the state revision, so that a task is created only once. */
+  private Id newTaskId(SlotKey key) {
     return key.node() == null
         ? Id.derive(view.service().id(), "task", key.number(), view.revision())
         : Id.derive(view.service().id(), "task on " + key.node(), view.revision());
   }
 
-  private void tell(List<Slot> slots, String reason, String why) {
+  private void emitSlotEvent(List<Slot> slots, String reason, String message) {
     if (!slots.isEmpty()) {
-      event(reason, Slot.names(slots) + ": " + why);
+      event(reason, Slot.describe(slots) + ": " + message);
     }
   }
 
-  /** Adds a change that is none of the above. */
+  /** Adds an arbitrary mutation. */
   public void add(Mutation mutation) {
     mutations.add(mutation);
   }
 
-  /** What was decided holds only while this is as it was looked at. */
-  public void restOn(Resource resource) {
-    restsOn.add(Precondition.unchanged(resource));
+  /** Adds a precondition that the object is unchanged at commit time. */
+  public void requireUnchanged(Resource resource) {
+    preconditions.add(Precondition.unchanged(resource));
   }
 
-  /** Records an event of the service. */
+  /** Records an event for the service. */
   public void event(String reason, String message) {
     Service service = view.service();
-    add(new Mutation.Emit(Event.of(controller, service, reason, message)));
+    add(new Mutation.EmitEvent(Event.of(controller, service, reason, message)));
   }
 
-  /** The plan of all changes; what the service waits for stays as it is. */
+  /** Returns a plan with all collected changes. The service's wait reason is left unchanged. */
   public Plan toPlan() {
-    return toPlan(view.explained());
+    return toPlan(view.waitReason());
   }
 
   /**
-   * The plan of all changes.
+   * Returns a plan with all collected changes.
    *
-   * @param waitingOn what the service waits for, for people; empty when for nothing
+   * @param waitReason the service's wait reason, or an empty string to clear it
    */
-  public Plan toPlan(String waitingOn) {
+  public Plan toPlan(String waitReason) {
     if (!mutations.isEmpty()) {
-      // A request that came meanwhile calls for another plan, not for tasks of the old spec.
-      restOn(view.service());
+      // If the service changes concurrently, plan again instead of creating tasks with the old
+      // spec.
+      requireUnchanged(view.service());
     }
-    List<Waiting> changed =
-        waitingOn.equals(view.explained())
+    List<WaitReason> changed =
+        waitReason.equals(view.waitReason())
             ? List.of()
-            : List.of(new Waiting(Kind.SERVICE, view.service().id(), waitingOn));
-    return new Plan(List.copyOf(restsOn), mutations, Optional.empty(), changed);
+            : List.of(new WaitReason(Kind.SERVICE, view.service().id(), waitReason));
+    return new Plan(List.copyOf(preconditions), mutations, Optional.empty(), changed);
   }
 }

@@ -9,57 +9,62 @@ import dev.skep.api.value.TaskState;
 import java.util.Optional;
 
 /**
- * Which slot of which service.
+ * Identifies a slot across all services.
  *
- * @param service the service
- * @param key which of its slots
+ * @param service the service ID
+ * @param key the key of the slot within the service
  */
 public record SlotId(Id service, SlotKey key) {
-  /** A numbered slot. */
+  /** Creates the ID of a numbered slot. */
   public SlotId(Id service, int number) {
     this(service, SlotKey.numbered(number));
   }
 
-  /** The slot of a task. */
+  /** Returns the ID of a task's slot. */
   public static SlotId of(Task task) {
     return new SlotId(task.service(), task.slotKey());
   }
 
   /**
-   * The slot in which a change may call for a decision: a task came or went, began to run or ended,
-   * or something else is wanted of it. Steps of its start in between call for none.
+   * Returns the slot that needs reconciliation after a change: a task was created or deleted,
+   * started running, terminated, or got a new desired state. Intermediate startup states are
+   * ignored.
    */
-  public static Optional<SlotId> touchedBy(Change change) {
+  public static Optional<SlotId> affectedBy(Change change) {
     return switch (change) {
       case Change.Created(Task task) -> Optional.of(of(task));
       case Change.Deleted(Task task) -> Optional.of(of(task));
-      case Change.Updated(Task before, Task after) when isDecisive(before, after) ->
+      case Change.Updated(Task before, Task after) when isSignificant(before, after) ->
           Optional.of(of(after));
       default -> Optional.empty();
     };
   }
 
-  /** Whether a change says no more than that a task runs now, as it should. */
-  public static boolean beginsToRun(Change change) {
+  /**
+   * Returns whether a change only reports that a task is now running, without a change to its
+   * desired state.
+   */
+  public static boolean isTaskStart(Change change) {
     return change instanceof Change.Updated(Task before, Task after)
         && after.state() == TaskState.RUNNING
         && before.desired() == after.desired();
   }
 
   /**
-   * Whether a change says no more than that the only task of a slot runs now. Who looks at whole
-   * services has nothing to decide then, unless something goes on in this one; and when a large
-   * cluster starts, there are as many such changes as tasks.
+   * Returns whether a change only reports that the sole task of a slot is now running.
+   * Service-level controllers can skip these changes unless the service has an operation in
+   * progress. This saves work when a large cluster starts, because there is one such change per
+   * task.
    *
-   * @param state a state that contains the change
+   * @param state a state that includes the change
    */
   public static boolean isFirstStart(Change change, ClusterState state) {
-    return beginsToRun(change)
+    return isTaskStart(change)
         && change instanceof Change.Updated(Task _, Task after)
         && state.tasksInSlot(after.service(), after.slotKey()).limit(2).count() == 1;
   }
 
-  private static boolean isDecisive(Task before, Task after) {
+  private static boolean isSignificant(Task before, Task after) {
     boolean progressed =
         before.state() != after.state() && !TaskState.RUNNING.isAfter(after.state());
     return progressed || before.desired() != after.desired();

@@ -1,16 +1,17 @@
 /**
- * Slots: the places of a service, numbered ones or nodes, each with the tasks that were made for
- * it. At most one task of a slot is wanted, two while an update or an eviction starts the next one
- * first; ended ones are its history.
+ * Slots and the rules that the service controllers share. A slot is a position in a service,
+ * identified by a number or a node, and contains the tasks that were created for it. A slot has at
+ * most one desired task, or two during a start-first update or eviction. Its terminated tasks form
+ * its history.
  *
- * <p>{@link dev.skep.controllers.slots.ServiceSlots} is what the controllers of services look at,
- * {@link dev.skep.controllers.slots.SlotChanges} collects what they do. The rest are the rules that
- * they share: which tasks are {@link dev.skep.controllers.slots.Attempts} at the present spec,
- * whether another attempt is allowed, whether tasks may start yet ({@link
- * dev.skep.controllers.slots.Gate}), and whether a singleton may run elsewhere ({@link
- * dev.skep.controllers.slots.Fence}).
+ * <p>{@link dev.skep.controllers.slots.ServiceSlots} is the input of the service controllers, and
+ * {@link dev.skep.controllers.slots.SlotChanges} collects their output. The remaining types
+ * determine which tasks belong to the current rollout ({@link
+ * dev.skep.controllers.slots.RolloutAttempts}), whether a restart is allowed, whether dependencies
+ * are satisfied ({@link dev.skep.controllers.slots.DependencyGate}), and whether a singleton can
+ * start on another node ({@link dev.skep.controllers.slots.SingletonFence}).
  *
- * <p>What always holds: nothing here decides by itself; it answers questions about one state.
+ * <p>This package contains no controller. It only evaluates a single cluster state.
  */
 @NullMarked
 package dev.skep.controllers.slots;

@@ -1,4 +1,4 @@
-/** Tests of what all decisions have in common. */
+/** Tests for the code that all admission operations share. */
 @NullMarked
 package dev.skep.admission.decision;
 

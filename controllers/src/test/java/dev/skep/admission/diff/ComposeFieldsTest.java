@@ -7,7 +7,7 @@ import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.ContainerSpec.LogDriver;
 import dev.skep.api.model.ContainerSpec.Mount;
-import dev.skep.api.model.Isolation;
+import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Endpoint;
@@ -24,9 +24,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Every field of a service under the name that it has in a Compose file. */
+/** Tests that service fields are reported under their Compose file names. */
 class ComposeFieldsTest {
-  private static final ServiceSpec RICH =
+  private static final ServiceSpec FULL_SPEC =
       new ServiceSpec(
           "shop_web",
           Map.of("team", "a", "com.docker.stack.namespace", "shop"),
@@ -62,24 +62,24 @@ class ComposeFieldsTest {
               new TaskSpec.Placement(List.of("node.role == worker"), List.of(), 0, List.of()),
               List.of(new TaskSpec.NetworkAttachment("shop_net", List.of("web"))),
               0,
-              Isolation.keep()),
+              IsolationPolicy.keep()),
           new ServiceSpec.Mode.Replicated(3),
           UpdatePolicy.defaults(),
           UpdatePolicy.defaults(),
           new Endpoint(
-              Endpoint.Resolution.VIP,
+              Endpoint.ResolutionMode.VIP,
               List.of(new PublishedPort(Protocol.TCP, 80, 8080, PublishMode.INGRESS))),
           List.of());
 
-  private static SortedMap<String, String> written() {
-    SortedMap<String, String> written = new TreeMap<>(ComposeFields.of(RICH));
-    written.entrySet().removeAll(ComposeFields.defaults().entrySet());
-    return written;
+  private static SortedMap<String, String> nonDefaultFields() {
+    SortedMap<String, String> nonDefaultFields = new TreeMap<>(ComposeFields.of(FULL_SPEC));
+    nonDefaultFields.entrySet().removeAll(ComposeFields.defaults().entrySet());
+    return nonDefaultFields;
   }
 
   @Test
-  void aServiceIsToldInTheWordsOfAFile() {
-    assertThat(written())
+  void usesComposeFileNamesForServiceFields() {
+    assertThat(nonDefaultFields())
         .containsEntry("image", "web:1")
         .containsEntry("entrypoint", "[sh, -c]")
         .containsEntry("command", "[serve]")
@@ -112,20 +112,21 @@ class ComposeFieldsTest {
   }
 
   @Test
-  void ofAContentOnlyTheBeginningOfItsKeyedDigestIsTold() {
-    assertThat(written()).containsEntry("secrets[shop_key].content", "digest 0123456789ab");
-    assertThat(written().toString()).doesNotContain("0123456789abc");
+  void showsOnlyDigestPrefixForSecretContent() {
+    assertThat(nonDefaultFields())
+        .containsEntry("secrets[shop_key].content", "digest 0123456789ab");
+    assertThat(nonDefaultFields().toString()).doesNotContain("0123456789abc");
     assertThat(ComposeFields.of(Map.of("a", "b"), "0123456789abcdef"))
         .containsExactly(Map.entry("content", "digest 0123456789ab"), Map.entry("labels.a", "b"));
   }
 
   @Test
-  void whatTheToolsPutInIsNotTold() {
-    assertThat(written().keySet()).noneMatch(path -> path.contains("com.docker.stack"));
+  void omitsGeneratedStackLabels() {
+    assertThat(nonDefaultFields().keySet()).noneMatch(path -> path.contains("com.docker.stack"));
   }
 
   @Test
-  void defaultsAreWhatSwarmGivesAServiceThatSaysNothing() {
+  void defaultsMatchSwarm() {
     assertThat(ComposeFields.defaults())
         .containsEntry("deploy.mode", "replicated")
         .containsEntry("deploy.update_config.parallelism", "1")
@@ -137,7 +138,7 @@ class ComposeFieldsTest {
   }
 
   @Test
-  void networksHaveTheirSettingsAndLabels() {
+  void includesNetworkSettingsAndLabels() {
     Network.Spec spec =
         new Network.Spec("overlay", true, false, false, Map.of("mtu", "1400"), List.of());
     assertThat(ComposeFields.of(Map.of("a", "b"), spec))
@@ -148,17 +149,21 @@ class ComposeFieldsTest {
   }
 
   @Test
-  void credentialsAmongTheOptionsOfAVolumeAreShownByDigests() {
+  void redactsCredentialsInVolumeOptions() {
     FieldChange options =
         new FieldChange(
             "volumes[/v].volume_options.o", "user=a,password=old", "user=b,password=new", "");
-    FieldChange whole = new FieldChange("volumes[/v].volume_options.password", "old", "new", "");
+    FieldChange passwordOption =
+        new FieldChange("volumes[/v].volume_options.password", "old", "new", "");
 
-    assertThat(options.shown(text -> "0123456789abcdef" + text.length()).inFull())
+    assertThat(options.redacted(text -> "0123456789abcdef" + text.length()).describeWithValues())
         .startsWith("volumes[/v].volume_options.o: user=a,password=")
         .contains(" → user=b,password=")
         .doesNotContain("old", "new");
-    assertThat(whole.shown(text -> "0123456789abcdef" + text.length()).inFull())
+    assertThat(
+            passwordOption
+                .redacted(text -> "0123456789abcdef" + text.length())
+                .describeWithValues())
         .doesNotContain("old", "new");
   }
 }

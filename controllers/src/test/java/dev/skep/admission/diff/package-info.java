@@ -1,4 +1,4 @@
-/** Tests of the differences that users see, as tables of fields. */
+/** Tests for the field-level diffs that are shown to users. */
 @NullMarked
 package dev.skep.admission.diff;
 

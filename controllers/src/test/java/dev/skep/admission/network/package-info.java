@@ -1,4 +1,4 @@
-/** Tests of networks and their addresses. */
+/** Tests for the admission of networks and their addresses. */
 @NullMarked
 package dev.skep.admission.network;
 

@@ -1,4 +1,4 @@
-/** Tests of who may join, be a manager, leave. */
+/** Tests for the admission of node joins, role changes and removals. */
 @NullMarked
 package dev.skep.admission.node;
 

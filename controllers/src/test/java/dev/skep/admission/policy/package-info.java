@@ -1,4 +1,4 @@
-/** Tests of what policies refuse, and of what they let go on. */
+/** Tests for policy enforcement during admission. */
 @NullMarked
 package dev.skep.admission.policy;
 

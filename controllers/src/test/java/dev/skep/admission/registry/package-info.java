@@ -1,4 +1,4 @@
-/** Tests of who gets a login. */
+/** Tests for assigning registry credentials to services. */
 @NullMarked
 package dev.skep.admission.registry;
 

@@ -1,22 +1,22 @@
 package dev.skep.admission.service;
 
-import static dev.skep.admission.Scene.inStack;
-import static dev.skep.admission.Scene.services;
+import static dev.skep.admission.AdmissionFixture.inStack;
+import static dev.skep.admission.AdmissionFixture.services;
 import static dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode.HOST;
 import static dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode.INGRESS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.skep.admission.Scene;
-import dev.skep.admission.decision.Admitted;
-import dev.skep.admission.decision.Refusal;
-import dev.skep.admission.decision.RefusedException;
+import dev.skep.admission.AdmissionFixture;
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.api.Id;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.Outcome;
 import dev.skep.api.state.Samples;
+import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.value.Protocol;
 import java.util.Map;
 import java.util.Optional;
@@ -25,17 +25,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Who may publish which port. */
+/** Tests the conflict rules for published ports. */
 class PortRulesTest {
   private static PublishedPort tcp(int published, PublishMode mode) {
     return new PublishedPort(Protocol.TCP, 80, published, mode);
   }
 
-  private static Optional<Id> holder(ClusterState state, int port) {
-    return state.ingressPort(Protocol.TCP, port);
+  private static Optional<Id> owner(ClusterState state, int port) {
+    return state.ingressPortOwner(Protocol.TCP, port);
   }
 
-  private static boolean clash(PublishedPort one, PublishedPort other) {
+  private static boolean conflicts(PublishedPort one, PublishedPort other) {
     Id first = Samples.id("one");
     Id second = Samples.id("other");
     PortRules rules =
@@ -43,16 +43,16 @@ class PortRulesTest {
             new TreeMap<>(
                 Map.of(
                     first, Samples.spec("one", 1, one), second, Samples.spec("other", 1, other))));
-    boolean clash = isRefused(rules, first);
-    assertThat(isRefused(rules, second)).isEqualTo(clash);
-    return clash;
+    boolean conflicts = isRejected(rules, first);
+    assertThat(isRejected(rules, second)).isEqualTo(conflicts);
+    return conflicts;
   }
 
-  private static boolean isRefused(PortRules rules, Id service) {
-    return catchThrowable(() -> rules.check(service)) instanceof RefusedException;
+  private static boolean isRejected(PortRules rules, Id service) {
+    return catchThrowable(() -> rules.check(service)) instanceof RejectedException;
   }
 
-  @ParameterizedTest(name = "{0} {1} against {2} {3}: clash {4}")
+  @ParameterizedTest(name = "{0} {1} and {2} {3}: conflict={4}")
   @CsvSource({
     "TCP, INGRESS, TCP, INGRESS, true",
     "TCP, INGRESS, TCP, HOST, true",
@@ -60,96 +60,97 @@ class PortRulesTest {
     "TCP, HOST, TCP, HOST, false",
     "TCP, INGRESS, UDP, INGRESS, false",
   })
-  void equalPortsClashUnlessBothAreHostPortsOrTheTransportDiffers(
-      Protocol one, PublishMode mode, Protocol other, PublishMode otherMode, boolean clash) {
+  void samePortConflictsUnlessProtocolsDifferOrBothUseHostMode(
+      Protocol one, PublishMode mode, Protocol other, PublishMode otherMode, boolean conflicts) {
     PublishedPort port = new PublishedPort(one, 80, 8080, mode);
-    assertThat(clash(port, new PublishedPort(other, 81, 8080, otherMode))).isEqualTo(clash);
-    assertThat(clash(port, new PublishedPort(one, 81, 8081, mode))).isFalse();
+    assertThat(conflicts(port, new PublishedPort(other, 81, 8080, otherMode))).isEqualTo(conflicts);
+    assertThat(conflicts(port, new PublishedPort(one, 81, 8081, mode))).isFalse();
   }
 
   @Test
-  void aPortOfAnotherServiceIsRefusedAndItsHolderIsNamed() {
-    Scene scene = Scene.empty().and(Samples.create(Samples.spec("lonely", 1, tcp(8080, INGRESS))));
-    String holder = "'lonely' (" + Samples.id("lonely") + ")";
-    assertThat(scene.askToApply(services(inStack("shop_web", 1, tcp(8080, INGRESS)))))
+  void rejectsPortInUseAndNamesItsOwner() {
+    AdmissionFixture fixture =
+        AdmissionFixture.empty().and(Samples.create(Samples.spec("lonely", 1, tcp(8080, INGRESS))));
+    String owner = "'lonely' (" + Samples.id("lonely") + ")";
+    assertThat(fixture.evaluateApply(services(inStack("shop_web", 1, tcp(8080, INGRESS)))))
         .isEqualTo(
-            new Refusal.Invalid(
-                "port '8080' is already in use by service " + holder + " as an ingress port"));
-    scene = Scene.empty().and(Samples.create(Samples.spec("lonely", 1, tcp(8080, HOST))));
-    assertThat(scene.askToApply(services(inStack("shop_web", 1, tcp(8080, INGRESS)))))
+            new Rejection.Invalid(
+                "port '8080' is already in use by service " + owner + " as an ingress port"));
+    fixture =
+        AdmissionFixture.empty().and(Samples.create(Samples.spec("lonely", 1, tcp(8080, HOST))));
+    assertThat(fixture.evaluateApply(services(inStack("shop_web", 1, tcp(8080, INGRESS)))))
         .isEqualTo(
-            new Refusal.Invalid(
-                "port '8080' is already in use by service "
-                    + holder
-                    + " as a host-published port"));
+            new Rejection.Invalid(
+                "port '8080' is already in use by service " + owner + " as a host-published port"));
   }
 
   @Test
-  void twoServicesOfOneStackCannotPublishTheSamePort() {
+  void rejectsDuplicatePortWithinStack() {
     assertThat(
-            Scene.empty()
-                .askToApply(
+            AdmissionFixture.empty()
+                .evaluateApply(
                     services(
                         inStack("shop_web", 1, tcp(8080, INGRESS)),
                         inStack("shop_api", 1, tcp(8080, INGRESS)))))
-        .isInstanceOf(Refusal.Invalid.class);
+        .isInstanceOf(Rejection.Invalid.class);
   }
 
   @Test
-  void portsThatTheSystemChoosesNeverClash() {
-    Scene scene = Scene.empty();
-    scene.apply(
+  void dynamicPortsNeverConflict() {
+    AdmissionFixture fixture = AdmissionFixture.empty();
+    fixture.apply(
         services(inStack("shop_web", 1, tcp(0, INGRESS)), inStack("shop_api", 1, tcp(0, INGRESS))));
-    assertThat(scene.state().services()).hasSize(2);
+    assertThat(fixture.state().services()).hasSize(2);
   }
 
   @Test
-  void aServiceThatGoesFreesItsPortForOneThatComes() {
-    Scene scene = Scene.empty();
-    scene.apply(services(inStack("shop_old", 1, tcp(8080, INGRESS))));
-    scene.apply(services(inStack("shop_new", 1, tcp(8080, INGRESS))));
-    assertThat(holder(scene.state(), 8080)).contains(scene.service("shop_new").id());
+  void newServiceCanReusePortOfServiceRemovedInSameApply() {
+    AdmissionFixture fixture = AdmissionFixture.empty();
+    fixture.apply(services(inStack("shop_old", 1, tcp(8080, INGRESS))));
+    fixture.apply(services(inStack("shop_new", 1, tcp(8080, INGRESS))));
+    assertThat(owner(fixture.state(), 8080)).contains(fixture.service("shop_new").id());
   }
 
   @Test
-  void aPortMovesFromOneServiceToAnotherInWhateverOrderTheyAreWritten() {
-    Scene scene = Scene.empty();
-    scene.apply(services(inStack("shop_a", 1, tcp(8080, INGRESS)), inStack("shop_b", 1)));
-    scene.apply(services(inStack("shop_b", 1, tcp(8080, INGRESS)), inStack("shop_a", 1)));
-    assertThat(holder(scene.state(), 8080)).contains(scene.service("shop_b").id());
-    scene.apply(
+  void movesPortBetweenServicesRegardlessOfOrder() {
+    AdmissionFixture fixture = AdmissionFixture.empty();
+    fixture.apply(services(inStack("shop_a", 1, tcp(8080, INGRESS)), inStack("shop_b", 1)));
+    fixture.apply(services(inStack("shop_b", 1, tcp(8080, INGRESS)), inStack("shop_a", 1)));
+    assertThat(owner(fixture.state(), 8080)).contains(fixture.service("shop_b").id());
+    fixture.apply(
         services(
             inStack("shop_b", 1, tcp(8081, INGRESS)), inStack("shop_a", 1, tcp(8080, INGRESS))));
-    assertThat(holder(scene.state(), 8080)).contains(scene.service("shop_a").id());
-    assertThat(holder(scene.state(), 8081)).contains(scene.service("shop_b").id());
+    assertThat(owner(fixture.state(), 8080)).contains(fixture.service("shop_a").id());
+    assertThat(owner(fixture.state(), 8081)).contains(fixture.service("shop_b").id());
   }
 
   @Test
-  void twoServicesCannotExchangeTheirPortsInOneStep() {
-    Scene scene = Scene.empty();
-    scene.apply(
+  void rejectsPortSwapInOneTransaction() {
+    AdmissionFixture fixture = AdmissionFixture.empty();
+    fixture.apply(
         services(
             inStack("shop_a", 1, tcp(8080, INGRESS)), inStack("shop_b", 1, tcp(8081, INGRESS))));
-    Admitted exchange =
-        scene
-            .askToApply(
+    AdmittedRequest swap =
+        fixture
+            .evaluateApply(
                 services(
                     inStack("shop_a", 1, tcp(8081, INGRESS)),
                     inStack("shop_b", 1, tcp(8080, INGRESS))))
             .orThrow();
-    assertThat(scene.outcome(exchange.transaction())).isInstanceOf(Outcome.Refused.class);
-    assertThat(holder(scene.state(), 8080)).contains(scene.service("shop_a").id());
+    assertThat(fixture.commit(swap.transaction())).isInstanceOf(TransactionOutcome.Rejected.class);
+    assertThat(owner(fixture.state(), 8080)).contains(fixture.service("shop_a").id());
   }
 
   @Test
-  void aPortThatWasTakenSinceTheDecisionIsRefusedByTheState() {
-    Scene scene = Scene.empty();
-    Admitted late =
-        scene.askToApply(services(inStack("shop_web", 1, tcp(8080, INGRESS)))).orThrow();
-    scene.and(Samples.create(Samples.spec("lonely", 1, tcp(8080, INGRESS))));
-    assertThat(scene.outcome(late.transaction()))
+  void rejectsCommitWhenPortWasTakenAfterAdmission() {
+    AdmissionFixture fixture = AdmissionFixture.empty();
+    AdmittedRequest stale =
+        fixture.evaluateApply(services(inStack("shop_web", 1, tcp(8080, INGRESS)))).orThrow();
+    fixture.and(Samples.create(Samples.spec("lonely", 1, tcp(8080, INGRESS))));
+    assertThat(fixture.commit(stale.transaction()))
         .isInstanceOfSatisfying(
-            Outcome.Refused.class,
-            refused -> assertThat(refused.reason()).startsWith("port '8080' is already in use by"));
+            TransactionOutcome.Rejected.class,
+            rejected ->
+                assertThat(rejected.reason()).startsWith("port '8080' is already in use by"));
   }
 }

@@ -1,4 +1,4 @@
-/** Tests of services, their rules and their ports. */
+/** Tests for service admission, spec validation and published ports. */
 @NullMarked
 package dev.skep.admission.service;
 

@@ -2,8 +2,8 @@ package dev.skep.admission.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Scene;
-import dev.skep.admission.decision.Admitted;
+import dev.skep.admission.AdmissionFixture;
+import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.api.codec.StoreCodec;
 import dev.skep.api.intent.DesiredStack;
@@ -25,30 +25,33 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * A stack of 10,000 services is one transaction, and deciding on it takes time in proportion. The
- * bound is far above what it takes, and far below what anything quadratic takes.
+ * Checks that a stack of 10,000 services fits in one transaction and is admitted in linear time.
+ * The timeout is far above the actual run time and far below that of a quadratic algorithm.
  */
 class ManyServicesTest {
-  private static final int MANY = 10_000;
-  private static final int PATIENCE_SECONDS = 120;
+  private static final int SERVICE_COUNT = 10_000;
+  private static final int TIMEOUT_SECONDS = 120;
   private static final int FIRST_PORT = 20_000;
   private static final Instant NOON = Instant.parse("2026-01-01T12:00:00Z");
 
-  /** Each publishes a port, so many after the first. */
-  private static DesiredStack many(int shift) {
+  /**
+   * Returns a stack in which each service publishes its own port, with all port numbers offset by
+   * {@code shift}.
+   */
+  private static DesiredStack largeStack(int shift) {
     List<ServiceSpec> services = new ArrayList<>();
-    for (int i = 0; i < MANY; i++) {
+    for (int i = 0; i < SERVICE_COUNT; i++) {
       services.add(
-          Scene.inStack(
+          AdmissionFixture.inStack(
               "shop_s" + i,
               1,
               new PublishedPort(Protocol.TCP, 80, FIRST_PORT + i + shift, PublishMode.INGRESS)));
     }
-    return Scene.services(services.toArray(ServiceSpec[]::new));
+    return AdmissionFixture.services(services.toArray(ServiceSpec[]::new));
   }
 
-  /** A cluster whose networks have addresses for all of them. */
-  private static Scene roomy() {
+  /** Returns a cluster whose subnets are large enough for all the services. */
+  private static AdmissionFixture clusterWithLargeSubnets() {
     Cluster cluster = Samples.cluster();
     Cluster.Spec spec = cluster.spec();
     Cluster.Spec large =
@@ -61,53 +64,53 @@ class ManyServicesTest {
             spec.certificateExpiry(),
             null,
             0);
-    return Scene.with(new Mutation.Put(cluster.withSpec(large)));
+    return AdmissionFixture.with(new Mutation.Put(cluster.withSpec(large)));
   }
 
   @Test
-  @Timeout(PATIENCE_SECONDS)
-  void tenThousandServicesAreAppliedChangedAndLeftAlone() {
-    Scene scene = roomy();
+  @Timeout(TIMEOUT_SECONDS)
+  void createsReappliesAndUpdatesTenThousandServices() {
+    AdmissionFixture fixture = clusterWithLargeSubnets();
 
-    Admitted created = scene.apply(many(0));
-    assertThat(scene.state().services()).hasSize(MANY);
-    assertThat(created.changes()).hasSize(MANY + 1);
+    AdmittedRequest created = fixture.apply(largeStack(0));
+    assertThat(fixture.state().services()).hasSize(SERVICE_COUNT);
+    assertThat(created.changes()).hasSize(SERVICE_COUNT + 1);
     assertThat(StoreCodec.encode(new LogEntry(created.transaction(), NOON)).length)
         .isLessThan(Store.MAX_TRANSACTION_BYTES);
 
-    assertThat(scene.apply(many(0)).changesNothing()).isTrue();
+    assertThat(fixture.apply(largeStack(0)).changesNothing()).isTrue();
 
-    // Each takes the port of the next one, so they can only be brought from the last to the first.
-    Admitted shifted = scene.apply(many(1));
+    // Each service takes over the port of the next one, so they must be updated in reverse order.
+    AdmittedRequest shifted = fixture.apply(largeStack(1));
     assertThat(shifted.changes())
         .filteredOn(change -> change.action() == ObjectChange.Action.UPDATED)
-        .hasSize(MANY + 1);
-    assertThat(scene.state().ingressPort(Protocol.TCP, FIRST_PORT)).isEmpty();
-    assertThat(scene.state().ingressPort(Protocol.TCP, FIRST_PORT + MANY))
-        .contains(scene.service("shop_s" + (MANY - 1)).id());
+        .hasSize(SERVICE_COUNT + 1);
+    assertThat(fixture.state().ingressPortOwner(Protocol.TCP, FIRST_PORT)).isEmpty();
+    assertThat(fixture.state().ingressPortOwner(Protocol.TCP, FIRST_PORT + SERVICE_COUNT))
+        .contains(fixture.service("shop_s" + (SERVICE_COUNT - 1)).id());
   }
 
   @Test
-  @Timeout(PATIENCE_SECONDS)
-  void oneCommitTakesThem() {
-    Admitted created = roomy().askToApply(many(0)).orThrow();
+  @Timeout(TIMEOUT_SECONDS)
+  void commitsAllServicesInOneTransaction() {
+    AdmittedRequest created = clusterWithLargeSubnets().evaluateApply(largeStack(0)).orThrow();
     try (InMemoryStore store =
         new InMemoryStore(Samples.id("self"), InstantSource.fixed(NOON), Runnable::run)) {
       store.commit(created.transaction()).toCompletableFuture().join();
-      assertThat(store.state().services()).hasSize(MANY);
+      assertThat(store.state().services()).hasSize(SERVICE_COUNT);
     }
   }
 
   @Test
-  @Timeout(PATIENCE_SECONDS)
-  void aHostPortThatAllHaveIsNoMatterOfPairs() {
-    PublishedPort same = new PublishedPort(Protocol.TCP, 80, 9100, PublishMode.HOST);
+  @Timeout(TIMEOUT_SECONDS)
+  void checksSharedHostPortWithoutQuadraticCost() {
+    PublishedPort sharedPort = new PublishedPort(Protocol.TCP, 80, 9100, PublishMode.HOST);
     List<ServiceSpec> services = new ArrayList<>();
-    for (int i = 0; i < MANY; i++) {
-      services.add(Scene.inStack("shop_h" + i, 1, same));
+    for (int i = 0; i < SERVICE_COUNT; i++) {
+      services.add(AdmissionFixture.inStack("shop_h" + i, 1, sharedPort));
     }
-    Scene scene = Scene.empty();
-    scene.apply(Scene.services(services.toArray(ServiceSpec[]::new)));
-    assertThat(scene.state().services()).hasSize(MANY);
+    AdmissionFixture fixture = AdmissionFixture.empty();
+    fixture.apply(AdmissionFixture.services(services.toArray(ServiceSpec[]::new)));
+    assertThat(fixture.state().services()).hasSize(SERVICE_COUNT);
   }
 }

@@ -1,12 +1,12 @@
 package dev.skep.admission.stack;
 
-import static dev.skep.admission.Scene.inStack;
-import static dev.skep.admission.Scene.services;
+import static dev.skep.admission.AdmissionFixture.inStack;
+import static dev.skep.admission.AdmissionFixture.services;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.Admission;
-import dev.skep.admission.Scene;
-import dev.skep.admission.decision.Admitted;
+import dev.skep.admission.AdmissionFixture;
+import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.payload.StagedPayloads;
@@ -16,7 +16,7 @@ import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Event;
-import dev.skep.api.model.Isolation;
+import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Endpoint;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
@@ -37,18 +37,19 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What applying would change, field by field, in place or by new tasks, and whose change it was.
+ * Tests the diff of a stack apply: which fields change, whether tasks are replaced, and which
+ * operation last set each field.
  */
 class StackDiffTest {
   private static final ServiceSpec WEB = inStack("shop_web", 2);
 
-  private static Scene applied(ServiceSpec... specs) {
-    Scene scene = Scene.empty();
-    scene.apply(services(specs));
-    return scene;
+  private static AdmissionFixture applied(ServiceSpec... specs) {
+    AdmissionFixture fixture = AdmissionFixture.empty();
+    fixture.apply(services(specs));
+    return fixture;
   }
 
-  private static ObjectChange change(Admitted admitted, String name) {
+  private static ObjectChange change(AdmittedRequest admitted, String name) {
     return admitted.changes().stream()
         .filter(change -> change.name().equals(name))
         .findFirst()
@@ -56,7 +57,7 @@ class StackDiffTest {
   }
 
   private static ServiceSpec container(UnaryOperator<ContainerSpec> change) {
-    return Scene.withContainer(WEB, change.apply(WEB.task().container()));
+    return AdmissionFixture.withContainer(WEB, change.apply(WEB.task().container()));
   }
 
   private static ServiceSpec published(PublishMode mode) {
@@ -68,7 +69,7 @@ class StackDiffTest {
         WEB.update(),
         WEB.rollback(),
         new Endpoint(
-            Endpoint.Resolution.VIP, List.of(new PublishedPort(Protocol.TCP, 80, 8080, mode))),
+            Endpoint.ResolutionMode.VIP, List.of(new PublishedPort(Protocol.TCP, 80, 8080, mode))),
         List.of());
   }
 
@@ -82,7 +83,7 @@ class StackDiffTest {
             task.placement(),
             task.networks(),
             task.forceUpdate() + 1,
-            Isolation.keep()));
+            IsolationPolicy.keep()));
   }
 
   static Stream<Arguments> changes() {
@@ -108,12 +109,14 @@ class StackDiffTest {
     return Stream.of(
         Arguments.of(inStack("shop_web", 5), false, "deploy.replicas: 2 → 5"),
         Arguments.of(
-            Scene.labelled(WEB, Map.of("team", "x", "com.docker.stack.namespace", "shop")),
+            AdmissionFixture.withLabels(
+                WEB, Map.of("team", "x", "com.docker.stack.namespace", "shop")),
             false,
             "deploy.labels.team"),
         Arguments.of(updated, false, "deploy.update_config.parallelism: 1 → 2"),
-        Arguments.of(published(PublishMode.INGRESS), true, "ports[8080:80/tcp]:  → ingress"),
-        Arguments.of(published(PublishMode.HOST), true, "ports[8080:80/tcp]:  → host"),
+        Arguments.of(
+            published(PublishMode.INGRESS), true, "ports[8080:80/tcp]: (not set) → ingress"),
+        Arguments.of(published(PublishMode.HOST), true, "ports[8080:80/tcp]: (not set) → host"),
         Arguments.of(forced(), true, "force_update: 0 → 1"),
         Arguments.of(
             container(c -> c.toBuilder().env(List.of("A=b")).build()), true, "environment.A"),
@@ -122,40 +125,40 @@ class StackDiffTest {
 
   @ParameterizedTest(name = "{2}")
   @MethodSource("changes")
-  void whatRunsHostPortsAndTheFirstPortOfTheMeshReplaceTasksAllElseIsChangedInPlace(
-      ServiceSpec wanted, boolean rolls, String field) {
-    ObjectChange change = change(applied(WEB).apply(services(wanted)), "shop_web");
+  void reportsChangedFieldAndWhetherTasksAreReplaced(
+      ServiceSpec desired, boolean replacesTasks, String field) {
+    ObjectChange change = change(applied(WEB).apply(services(desired)), "shop_web");
     assertThat(change.action()).isEqualTo(ObjectChange.Action.UPDATED);
-    assertThat(change.rolls()).isEqualTo(rolls);
-    assertThat(change.fields()).extracting(FieldChange::brief).containsExactly(field);
+    assertThat(change.rolls()).isEqualTo(replacesTasks);
+    assertThat(change.fields()).extracting(FieldChange::summary).containsExactly(field);
   }
 
   @Test
-  void ofANewServiceWhatItSaysIsToldAndNoDefaults() {
-    Admitted admitted = Scene.empty().apply(services(WEB));
+  void listsOnlyNonDefaultFieldsOfNewService() {
+    AdmittedRequest admitted = AdmissionFixture.empty().apply(services(WEB));
     assertThat(change(admitted, "shop_web").fields())
-        .extracting(FieldChange::brief)
-        .contains("deploy.replicas:  → 2")
-        .anyMatch(field -> field.startsWith("image:  → "))
+        .extracting(FieldChange::summary)
+        .contains("deploy.replicas: (not set) → 2")
+        .anyMatch(field -> field.startsWith("image: (not set) → "))
         .noneMatch(field -> field.contains("update_config"));
   }
 
   @Test
-  void aServiceThatStaysAsItIsHasNoFields() {
+  void unchangedServiceHasNoFieldChanges() {
     assertThat(change(applied(WEB).apply(services(WEB)), "shop_web").fields()).isEmpty();
   }
 
   @Test
-  void whatSomebodyScaledSinceTheLastApplyIsToldAsSuch() {
-    Scene scene = applied(WEB);
-    scene.request((now, request) -> Admission.scale(now, request, "shop_web", 4));
-    scene.request((now, request) -> Admission.scale(now, request, "shop_web", 5));
-    assertThat(change(scene.askToApply(services(WEB)).orThrow(), "shop_web").fields())
+  void attributesReplicaDriftToScaleCommand() {
+    AdmissionFixture fixture = applied(WEB);
+    fixture.request((state, request) -> Admission.scale(state, request, "shop_web", 4));
+    fixture.request((state, request) -> Admission.scale(state, request, "shop_web", 5));
+    assertThat(change(fixture.evaluateApply(services(WEB)).orThrow(), "shop_web").fields())
         .containsExactly(new FieldChange("deploy.replicas", "5", "2", "scale"));
     assertThat(
             change(
-                    scene
-                        .askToApply(services(container(c -> c.toBuilder().user("u").build())))
+                    fixture
+                        .evaluateApply(services(container(c -> c.toBuilder().user("u").build())))
                         .orThrow(),
                     "shop_web")
                 .fields())
@@ -165,66 +168,73 @@ class StackDiffTest {
   }
 
   @Test
-  void onceAppliedItIsTheFilesAgain() {
-    Scene scene = applied(WEB);
-    scene.request((now, request) -> Admission.scale(now, request, "shop_web", 5));
-    scene.apply(services(inStack("shop_web", 5)));
-    assertThat(scene.apply(services(inStack("shop_web", 5))).changesNothing()).isTrue();
-    assertThat(change(scene.apply(services(WEB)), "shop_web").fields())
+  void applyClearsManualChangeAttribution() {
+    AdmissionFixture fixture = applied(WEB);
+    fixture.request((state, request) -> Admission.scale(state, request, "shop_web", 5));
+    fixture.apply(services(inStack("shop_web", 5)));
+    assertThat(fixture.apply(services(inStack("shop_web", 5))).changesNothing()).isTrue();
+    assertThat(change(fixture.apply(services(WEB)), "shop_web").fields())
         .containsExactly(new FieldChange("deploy.replicas", "5", "2", ""));
   }
 
   @Test
-  void whatAnotherControllerSaysInTheSameCommitDidNotChangeTheSpec() {
-    Scene scene = applied(WEB);
-    Admitted scaled =
-        scene.ask((now, request) -> Admission.scale(now, request, "shop_web", 5)).orThrow();
+  void attributionIgnoresUnrelatedEventInSameCommit() {
+    AdmissionFixture fixture = applied(WEB);
+    AdmittedRequest scaled =
+        fixture
+            .evaluate((state, request) -> Admission.scale(state, request, "shop_web", 5))
+            .orThrow();
     List<Mutation> commit = new ArrayList<>();
     commit.add(
-        new Mutation.Emit(
+        new Mutation.EmitEvent(
             Event.of(
                 "restart",
                 Kind.SERVICE,
-                scene.service("shop_web").id(),
+                fixture.service("shop_web").id(),
                 "shop_web",
                 "TaskRestarted",
                 "slot 1")));
     commit.addAll(scaled.transaction().mutations());
-    scene.and(commit);
-    assertThat(change(scene.askToApply(services(WEB)).orThrow(), "shop_web").fields())
+    fixture.and(commit);
+    assertThat(change(fixture.evaluateApply(services(WEB)).orThrow(), "shop_web").fields())
         .extracting(FieldChange::setBy)
         .containsExactly("scale");
   }
 
   @Test
-  void aChangeWhoseEventIsForgottenWasMadeByHand() {
-    Scene scene = applied(WEB);
-    Admitted scaled =
-        scene.ask((now, request) -> Admission.scale(now, request, "shop_web", 5)).orThrow();
-    scene.and(
+  void reportsChangeAsManualWhenEventIsMissing() {
+    AdmissionFixture fixture = applied(WEB);
+    AdmittedRequest scaled =
+        fixture
+            .evaluate((state, request) -> Admission.scale(state, request, "shop_web", 5))
+            .orThrow();
+    fixture.and(
         scaled.transaction().mutations().stream()
-            .filter(mutation -> !(mutation instanceof Mutation.Emit))
+            .filter(mutation -> !(mutation instanceof Mutation.EmitEvent))
             .toList());
-    assertThat(change(scene.askToApply(services(WEB)).orThrow(), "shop_web").fields())
+    assertThat(change(fixture.evaluateApply(services(WEB)).orThrow(), "shop_web").fields())
         .extracting(FieldChange::setBy)
-        .containsExactly(FieldChange.BY_HAND);
+        .containsExactly(FieldChange.MANUAL);
   }
 
   @Test
-  void aNewContentRollsExactlyTheServicesThatUseItAndOnlyDigestsAreTold() {
+  void secretChangeUpdatesOnlyItsConsumersAndShowsOnlyDigests() {
     FileReference file = new FileReference("shop_key", null, "", "key", "0", "0", 0444, "");
     ServiceSpec reader =
-        Scene.withContainer(WEB, ContainerSpec.of("web:1").secrets(List.of(file)).build());
-    DesiredStack wanted =
-        Scene.stack(
+        AdmissionFixture.withContainer(
+            WEB, ContainerSpec.of("web:1").secrets(List.of(file)).build());
+    DesiredStack desired =
+        AdmissionFixture.stack(
             List.of(reader, inStack("shop_db", 1)),
             List.of(),
-            List.of(new DesiredPayload("shop_key", Scene.ofStack(), false, Bytes.EMPTY)),
+            List.of(
+                new DesiredPayload("shop_key", AdmissionFixture.stackLabels(), false, Bytes.EMPTY)),
             List.of());
-    Scene scene = Scene.empty();
-    scene.apply(wanted, new StagedPayloads(Map.of("shop_key", scene.stage("a")), Map.of()));
-    Admitted again =
-        scene.apply(wanted, new StagedPayloads(Map.of("shop_key", scene.stage("b")), Map.of()));
+    AdmissionFixture fixture = AdmissionFixture.empty();
+    fixture.apply(desired, new StagedPayloads(Map.of("shop_key", fixture.stage("a")), Map.of()));
+    AdmittedRequest again =
+        fixture.apply(
+            desired, new StagedPayloads(Map.of("shop_key", fixture.stage("b")), Map.of()));
     assertThat(change(again, "shop_key").fields())
         .containsExactly(
             new FieldChange("content", "digest digest of a", "digest digest of b", ""));

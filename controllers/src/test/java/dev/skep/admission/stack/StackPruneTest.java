@@ -1,13 +1,13 @@
 package dev.skep.admission.stack;
 
-import static dev.skep.admission.Scene.inStack;
-import static dev.skep.admission.Scene.services;
+import static dev.skep.admission.AdmissionFixture.inStack;
+import static dev.skep.admission.AdmissionFixture.services;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Scene;
-import dev.skep.admission.decision.Admitted;
+import dev.skep.admission.AdmissionFixture;
+import dev.skep.admission.applyset.ApplyOptions;
+import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.payload.StagedPayloads;
-import dev.skep.admission.set.ApplyOptions;
 import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredPayload;
@@ -15,104 +15,112 @@ import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.Mutation;
-import dev.skep.api.state.Outcome;
+import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.value.Kind;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** What the files no longer have. */
+/** Tests pruning of resources that were removed from a stack's files. */
 class StackPruneTest {
   private static final Network.Spec OVERLAY =
       new Network.Spec("overlay", false, false, false, Map.of(), List.of());
-  private static final DesiredStack NOTHING = services();
+  private static final DesiredStack EMPTY_STACK = services();
 
-  private static Scene full() {
-    Scene scene = Scene.empty();
-    scene.apply(all(), new StagedPayloads(Map.of("shop_key", scene.stage("a")), Map.of()));
-    return scene;
+  private static AdmissionFixture withFullStack() {
+    AdmissionFixture fixture = AdmissionFixture.empty();
+    fixture.apply(
+        fullStack(), new StagedPayloads(Map.of("shop_key", fixture.stage("a")), Map.of()));
+    return fixture;
   }
 
-  private static DesiredStack all() {
-    return Scene.stack(
+  private static DesiredStack fullStack() {
+    return AdmissionFixture.stack(
         List.of(inStack("shop_web", 1)),
-        List.of(new DesiredNetwork("shop_net", Scene.ofStack(), false, OVERLAY)),
-        List.of(new DesiredPayload("shop_key", Scene.ofStack(), false, Bytes.EMPTY)),
+        List.of(new DesiredNetwork("shop_net", AdmissionFixture.stackLabels(), false, OVERLAY)),
+        List.of(new DesiredPayload("shop_key", AdmissionFixture.stackLabels(), false, Bytes.EMPTY)),
         List.of());
   }
 
-  private static Admitted keep(Scene scene, DesiredStack wanted) {
-    return scene.request(
-        Scene.applying(
-            wanted, StagedPayloads.none(), new ApplyOptions(Optional.empty(), false, List.of())));
+  private static AdmittedRequest applyWithoutPruning(
+      AdmissionFixture fixture, DesiredStack desired) {
+    return fixture.request(
+        AdmissionFixture.applyOperation(
+            desired, StagedPayloads.none(), new ApplyOptions(Optional.empty(), false, List.of())));
   }
 
   @Test
-  void servicesGoAtOnceAndTheStackRemembersWhatElseHasToGo() {
-    Scene scene = full();
-    assertThat(Scene.said(scene.apply(NOTHING)))
+  void removesServicesImmediatelyAndDefersDeletionOfOtherResources() {
+    AdmissionFixture fixture = withFullStack();
+    assertThat(AdmissionFixture.describeChanges(fixture.apply(EMPTY_STACK)))
         .containsExactly(
             "service shop_web removed",
             "network shop_net removed",
             "secret shop_key removed",
             "stack shop updated");
-    assertThat(scene.stack().pruned())
-        .extracting(Stack.Pruned::kind)
+    assertThat(fixture.stack().pruned())
+        .extracting(Stack.PrunedResource::kind)
         .containsExactly(Kind.NETWORK, Kind.SECRET);
-    assertThat(scene.state().named(Kind.SECRET, "shop_key")).isPresent();
+    assertThat(fixture.state().idByName(Kind.SECRET, "shop_key")).isPresent();
   }
 
   @Test
-  void applyingAgainAfterPruningChangesNothingNeitherBeforeNorAfterItIsGone() {
-    Scene scene = full();
-    scene.apply(NOTHING);
-    assertThat(scene.apply(NOTHING).changesNothing()).isTrue();
-    scene.and(List.of(new Mutation.Delete(Kind.NETWORK, scene.stack().pruned().getFirst().id())));
-    assertThat(scene.apply(NOTHING).changesNothing()).isTrue();
-    scene.apply(services(inStack("shop_web", 1)));
-    assertThat(scene.stack().pruned()).extracting(Stack.Pruned::kind).containsExactly(Kind.SECRET);
+  void reapplyingAfterPruningChangesNothing() {
+    AdmissionFixture fixture = withFullStack();
+    fixture.apply(EMPTY_STACK);
+    assertThat(fixture.apply(EMPTY_STACK).changesNothing()).isTrue();
+    fixture.and(
+        List.of(new Mutation.Delete(Kind.NETWORK, fixture.stack().pruned().getFirst().id())));
+    assertThat(fixture.apply(EMPTY_STACK).changesNothing()).isTrue();
+    fixture.apply(services(inStack("shop_web", 1)));
+    assertThat(fixture.stack().pruned())
+        .extracting(Stack.PrunedResource::kind)
+        .containsExactly(Kind.SECRET);
   }
 
   @Test
-  void whatComesBackBeforeItIsGoneStays() {
-    Scene scene = full();
-    scene.apply(NOTHING);
-    scene.apply(all(), new StagedPayloads(Map.of("shop_key", scene.stage("a")), Map.of()));
-    assertThat(scene.stack().pruned()).isEmpty();
+  void readdingPrunedResourceCancelsItsDeletion() {
+    AdmissionFixture fixture = withFullStack();
+    fixture.apply(EMPTY_STACK);
+    fixture.apply(
+        fullStack(), new StagedPayloads(Map.of("shop_key", fixture.stage("a")), Map.of()));
+    assertThat(fixture.stack().pruned()).isEmpty();
   }
 
   @Test
-  void withoutPruningAllStaysAndStaysTheStacks() {
-    Scene scene = full();
-    Admitted kept = keep(scene, NOTHING);
-    assertThat(Scene.said(kept))
+  void stackKeepsItsResourcesWhenPruningIsDisabled() {
+    AdmissionFixture fixture = withFullStack();
+    AdmittedRequest kept = applyWithoutPruning(fixture, EMPTY_STACK);
+    assertThat(AdmissionFixture.describeChanges(kept))
         .containsExactly(
             "service shop_web kept",
             "network shop_net kept",
             "secret shop_key kept",
             "stack shop unchanged");
     assertThat(kept.changesNothing()).isTrue();
-    keep(scene, services(inStack("shop_more", 1)));
-    assertThat(scene.stack().revisions().getLast().services())
+    applyWithoutPruning(fixture, services(inStack("shop_more", 1)));
+    assertThat(fixture.stack().revisions().getLast().services())
         .containsOnlyKeys("shop_web", "shop_more");
-    assertThat(Scene.said(scene.apply(services(inStack("shop_more", 1)))))
+    assertThat(AdmissionFixture.describeChanges(fixture.apply(services(inStack("shop_more", 1)))))
         .contains(
             "service shop_web removed", "network shop_net removed", "secret shop_key removed");
   }
 
   @Test
-  void whatGoesWhileItIsWantedAgainIsAConflict() {
-    Scene scene = full();
-    scene.apply(NOTHING);
-    Admitted again =
-        scene
-            .ask(
-                Scene.applying(
-                    Scene.stack(List.of(), all().networks(), List.of(), List.of()),
+  void conflictsWhenReaddedResourceIsDeletedConcurrently() {
+    AdmissionFixture fixture = withFullStack();
+    fixture.apply(EMPTY_STACK);
+    AdmittedRequest again =
+        fixture
+            .evaluate(
+                AdmissionFixture.applyOperation(
+                    AdmissionFixture.stack(List.of(), fullStack().networks(), List.of(), List.of()),
                     StagedPayloads.none()))
             .orThrow();
-    scene.and(List.of(new Mutation.Delete(Kind.NETWORK, scene.stack().pruned().getFirst().id())));
-    assertThat(scene.outcome(again.transaction())).isInstanceOf(Outcome.Conflicted.class);
+    fixture.and(
+        List.of(new Mutation.Delete(Kind.NETWORK, fixture.stack().pruned().getFirst().id())));
+    assertThat(fixture.commit(again.transaction()))
+        .isInstanceOf(TransactionOutcome.Conflicted.class);
   }
 }

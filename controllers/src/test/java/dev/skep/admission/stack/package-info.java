@@ -1,4 +1,4 @@
-/** Tests of stacks: applied, pruned, rolled back, removed. */
+/** Tests for applying, pruning, rolling back and removing stacks. */
 @NullMarked
 package dev.skep.admission.stack;
 

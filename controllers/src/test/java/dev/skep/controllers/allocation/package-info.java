@@ -1,6 +1,6 @@
 /**
- * Who gets which address, number and port: by the rules of swarm, and what is told when none is
- * left.
+ * Tests for allocating addresses, VNIs and ports according to Swarm's rules, and for reporting
+ * exhausted pools.
  */
 @NullMarked
 package dev.skep.controllers.allocation;

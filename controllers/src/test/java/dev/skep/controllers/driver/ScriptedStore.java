@@ -6,7 +6,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Revision;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
-import dev.skep.api.store.Committed;
+import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.InMemoryStore;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
@@ -21,54 +21,60 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/** Answers the first commits as it is told, later ones as a store does; remembers all attempts. */
+/**
+ * A store that responds to commits according to a script and behaves normally once the script is
+ * exhausted. It records all commit attempts.
+ */
 final class ScriptedStore implements Store {
   private final Store store;
-  private final Deque<Answer> script = new ArrayDeque<>();
+  private final Deque<Response> script = new ArrayDeque<>();
   private final Deque<Runnable> held = new ArrayDeque<>();
   private final List<Transaction> attempts = new ArrayList<>();
-  private CompletableFuture<Boolean> majority = CompletableFuture.completedFuture(true);
+  private CompletableFuture<Boolean> quorum = CompletableFuture.completedFuture(true);
 
-  /** What becomes of one attempt. */
-  sealed interface Answer {
-    /** Nothing is applied. */
-    record Fail(Throwable with) implements Answer {}
+  /** The scripted response to one commit attempt. */
+  sealed interface Response {
+    /** The commit fails and nothing is applied. */
+    record Fail(Throwable error) implements Response {}
 
-    /** It is applied, but the answer gets lost. */
-    record ApplyAndFail(Throwable with) implements Answer {}
+    /**
+     * The transaction is applied, but the caller receives a failure, as if the response had been
+     * lost.
+     */
+    record ApplyAndFail(Throwable error) implements Response {}
 
-    /** Nothing happens before {@link #release}. */
-    record Hold() implements Answer {}
+    /** The commit stays pending until {@link #release} is called. */
+    record Hold() implements Response {}
   }
 
   ScriptedStore(InstantSource clock) {
     this.store = new InMemoryStore(Samples.id("self"), clock, Runnable::run);
   }
 
-  void answer(Answer... answers) {
-    Collections.addAll(script, answers);
+  void enqueueResponses(Response... responses) {
+    Collections.addAll(script, responses);
   }
 
   List<Transaction> attempts() {
     return attempts;
   }
 
-  /** Nobody confirms the newest state any more. */
-  void loseMajority() {
-    majority = new CompletableFuture<>();
+  /** Simulates the loss of quorum: requests for the latest state no longer complete. */
+  void loseQuorum() {
+    quorum = new CompletableFuture<>();
   }
 
-  /** Who asked for the newest state gets it now. */
-  void regainMajority() {
-    majority.complete(true);
+  /** Restores quorum and completes the pending requests for the latest state. */
+  void regainQuorum() {
+    quorum.complete(true);
   }
 
-  /** Lets the oldest held commit happen. */
+  /** Executes the oldest held commit. */
   void release() {
     held.remove().run();
   }
 
-  /** A leader writes its first transaction. */
+  /** Commits the initial transaction of a leader's term. */
   void startTerm(long term, Id leader) {
     store
         .commit(
@@ -79,39 +85,39 @@ final class ScriptedStore implements Store {
         .join();
   }
 
-  /** Somebody else, who is not in the script, commits. */
-  void commitAside(Mutation... mutations) {
+  /** Commits mutations on behalf of another writer, bypassing the script. */
+  void commitExternally(Mutation... mutations) {
     Id id = Id.derive(Samples.id("aside"), "transaction", state().revision().value());
     store.commit(Transaction.of(id, List.of(mutations))).toCompletableFuture().join();
   }
 
   @Override
-  public CompletionStage<Committed> commit(Transaction transaction) {
+  public CompletionStage<CommitResult> commit(Transaction transaction) {
     attempts.add(transaction);
     return switch (script.poll()) {
       case null -> store.commit(transaction);
-      case Answer.Fail fail -> CompletableFuture.failedStage(fail.with());
-      case Answer.ApplyAndFail fail -> {
+      case Response.Fail fail -> CompletableFuture.failedStage(fail.error());
+      case Response.ApplyAndFail fail -> {
         store.commit(transaction).toCompletableFuture().join();
-        yield CompletableFuture.failedStage(fail.with());
+        yield CompletableFuture.failedStage(fail.error());
       }
-      case Answer.Hold ignored -> hold(transaction);
+      case Response.Hold ignored -> hold(transaction);
     };
   }
 
-  private CompletionStage<Committed> hold(Transaction transaction) {
-    CompletableFuture<Committed> later = new CompletableFuture<>();
+  private CompletionStage<CommitResult> hold(Transaction transaction) {
+    CompletableFuture<CommitResult> result = new CompletableFuture<>();
     held.add(() ->
         store
             .commit(transaction)
             .whenComplete((committed, error) -> {
               if (error == null) {
-                later.complete(committed);
+                result.complete(committed);
               } else {
-                later.completeExceptionally(error);
+                result.completeExceptionally(error);
               }
             }));
-    return later;
+    return result;
   }
 
   @Override
@@ -121,12 +127,12 @@ final class ScriptedStore implements Store {
 
   @Override
   public CompletionStage<ClusterState> latest() {
-    return majority.thenCompose(there -> store.latest());
+    return quorum.thenCompose(available -> store.latest());
   }
 
   @Override
-  public Subscription watch(Revision after, Consumer<Committed> each) {
-    return store.watch(after, each);
+  public Subscription watch(Revision after, Consumer<CommitResult> listener) {
+    return store.watch(after, listener);
   }
 
   @Override

@@ -4,60 +4,70 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.StoreException;
-import dev.skep.controllers.driver.ScriptedStore.Answer;
+import dev.skep.controllers.driver.ScriptedStore.Response;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What the driver does while it does not know what became of a transaction. */
+/** Tests the behavior of the driver while the outcome of a transaction is unknown. */
 class UncertainCommitTest {
-  private static final StoreException LOST = new StoreException.OutcomeUnknown("lost");
+  private static final StoreException OUTCOME_UNKNOWN = new StoreException.OutcomeUnknown("lost");
 
   @Test
-  void aTransactionThatMayStillBeAppliedIsRepeatedWhateverTheRepetitionsAnswer() {
+  void keepsRetryingTransactionWithUnknownOutcomeWhenRetriesFail() {
     List<Transaction> attempts =
         attempts(
-            new Answer.Fail(LOST),
-            new Answer.Fail(new StoreException.NoQuorum()),
-            new Answer.Fail(new StoreException.NotLeader("nobody leads")));
+            new Response.Fail(OUTCOME_UNKNOWN),
+            new Response.Fail(new StoreException.NoQuorum()),
+            new Response.Fail(new StoreException.NotLeader("no leader")));
     assertThat(attempts).hasSize(4).containsOnly(attempts.getFirst());
   }
 
   @Test
-  void aTransactionThatWasAppliedAlthoughTheAnswerGotLostHappensOnce() {
+  void appliesTransactionOnlyOnceWhenResponseIsLost() {
     List<Transaction> attempts =
-        attempts(new Answer.ApplyAndFail(LOST), new Answer.ApplyAndFail(LOST));
+        attempts(
+            new Response.ApplyAndFail(OUTCOME_UNKNOWN), new Response.ApplyAndFail(OUTCOME_UNKNOWN));
     assertThat(attempts).hasSize(3).containsOnly(attempts.getFirst());
   }
 
   @Test
-  void aTransactionThatSurelyWasNotAppliedIsPlannedAnew() {
-    List<Transaction> attempts = attempts(new Answer.Fail(new StoreException.NoQuorum()));
+  void replansTransactionThatWasDefinitelyNotApplied() {
+    List<Transaction> attempts = attempts(new Response.Fail(new StoreException.NoQuorum()));
     assertThat(attempts).hasSize(2).extracting(Transaction::id).doesNotHaveDuplicates();
   }
 
   @Test
-  void nothingElseIsTriedBeforeTheOutcomeIsKnownAndThePausesAreBounded() {
-    Answer[] lost = Stream.generate(() -> new Answer.Fail(LOST)).limit(12).toArray(Answer[]::new);
-    Reign reign = Reign.with(Reign.bounds(1, 1 << 20), Keys.wantingAnEventEach("a", "b"));
-    reign.store.answer(lost);
-    // 12 pauses that double from 50 ms to 10 s are less than this.
-    reign.live(Duration.ofMinutes(1));
-    List<Transaction> attempts = reign.store.attempts();
-    assertThat(attempts).hasSize(lost.length + 2);
-    assertThat(attempts.subList(0, lost.length + 1)).containsOnly(attempts.getFirst());
-    assertThat(reign.happened()).containsExactly("a", "b");
-    assertThat(reign.driver.counters.unknownOutcomes).isEqualTo(lost.length);
+  void blocksOtherCommitsAndRetriesUntilOutcomeIsKnown() {
+    Response[] lostResponses =
+        Stream.generate(() -> new Response.Fail(OUTCOME_UNKNOWN))
+            .limit(12)
+            .toArray(Response[]::new);
+    DriverFixture fixture =
+        DriverFixture.with(
+            DriverFixture.settingsWithLimits(1, 1 << 20),
+            FakeController.emittingOneEventPerKey("a", "b"));
+    fixture.store.enqueueResponses(lostResponses);
+    // Twelve backoff delays that double from 50 ms up to 10 s add up to less than one minute.
+    fixture.runFor(Duration.ofMinutes(1));
+    List<Transaction> attempts = fixture.store.attempts();
+    assertThat(attempts).hasSize(lostResponses.length + 2);
+    assertThat(attempts.subList(0, lostResponses.length + 1)).containsOnly(attempts.getFirst());
+    assertThat(fixture.eventNames()).containsExactly("a", "b");
+    assertThat(fixture.driver.counters.unknownOutcomes).isEqualTo(lostResponses.length);
   }
 
-  /** The transactions that are tried when the first attempts are answered like this. */
-  private static List<Transaction> attempts(Answer... answers) {
-    Reign reign = Reign.of(Keys.wantingAnEventEach("a"));
-    reign.store.answer(answers);
-    reign.live(Duration.ofSeconds(5));
-    assertThat(reign.happened()).containsExactly("a");
-    reign.assertNoFaults();
-    return reign.store.attempts();
+  /**
+   * Scripts the responses to the first commit attempts and returns all transactions that the driver
+   * attempts.
+   */
+  private static List<Transaction> attempts(Response... responses) {
+    DriverFixture fixture = DriverFixture.of(FakeController.emittingOneEventPerKey("a"));
+    fixture.store.enqueueResponses(responses);
+    fixture.runFor(Duration.ofSeconds(5));
+    assertThat(fixture.eventNames()).containsExactly("a");
+    fixture.assertNoErrors();
+    return fixture.store.attempts();
   }
 }

@@ -1,4 +1,4 @@
-/** Tests of the driver. */
+/** Tests for the controller driver. */
 @NullMarked
 package dev.skep.controllers.driver;
 

@@ -1,4 +1,4 @@
-/** Tests of enforcement and of deadlines. */
+/** Tests for constraint enforcement and task start deadlines. */
 @NullMarked
 package dev.skep.controllers.enforcement;
 

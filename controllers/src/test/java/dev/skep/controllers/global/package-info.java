@@ -1,4 +1,4 @@
-/** Tests of the mode; each names the rule of swarm that it checks. */
+/** Tests for global services. Each test checks one of Swarm's rules for this mode. */
 @NullMarked
 package dev.skep.controllers.global;
 

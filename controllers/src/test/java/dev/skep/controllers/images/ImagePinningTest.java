@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.Problem;
 import dev.skep.api.model.EngineOptions;
-import dev.skep.api.model.EngineOptions.Pull;
+import dev.skep.api.model.EngineOptions.PullPolicy;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.TaskSpec.Placement;
 import dev.skep.api.state.ClusterState;
@@ -23,11 +23,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Digests are written as {@code @1}; {@code -} is no service, no answer or no platform. */
+/**
+ * Tests image pinning. In the test tables, {@code @1} is a digest, and {@code -} means that there
+ * is no existing service, no registry response or no platform.
+ */
 class ImagePinningTest {
-  @ParameterizedTest(name = "{0}: {1}, present {2}, registry {3} → {4}")
+  @ParameterizedTest(name = "{0}: desired {1}, current {2}, registry {3} → {4}")
   @CsvSource({
-    // The registry answers.
+    // The registry responds.
     "ALWAYS,  app:1,   -,       @2, app:1@2",
     "ALWAYS,  app:1,   app:1@1, @2, app:1@2",
     "ALWAYS,  app:1,   app:1,   @2, app:1@2",
@@ -36,60 +39,67 @@ class ImagePinningTest {
     "CHANGED, app:1,   app:1,   @2, app:1",
     "CHANGED, app:2,   app:1@1, @2, app:2@2",
     "CHANGED, app:1,   -,       @2, app:1@2",
-    // It was made on the host that was asked.
+    // The image was built locally on the host that resolved it.
     "ALWAYS,  app:1,   app:1@1, '', app:1",
     "CHANGED, app:1,   app:1@1, '', app:1@1",
-    // It does not, or nobody asks it.
+    // The registry does not respond or is not queried.
     "ALWAYS,  app:1,   -,       -,  app:1",
     "ALWAYS,  app:1,   app:1@1, -,  app:1@1",
     "ALWAYS,  app:2,   app:1@1, -,  app:2",
     "NEVER,   app:1,   app:1@1, -,  app:1@1",
     "NEVER,   app:2,   app:1@1, -,  app:2",
     "AS_WRITTEN, app:1, app:1@1, -, app:1",
-    // A digest stays as it is.
+    // An explicit digest is never changed.
     "ALWAYS,  app:1@3, -,       @2, app:1@3",
     "ALWAYS,  app:1@3, app:1@1, @2, app:1@3",
     "ALWAYS,  app@3,   app:1@1, -,  app@3",
   })
-  void theImageOfAService(
-      Resolution when, String wanted, String present, String registry, String expected) {
+  void pinsImageAccordingToResolveMode(
+      ResolveImageMode mode, String desired, String current, String registry, String expected) {
     ImagePinning pinning =
         new ImagePinning(
-            when, registry.equals("-") ? Map.of() : Map.of(wanted, found(registry, "linux/amd64")));
+            mode,
+            registry.equals("-") ? Map.of() : Map.of(desired, resolved(registry, "linux/amd64")));
 
-    ServiceSpec pinned = pinning.on(spec(wanted, "-"), present(present, "-"));
+    ServiceSpec pinned = pinning.applyTo(spec(desired, "-"), current(current, "-"));
 
     assertThat(pinned.task().container().image()).isEqualTo(expected);
   }
 
-  @ParameterizedTest(name = "file {0}, present {1} on {2}, found {3} on {4} → {5}")
+  @ParameterizedTest(name = "file {0}, current {1} on {2}, resolved {3} on {4} → {5}")
   @CsvSource({
     "-,           -,       -,           @1, linux/amd64,             linux/amd64",
     "-,           -,       -,           @1, linux/amd64 linux/arm64, linux/amd64 linux/arm64",
     "linux/arm64, -,       -,           @1, linux/amd64 linux/arm64, linux/arm64",
     "-,           app:1@1, linux/amd64, @2, linux/arm64,             linux/arm64",
-    // Nobody answers: the content stays, so its platforms do.
+    // The registry does not respond, so the digest and its platforms are kept.
     "-,           app:1@1, linux/amd64, -,  -,                       linux/amd64",
     "linux/arm64, app:1@1, linux/amd64, -,  -,                       linux/arm64",
-    // An image of this host has a platform, but no digest.
+    // A locally built image has a platform but no digest.
     "-,           -,       -,           '', linux/amd64,             linux/amd64",
     "-,           app:1,   linux/arm64, '', linux/amd64,             linux/amd64",
-    // To know more of the same content is no reason to replace tasks.
+    // Learning the platforms of an unchanged image must not cause tasks to be replaced.
     "-,           app:1,   -,           '', linux/amd64,             -",
     "-,           app:1@1, -,           @1, linux/amd64,             -",
   })
-  void thePlatformsOfAService(
-      String file, String present, String on, String digest, String found, String expected) {
-    Map<String, FoundImage> answers =
-        digest.equals("-") ? Map.of() : Map.of("app:1", found(digest, found.split(" ")));
+  void derivesPlatformsFromFileOrResolvedImage(
+      String filePlatforms,
+      String current,
+      String currentPlatforms,
+      String digest,
+      String resolved,
+      String expected) {
+    Map<String, ResolvedImage> responses =
+        digest.equals("-") ? Map.of() : Map.of("app:1", resolved(digest, resolved.split(" ")));
 
     ServiceSpec pinned =
-        new ImagePinning(Resolution.ALWAYS, answers).on(spec("app:1", file), present(present, on));
+        new ImagePinning(ResolveImageMode.ALWAYS, responses)
+            .applyTo(spec("app:1", filePlatforms), current(current, currentPlatforms));
 
     assertThat(pinned.task().placement().platforms()).isEqualTo(platforms(expected));
   }
 
-  @ParameterizedTest(name = "{0}: {1}, present {2} → {3}")
+  @ParameterizedTest(name = "{0}: desired {1}, current {2} → {3}")
   @CsvSource({
     "ALWAYS,  app:1,   app:1@1, app:1",
     "ALWAYS,  app:1@3, app:1@1, app:1@3",
@@ -99,46 +109,51 @@ class ImagePinningTest {
     "NEVER,   app:2,   app:1@1, -",
     "ALWAYS,  0123456789ab, app:1, -",
   })
-  void onlyWhatMayDifferIsAskedFor(Resolution when, String wanted, String present, String asked) {
-    ClusterState state = state(spec(present, "-"));
+  void resolvesOnlyImagesThatMayHaveChanged(
+      ResolveImageMode mode, String desired, String current, String expectedQuery) {
+    ClusterState state = state(spec(current, "-"));
     DesiredStack stack =
-        new DesiredStack("s", "", List.of(spec(wanted, "-")), List.of(), List.of(), List.of());
+        new DesiredStack("s", "", List.of(spec(desired, "-")), List.of(), List.of(), List.of());
 
-    assertThat(ImagePinning.questions(state, List.of(stack), when))
-        .isEqualTo(asked.equals("-") ? Set.of() : Set.of(asked));
+    assertThat(ImagePinning.imagesToResolve(state, List.of(stack), mode))
+        .isEqualTo(expectedQuery.equals("-") ? Set.of() : Set.of(expectedQuery));
   }
 
   @Test
-  void whereNodesMayNotPullATagStaysATag() {
-    ServiceSpec wanted = spec("app:1", "-");
+  void doesNotPinTagWhenPullPolicyIsNever() {
+    ServiceSpec desired = spec("app:1", "-");
     ServiceSpec local =
-        wanted.withTask(
-            wanted
+        desired.withTask(
+            desired
                 .task()
                 .withContainer(
-                    wanted.task().container().toBuilder().engine(pull(Pull.NEVER)).build()));
+                    desired.task().container().toBuilder()
+                        .engine(withPullPolicy(PullPolicy.NEVER))
+                        .build()));
     DesiredStack stack = new DesiredStack("s", "", List.of(local), List.of(), List.of(), List.of());
 
-    assertThat(ImagePinning.questions(ClusterState.EMPTY, List.of(stack), Resolution.ALWAYS))
+    assertThat(
+            ImagePinning.imagesToResolve(
+                ClusterState.EMPTY, List.of(stack), ResolveImageMode.ALWAYS))
         .isEmpty();
     assertThat(
-            new ImagePinning(Resolution.ALWAYS, Map.of("app:1", found("@2")))
-                .on(local, Optional.empty()))
+            new ImagePinning(ResolveImageMode.ALWAYS, Map.of("app:1", resolved("@2")))
+                .applyTo(local, Optional.empty()))
         .isEqualTo(local);
   }
 
   @Test
-  void tagsThatNobodyKnowsAreOneWarningForEachReason() {
-    Map<String, FoundImage> found = new TreeMap<>();
+  void groupsUnresolvedTagsIntoOneWarningPerReason() {
+    Map<String, ResolvedImage> resolved = new TreeMap<>();
     for (int i = 1; i <= 7; i++) {
-      found.put("a:" + i, FoundImage.unknown("r: no answer"));
+      resolved.put("a:" + i, ResolvedImage.unknown("r: no answer"));
     }
-    found.put("b:1", FoundImage.unknown("r: no such image"));
-    found.put("b:2@1", FoundImage.unknown("r: no such image"));
-    found.put("c:1", FoundImage.madeHere("linux/amd64"));
-    found.put("d:1", found("@1"));
+    resolved.put("b:1", ResolvedImage.unknown("r: no such image"));
+    resolved.put("b:2@1", ResolvedImage.unknown("r: no such image"));
+    resolved.put("c:1", ResolvedImage.builtLocally("linux/amd64"));
+    resolved.put("d:1", resolved("@1"));
 
-    assertThat(new ImagePinning(Resolution.ALWAYS, found).warnings())
+    assertThat(new ImagePinning(ResolveImageMode.ALWAYS, resolved).warnings())
         .extracting(Problem::message)
         .satisfiesExactly(
             first ->
@@ -146,7 +161,7 @@ class ImagePinningTest {
             second -> assertThat(second).contains(" b:1 ", "r: no such image"));
   }
 
-  private static EngineOptions pull(Pull pull) {
+  private static EngineOptions withPullPolicy(PullPolicy policy) {
     EngineOptions none = EngineOptions.none();
     return new EngineOptions(
         false,
@@ -161,14 +176,14 @@ class ImagePinningTest {
         0,
         "",
         "",
-        pull);
+        policy);
   }
 
-  private static FoundImage found(String digest, String... platforms) {
-    return FoundImage.inRegistry(digest.replace("@", ""), List.of(platforms));
+  private static ResolvedImage resolved(String digest, String... platforms) {
+    return ResolvedImage.inRegistry(digest.replace("@", ""), List.of(platforms));
   }
 
-  private static Optional<ServiceSpec> present(String image, String platforms) {
+  private static Optional<ServiceSpec> current(String image, String platforms) {
     return image.equals("-") ? Optional.empty() : Optional.of(spec(image, platforms));
   }
 

@@ -1,4 +1,4 @@
-/** Tests of what becomes of images in a request. */
+/** Tests for pinning the images in a request to digests. */
 @NullMarked
 package dev.skep.controllers.images;
 

@@ -12,11 +12,11 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
-import dev.skep.controllers.Given;
+import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
-import dev.skep.controllers.Trait;
-import dev.skep.controllers.restart.Restart;
-import dev.skep.controllers.rollingupdate.RollingUpdate;
+import dev.skep.controllers.SpecModifier;
+import dev.skep.controllers.restart.RestartController;
+import dev.skep.controllers.rollingupdate.RollingUpdateController;
 import dev.skep.controllers.slots.SlotId;
 import java.time.Duration;
 import java.util.Map;
@@ -24,20 +24,23 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Replicated jobs; docs/swarm-semantics.md#jobs. */
+/** Tests replicated jobs. See docs/internals/swarm-semantics.md#jobs. */
 class ReplicatedJobTest {
-  private static final Job JOB = new Job();
-  private static final Restart RESTART = new Restart();
+  private static final JobController JOB = new JobController();
+  private static final RestartController RESTART = new RestartController();
   private static final Id WORK = Samples.id("work");
 
-  private static Given job(int most, int total, Trait... traits) {
-    Given given = Given.nodes("a", "b");
-    return given.service("work", 0, with(most, total, traits));
+  private static ClusterFixture job(
+      int maxConcurrent, int totalCompletions, SpecModifier... modifiers) {
+    ClusterFixture fixture = ClusterFixture.nodes("a", "b");
+    return fixture.service("work", 0, withJobMode(maxConcurrent, totalCompletions, modifiers));
   }
 
-  private static Trait[] with(int most, int total, Trait... traits) {
-    Trait[] all = java.util.Arrays.copyOf(traits, traits.length + 1);
-    all[traits.length] = Trait.mode(new Mode.ReplicatedJob(most, total));
+  private static SpecModifier[] withJobMode(
+      int maxConcurrent, int totalCompletions, SpecModifier... modifiers) {
+    SpecModifier[] all = java.util.Arrays.copyOf(modifiers, modifiers.length + 1);
+    all[modifiers.length] =
+        SpecModifier.mode(new Mode.ReplicatedJob(maxConcurrent, totalCompletions));
     return all;
   }
 
@@ -45,7 +48,7 @@ class ReplicatedJobTest {
     return new SlotId(WORK, number);
   }
 
-  @ParameterizedTest(name = "{0} at once, {1} in all, with {2}: {3} are made")
+  @ParameterizedTest(name = "concurrency {0}, completions {1}, existing tasks {2}: fills slots {3}")
   @CsvSource({
     "2, 4, '',                                        '0 1'",
     "5, 3, '',                                        '0 1 2'",
@@ -58,144 +61,151 @@ class ReplicatedJobTest {
     "0, 4, '',                                        ''",
     "4, 0, '',                                        ''"
   })
-  void theLowestSlotsFromZeroAreFilledUpToWhatMayRunAndIsLeft(
-      int most, int total, String present, String made) {
-    Given given = job(most, total);
-    if (!present.isEmpty()) {
-      given.tasks("work", present.split(";"));
+  void createsTasksInLowestSlotsWithinConcurrencyAndCompletionLimits(
+      int maxConcurrent, int totalCompletions, String existingTasks, String expectedSlots) {
+    ClusterFixture fixture = job(maxConcurrent, totalCompletions);
+    if (!existingTasks.isEmpty()) {
+      fixture.tasks("work", existingTasks.split(";"));
     }
-    int before = given.tasks("work").size();
-    given.planned(JOB, WORK).assertSettled(JOB, WORK);
-    assertThat(given.tasks("work").stream().filter(line -> line.endsWith(" pending")))
+    int before = fixture.tasks("work").size();
+    fixture.reconcile(JOB, WORK).assertSettled(JOB, WORK);
+    assertThat(fixture.tasks("work").stream().filter(line -> line.endsWith(" pending")))
         .containsExactly(
-            java.util.Arrays.stream(made.split(" "))
-                .filter(word -> !word.isEmpty())
-                .map(word -> word + " pending")
+            java.util.Arrays.stream(expectedSlots.split(" "))
+                .filter(number -> !number.isEmpty())
+                .map(number -> number + " pending")
                 .toArray(String[]::new));
-    assertThat(given.tasks("work")).hasSize(before + (made.isEmpty() ? 0 : made.split(" ").length));
+    assertThat(fixture.tasks("work"))
+        .hasSize(before + (expectedSlots.isEmpty() ? 0 : expectedSlots.split(" ").length));
   }
 
   @Test
-  void tasksAreDesiredToCompleteAndWhatCompletedIsNotRunAgain() {
-    Given given = job(1, 1).planned(JOB, WORK);
-    Task task = given.newest("work", 0);
+  void doesNotRerunCompletedTasks() {
+    ClusterFixture fixture = job(1, 1).reconcile(JOB, WORK);
+    Task task = fixture.newestTask("work", 0);
     assertThat(task.desired()).isEqualTo(TaskState.COMPLETE);
-    given.placed(task, "a", TaskState.COMPLETE);
-    given.assertSettled(JOB, WORK);
-    assertThat(given.plan(RESTART, slot(0))).isEqualTo(Plan.nothing());
-    given.node("a", Availability.DRAIN);
-    assertThat(given.plan(RESTART, slot(0))).isEqualTo(Plan.nothing());
+    fixture.placeTask(task, "a", TaskState.COMPLETE);
+    fixture.assertSettled(JOB, WORK);
+    assertThat(fixture.plan(RESTART, slot(0))).isEqualTo(Plan.empty());
+    fixture.node("a", Availability.DRAIN);
+    assertThat(fixture.plan(RESTART, slot(0))).isEqualTo(Plan.empty());
   }
 
   @Test
-  void whatCompletedStaysSoWhenItsHostForgotTheContainer() {
-    Given given = job(1, 1).tasks("work", "0 complete@a");
-    given.reported(given.newest("work", 0), TaskState.SHUTDOWN);
-    assertThat(given.tasks("work")).containsExactly("0 complete@a");
-    given.assertSettled(JOB, WORK);
-    assertThat(given.plan(RESTART, slot(0))).isEqualTo(Plan.nothing());
+  void completedTaskStaysCompleteWhenNodeLaterReportsShutdown() {
+    ClusterFixture fixture = job(1, 1).tasks("work", "0 complete@a");
+    fixture.reportTask(fixture.newestTask("work", 0), TaskState.SHUTDOWN);
+    assertThat(fixture.tasks("work")).containsExactly("0 complete@a");
+    fixture.assertSettled(JOB, WORK);
+    assertThat(fixture.plan(RESTART, slot(0))).isEqualTo(Plan.empty());
   }
 
-  @ParameterizedTest(name = "condition {0}: a failed task is replaced {1}")
+  @ParameterizedTest(name = "restart condition {0}, failed task is replaced: {1}")
   @CsvSource({"ANY, true", "ON_FAILURE, true", "NONE, false"})
-  void whatFailsIsReplacedInItsSlotAfterItsDelayIfThePolicySaysSo(
-      Condition condition, boolean replaced) {
-    Given given = job(1, 2, Trait.restart(condition)).tasks("work", "0 failed@a");
-    given.assertSettled(JOB, WORK);
-    given.planned(RESTART, slot(0));
-    assertThat(given.tasks("work"))
+  void replacesFailedTaskAfterDelayIfRestartPolicyAllows(Condition condition, boolean replaced) {
+    ClusterFixture fixture = job(1, 2, SpecModifier.restart(condition)).tasks("work", "0 failed@a");
+    fixture.assertSettled(JOB, WORK);
+    fixture.reconcile(RESTART, slot(0));
+    assertThat(fixture.tasks("work"))
         .isEqualTo(
             replaced
                 ? java.util.List.of("0 failed@a -> shutdown", "0 pending -> ready")
                 : java.util.List.of("0 failed@a -> shutdown"));
     if (replaced) {
-      given.assertSettled(JOB, WORK);
-      given.later(Duration.ofSeconds(5)).planned(RESTART, slot(0));
-      assertThat(given.tasks("work")).endsWith("0 pending");
+      fixture.assertSettled(JOB, WORK);
+      fixture.advanceTime(Duration.ofSeconds(5)).reconcile(RESTART, slot(0));
+      assertThat(fixture.tasks("work")).endsWith("0 pending");
     }
   }
 
   @Test
-  void aSlotWithoutAnotherAttemptIsGivenUpAndTheOthersGoOn() {
-    Given given = job(1, 2, Trait.attempts(1, Duration.ZERO));
-    given.tasks("work", "0 failed@a -> shutdown", "0 failed@a").planned(RESTART, slot(0));
-    given.planned(JOB, WORK);
-    assertThat(given.tasks("work"))
+  void otherSlotsContinueWhenOneSlotExhaustsItsAttempts() {
+    ClusterFixture fixture = job(1, 2, SpecModifier.restartAttempts(1, Duration.ZERO));
+    fixture.tasks("work", "0 failed@a -> shutdown", "0 failed@a").reconcile(RESTART, slot(0));
+    fixture.reconcile(JOB, WORK);
+    assertThat(fixture.tasks("work"))
         .containsExactly("0 failed@a -> shutdown", "0 failed@a -> shutdown", "1 pending");
-    assertThat(given.waiting(WORK))
-        .isEqualTo("job: slot 0 given up, the restart policy allows no other attempt");
-    given.assertSettled(JOB, WORK);
+    assertThat(fixture.waitReason(WORK))
+        .isEqualTo("job: slot 0 failed; the restart policy allows no further attempts");
+    fixture.assertSettled(JOB, WORK);
 
-    given.placed(given.newest("work", 1), "a", TaskState.COMPLETE);
-    given.later(Duration.ofHours(1)).assertSettled(JOB, WORK);
+    fixture.placeTask(fixture.newestTask("work", 1), "a", TaskState.COMPLETE);
+    fixture.advanceTime(Duration.ofHours(1)).assertSettled(JOB, WORK);
   }
 
   @Test
-  void aTaskOnALostNodeIsReplacedElsewhereAndDoesNotCount() {
-    Given given = job(1, 1).tasks("work", "0 running@a").node("a", Node.State.DOWN);
-    given.planned(RESTART, slot(0)).assertSettled(JOB, WORK);
-    assertThat(given.tasks("work")).containsExactly("0 running@a -> shutdown", "0 pending");
-    given.reported(given.oldest("work", 0), TaskState.COMPLETE);
-    given.placed(given.newest("work", 0), "b", TaskState.COMPLETE).assertSettled(JOB, WORK);
+  void taskOnDownNodeIsReplacedAndDoesNotCountAsCompletion() {
+    ClusterFixture fixture = job(1, 1).tasks("work", "0 running@a").node("a", Node.State.DOWN);
+    fixture.reconcile(RESTART, slot(0)).assertSettled(JOB, WORK);
+    assertThat(fixture.tasks("work")).containsExactly("0 running@a -> shutdown", "0 pending");
+    fixture.reportTask(fixture.oldestTask("work", 0), TaskState.COMPLETE);
+    fixture
+        .placeTask(fixture.newestTask("work", 0), "b", TaskState.COMPLETE)
+        .assertSettled(JOB, WORK);
   }
 
   @Test
-  void anotherSpecBeginsAnotherRunOnceWhatRanHasStopped() {
-    Given given = job(2, 3).tasks("work", "0 complete@a", "1 running@a", "2 running@b");
-    given.revised("work", Trait.image("work:2")).planned(JOB, WORK);
-    assertThat(given.tasks("work"))
+  void newRunAfterSpecChangeWaitsForOldTaskInEachSlot() {
+    ClusterFixture fixture = job(2, 3).tasks("work", "0 complete@a", "1 running@a", "2 running@b");
+    fixture.updateService("work", SpecModifier.image("work:2")).reconcile(JOB, WORK);
+    assertThat(fixture.tasks("work"))
         .containsExactly(
             "0 complete@a -> remove", "1 running@a -> remove", "2 running@b -> remove");
-    assertThat(given.waiting(WORK)).isEqualTo("job: tasks of slots 1, 2 have not stopped yet");
-    given.assertSettled(JOB, WORK);
+    assertThat(fixture.waitReason(WORK))
+        .isEqualTo("job: waiting for the tasks of slots 1, 2 to stop");
+    fixture.assertSettled(JOB, WORK);
 
-    given.reported(given.newest("work", 2), TaskState.SHUTDOWN).planned(JOB, WORK);
-    assertThat(given.tasks("work")).contains("0 pending").doesNotContain("2 pending");
-    given.reported(given.newest("work", 1), TaskState.SHUTDOWN).planned(JOB, WORK);
-    assertThat(given.tasks("work")).contains("0 pending", "1 pending");
-    assertThat(given.waiting(WORK)).isEmpty();
-    given.assertSettled(JOB, WORK);
+    fixture.reportTask(fixture.newestTask("work", 2), TaskState.SHUTDOWN).reconcile(JOB, WORK);
+    assertThat(fixture.tasks("work")).contains("0 pending").doesNotContain("2 pending");
+    fixture.reportTask(fixture.newestTask("work", 1), TaskState.SHUTDOWN).reconcile(JOB, WORK);
+    assertThat(fixture.tasks("work")).contains("0 pending", "1 pending");
+    assertThat(fixture.waitReason(WORK)).isEmpty();
+    fixture.assertSettled(JOB, WORK);
   }
 
   @Test
-  void aForcedUpdateRunsItAgainAndAChangedLabelDoesNot() {
-    Given given = job(1, 1).tasks("work", "0 complete@a");
-    given.revised("work", Trait.labels(Map.of("a", "b"))).assertSettled(JOB, WORK);
-    given.revised("work", Trait.forceUpdate()).planned(JOB, WORK);
-    assertThat(given.tasks("work")).containsExactly("0 complete@a -> remove", "0 pending");
+  void forcedUpdateRerunsJobButLabelChangeDoesNot() {
+    ClusterFixture fixture = job(1, 1).tasks("work", "0 complete@a");
+    fixture.updateService("work", SpecModifier.labels(Map.of("a", "b"))).assertSettled(JOB, WORK);
+    fixture.updateService("work", SpecModifier.forceUpdate()).reconcile(JOB, WORK);
+    assertThat(fixture.tasks("work")).containsExactly("0 complete@a -> remove", "0 pending");
   }
 
   @Test
-  void ofAJobThatMayRunFewerTheOnesThatDoNotRunYetGoFirst() {
-    Given given = job(3, 5).tasks("work", "0 pending", "1 running@a", "2 running@b");
-    given.revised("work", Trait.mode(new Mode.ReplicatedJob(1, 5))).planned(JOB, WORK);
-    assertThat(given.tasks("work"))
+  void reducingConcurrencyRemovesNonRunningTasksFirst() {
+    ClusterFixture fixture = job(3, 5).tasks("work", "0 pending", "1 running@a", "2 running@b");
+    fixture
+        .updateService("work", SpecModifier.mode(new Mode.ReplicatedJob(1, 5)))
+        .reconcile(JOB, WORK);
+    assertThat(fixture.tasks("work"))
         .containsExactly("0 pending -> remove", "1 running@a", "2 running@b -> remove");
-    given.assertSettled(JOB, WORK);
+    fixture.assertSettled(JOB, WORK);
   }
 
   @Test
-  void moreCompletionsAreMadeUpForWithoutAnotherRun() {
-    Given given = job(1, 1).tasks("work", "0 complete@a");
-    given.revised("work", Trait.mode(new Mode.ReplicatedJob(1, 2))).planned(JOB, WORK);
-    assertThat(given.tasks("work")).containsExactly("0 complete@a", "1 pending");
+  void increasingCompletionsAddsTasksWithoutStartingNewRun() {
+    ClusterFixture fixture = job(1, 1).tasks("work", "0 complete@a");
+    fixture
+        .updateService("work", SpecModifier.mode(new Mode.ReplicatedJob(1, 2)))
+        .reconcile(JOB, WORK);
+    assertThat(fixture.tasks("work")).containsExactly("0 complete@a", "1 pending");
   }
 
   @Test
-  void whatCompletedOnANodeThatLeftTheClusterStillCounts() {
-    Given given = job(1, 1).tasks("work", "0 complete@a");
-    given.apply(new Mutation.Delete(Kind.NODE, Samples.id("a")));
-    assertThat(given.tasks("work")).containsExactly("0 complete");
-    given.assertSettled(JOB, WORK);
+  void completionOnRemovedNodeStillCounts() {
+    ClusterFixture fixture = job(1, 1).tasks("work", "0 complete@a");
+    fixture.apply(new Mutation.Delete(Kind.NODE, Samples.id("a")));
+    assertThat(fixture.tasks("work")).containsExactly("0 complete");
+    fixture.assertSettled(JOB, WORK);
   }
 
   @Test
-  void aJobIsNotRolledOutAndARemovedOneLetsItsTasksGo() {
-    Given given = job(1, 2).tasks("work", "0 complete@a", "1 running@a");
-    given.revised("work", Trait.image("work:2"));
-    assertThat(given.plan(new RollingUpdate(), WORK)).isEqualTo(Plan.nothing());
-    given.removed("work").planned(JOB, WORK);
-    assertThat(given.tasks("work"))
+  void skipsRollingUpdateAndRemovesTasksWhenJobIsRemoved() {
+    ClusterFixture fixture = job(1, 2).tasks("work", "0 complete@a", "1 running@a");
+    fixture.updateService("work", SpecModifier.image("work:2"));
+    assertThat(fixture.plan(new RollingUpdateController(), WORK)).isEqualTo(Plan.empty());
+    fixture.removeService("work").reconcile(JOB, WORK);
+    assertThat(fixture.tasks("work"))
         .containsExactly("0 complete@a -> remove", "1 running@a -> remove");
   }
 }

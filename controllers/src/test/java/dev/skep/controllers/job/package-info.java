@@ -1,4 +1,4 @@
-/** Tests of the mode; each names the rule of swarm that it checks. */
+/** Tests for replicated and global jobs. Each test checks one of Swarm's rules for these modes. */
 @NullMarked
 package dev.skep.controllers.job;
 

@@ -1,4 +1,4 @@
-/** Tests of the package of the same name. */
+/** Tests for computing the network configuration of each node. */
 @NullMarked
 package dev.skep.controllers.networks;
 

@@ -1,4 +1,4 @@
-/** The rules of leases, case by case. */
+/** Tests for node leases and orphaned tasks. */
 @NullMarked
 package dev.skep.controllers.nodeavailability;
 

@@ -1,4 +1,4 @@
-/** The rules of replicated services, case by case. */
+/** Tests for the controller of replicated services. */
 @NullMarked
 package dev.skep.controllers.replicated;
 

@@ -1,4 +1,4 @@
-/** The rules of restarting, case by case. */
+/** Tests for the restart controller. */
 @NullMarked
 package dev.skep.controllers.restart;
 

@@ -13,27 +13,29 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The grammar of constraints; docs/swarm-semantics.md#constraints. */
+/**
+ * Tests the parsing and matching of placement constraints. See
+ * docs/internals/swarm-semantics.md#constraints.
+ */
 class ConstraintTest {
-  /** A manager at 10.0.0.1 with a label of each sort. */
+  /** Returns a manager at 10.0.0.1 that has both node labels and engine labels. */
   private static Node node() {
-    Node plain = Samples.node("alpha");
-    Node.Description was = plain.description();
-    return plain
-        .withMeta(plain.meta().withLabels(Map.of("disk", "ssd", "Zone", "z1")))
+    Node base = Samples.node("alpha");
+    Node.Description current = base.description();
+    return base.withMeta(base.meta().withLabels(Map.of("disk", "ssd", "Zone", "z1")))
         .withDescription(
             new Node.Description(
-                was.hostname(),
-                was.os(),
-                was.architecture(),
-                was.nanoCpus(),
-                was.memoryBytes(),
+                current.hostname(),
+                current.os(),
+                current.architecture(),
+                current.nanoCpus(),
+                current.memoryBytes(),
                 Map.of(),
-                was.engineVersion(),
+                current.engineVersion(),
                 Map.of("storage", "overlay2"),
                 List.of(),
-                was.runtime(),
-                was.skepVersion(),
+                current.runtime(),
+                current.skepVersion(),
                 "",
                 List.of()));
   }
@@ -74,19 +76,19 @@ class ConstraintTest {
     "node.colour == red,                 false",
     "node.colour != red,                 false"
   })
-  void swarmsGrammarDecidesWhichNodesMatch(String constraint, boolean matches) {
+  void matchesNodesAccordingToSwarmSyntax(String constraint, boolean matches) {
     assertThat(Constraint.parse(constraint).matches(node())).isEqualTo(matches);
   }
 
   @Test
-  void theNodesIdCanBeCompared() {
+  void matchesNodeId() {
     Node node = node();
     assertThat(Constraint.parse("node.id == " + node.id()).matches(node)).isTrue();
     assertThat(Constraint.parse("node.id != " + node.id()).matches(node)).isFalse();
   }
 
   @Test
-  void anAddressThatIsNotKnownYetIsInNoRange() {
+  void unknownNodeAddressIsNotInAnySubnet() {
     Node node = node().withStatus(Node.Status.unknown());
     assertThat(Constraint.parse("node.ip == 10.0.0.0/8").matches(node)).isFalse();
     assertThat(Constraint.parse("node.ip != 10.0.0.0/8").matches(node)).isTrue();
@@ -104,13 +106,13 @@ class ConstraintTest {
         "node.hostname == ;       'value '''' is invalid'",
         "node.labels.a == {b};    'value ''{b}'' is invalid'"
       })
-  void whatIsNoConstraintIsRefusedInSwarmsWords(String text, String problem) {
-    ServiceSpec placed = Samples.spec("web", 1);
+  void rejectsInvalidConstraintWithSwarmMessage(String text, String problem) {
+    ServiceSpec spec = Samples.spec("web", 1);
     TaskSpec.Placement placement =
-        TaskSpec.Placement.anywhere().withConstraints(List.of("node.role == manager", text));
+        TaskSpec.Placement.unconstrained().withConstraints(List.of("node.role == manager", text));
     assertThat(
-            ServiceRules.check(placed.withTask(placed.task().withPlacement(placement))).stream()
-                .map(violation -> violation.inRequests("")))
+            ServiceRules.check(spec.withTask(spec.task().withPlacement(placement))).stream()
+                .map(violation -> violation.requestMessage("")))
         .containsExactly(problem);
     assertThat(Constraint.parse(text).matches(node())).isFalse();
   }

@@ -1,4 +1,4 @@
-/** The rules of placing, case by case. */
+/** Tests for the scheduler, its node filters and placement constraints. */
 @NullMarked
 package dev.skep.controllers.scheduling;
 

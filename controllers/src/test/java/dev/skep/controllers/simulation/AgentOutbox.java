@@ -9,49 +9,51 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Reports that wait to be committed: the newest of each task, repeated until acknowledged. */
+/** Holds the latest status report of each task until the leader acknowledges it. */
 final class AgentOutbox {
-  private final Map<Id, Status> waiting = new LinkedHashMap<>();
-  private Map<Id, Status> underWay = Map.of();
-  private long number;
+  private final Map<Id, Status> pending = new LinkedHashMap<>();
+  private Map<Id, Status> inFlight = Map.of();
+  private long batchNumber;
 
   void put(Id task, Status status) {
-    waiting.remove(task);
-    waiting.put(task, status);
+    pending.remove(task);
+    pending.put(task, status);
   }
 
   void newSession() {
-    number = 0;
-    underWay = Map.of();
+    batchNumber = 0;
+    inFlight = Map.of();
   }
 
-  /** What to send now; nothing while reports are under way. */
+  /**
+   * Returns the next batch to send, or empty if nothing is pending or a batch is already in flight.
+   */
   Optional<Reports> next() {
-    if (!underWay.isEmpty() || waiting.isEmpty()) {
+    if (!inFlight.isEmpty() || pending.isEmpty()) {
       return Optional.empty();
     }
-    return Optional.of(again());
+    return Optional.of(resend());
   }
 
-  /** Everything that was not acknowledged, once more. */
-  Reports again() {
-    number++;
-    underWay = new LinkedHashMap<>(waiting);
+  /** Returns a new batch that contains all unacknowledged reports. */
+  Reports resend() {
+    batchNumber++;
+    inFlight = new LinkedHashMap<>(pending);
     List<TaskReport> reports =
-        underWay.entrySet().stream()
+        inFlight.entrySet().stream()
             .map(entry -> new TaskReport(entry.getKey(), entry.getValue()))
             .toList();
-    return new Reports(number, reports);
+    return new Reports(batchNumber, reports);
   }
 
-  boolean isUnderWay(long sent) {
-    return number == sent && !underWay.isEmpty();
+  boolean isInFlight(long sent) {
+    return batchNumber == sent && !inFlight.isEmpty();
   }
 
   void acknowledged(long upTo) {
-    if (upTo == number) {
-      underWay.forEach((task, status) -> waiting.remove(task, status));
-      underWay = Map.of();
+    if (upTo == batchNumber) {
+      inFlight.forEach((task, status) -> pending.remove(task, status));
+      inFlight = Map.of();
     }
   }
 }

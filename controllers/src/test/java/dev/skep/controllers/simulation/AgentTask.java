@@ -11,160 +11,167 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * What an agent knows of one task, and the life it leads it through: accepted, preparing, ready,
- * starting, running, and an end. An error before {@code starting} rejects the task, from there on
- * it fails. What the engine has counts more than what was reported.
+ * A simulated agent's state machine for one task. The task moves through accepted, preparing,
+ * ready, starting and running to a terminal state. An error before {@code starting} rejects the
+ * task, and a later error fails it. The engine's state takes precedence over the reported state.
  */
 final class AgentTask {
   private final SimEngine engine;
-  private final SimGuard guard;
+  private final SimWatchdog watchdog;
   private final SimProcess process;
   private final BiConsumer<Id, Status> report;
   private AssignedTask assigned;
-  private TaskState reached = TaskState.ASSIGNED;
-  private boolean told;
-  private boolean unlisted;
+  private TaskState state = TaskState.ASSIGNED;
+  private boolean assignmentReceived;
+  private boolean unassigned;
   private boolean creating;
-  private boolean cutOff;
-  private final long since;
+  private boolean disconnected;
+  private final long assignedAt;
 
   AgentTask(
       AssignedTask assigned, SimHost host, SimProcess process, BiConsumer<Id, Status> report) {
     this.assigned = assigned;
     this.engine = host.engine();
-    this.guard = host.guard();
-    this.since = engine.container(assigned.id()).isPresent() ? 0 : guard.clock();
+    this.watchdog = host.watchdog();
+    this.assignedAt = engine.container(assigned.id()).isPresent() ? 0 : watchdog.clock();
     this.process = process;
     this.report = report;
   }
 
   void assign(AssignedTask changed) {
-    told = true;
-    unlisted = false;
+    assignmentReceived = true;
+    unassigned = false;
     assigned = changed;
   }
 
-  /** The managers do not list it any more, so nothing of it shall be left. */
-  void unlist() {
-    unlisted = true;
+  /** Marks the task as no longer assigned to this node, so that its container is removed. */
+  void unassign() {
+    unassigned = true;
   }
 
-  boolean isUnlisted() {
-    return unlisted;
+  boolean isUnassigned() {
+    return unassigned;
   }
 
-  /** Whether nothing is left of a task that is not listed. */
-  boolean isGone() {
-    return unlisted && !creating && engine.container(assigned.id()).isEmpty();
+  /** Returns whether the task is unassigned and its container has been removed. */
+  boolean isCleanedUp() {
+    return unassigned && !creating && engine.container(assigned.id()).isEmpty();
   }
 
-  /** Whether a manager must be asked again and again whether it may run. */
-  boolean asks() {
-    return isWanted() && !reached.terminal() && assigned.spec().isolation().asks();
+  /** Returns whether the task needs periodic confirmation from a manager to keep running. */
+  boolean needsLease() {
+    return shouldRun() && !state.isTerminal() && assigned.spec().isolation().requiresLease();
   }
 
   AssignedTask assigned() {
     return assigned;
   }
 
-  /** When a manager told of it, by the host's clock; 0 if that was before this life. */
-  long since() {
-    return since;
+  /**
+   * Returns the host clock time at which the task was assigned, or 0 if it was assigned before this
+   * agent process started.
+   */
+  long assignedAt() {
+    return assignedAt;
   }
 
-  /** No manager has answered for as long as its policy bears. */
-  void cutOff() {
-    cutOff = true;
+  /**
+   * Marks the task as disconnected, because no manager responded within the timeout of its
+   * isolation policy.
+   */
+  void markDisconnected() {
+    disconnected = true;
   }
 
-  private boolean isWanted() {
-    return !unlisted && !cutOff && !assigned.desired().isAfter(TaskState.COMPLETE);
+  private boolean shouldRun() {
+    return !unassigned && !disconnected && !assigned.desired().isAfter(TaskState.COMPLETE);
   }
 
-  /** Does the next thing, if there is one to do. */
+  /** Performs the next step of the task's lifecycle, if there is one. */
   void advance() {
     Optional<Container> container = engine.container(assigned.id());
     if (container.isEmpty()) {
-      withoutContainer();
+      onNoContainer();
       return;
     }
     switch (container.get().phase()) {
-      case CREATED -> created();
+      case CREATED -> onCreated();
       case STARTING -> {}
-      case RUNNING -> running();
-      case ENDED -> ended(container.get().exitCode());
+      case RUNNING -> onRunning();
+      case EXITED -> onExited(container.get().exitCode());
     }
   }
 
-  private void withoutContainer() {
-    if (creating || unlisted || reached.terminal()) {
+  private void onNoContainer() {
+    if (creating || unassigned || state.isTerminal()) {
       return;
     }
-    if (!isWanted()) {
-      reach(TaskState.SHUTDOWN, "shutdown", "");
+    if (!shouldRun()) {
+      transitionTo(TaskState.SHUTDOWN, "shutdown", "");
       return;
     }
-    if (reached.isAfter(TaskState.PREPARING)) {
-      reach(TaskState.FAILED, "", "task: something removed the container");
+    if (state.isAfter(TaskState.PREPARING)) {
+      transitionTo(TaskState.FAILED, "", "task: the container was removed externally");
       return;
     }
-    reach(TaskState.ACCEPTED, "accepted", "");
-    reach(TaskState.PREPARING, "preparing", "");
+    transitionTo(TaskState.ACCEPTED, "accepted", "");
+    transitionTo(TaskState.PREPARING, "preparing", "");
     creating = true;
-    engine.create(assigned, error -> process.run(() -> prepared(error)));
+    engine.create(assigned, error -> process.run(() -> onPrepared(error)));
   }
 
-  private void prepared(String error) {
+  private void onPrepared(String error) {
     creating = false;
-    // An earlier life of the agent may have had more luck in the meantime.
+    // A previous agent process may have created the container in the meantime.
     boolean missing = engine.container(assigned.id()).isEmpty();
-    if (!error.isEmpty() && missing && isWanted()) {
-      reach(TaskState.REJECTED, "preparing", error);
+    if (!error.isEmpty() && missing && shouldRun()) {
+      transitionTo(TaskState.REJECTED, "preparing", error);
     }
   }
 
-  private void created() {
-    if (unlisted) {
+  private void onCreated() {
+    if (unassigned) {
       engine.remove(assigned.id());
-    } else if (!isWanted()) {
-      reach(TaskState.SHUTDOWN, "shutdown", "");
-    } else if (told && !reached.terminal()) {
-      // An earlier life may have ordered it and heard since that it shall not run.
-      reach(TaskState.READY, "prepared", "");
-      if (assigned.desired().isAfter(TaskState.READY) && guard.mayStart(assigned)) {
-        reach(TaskState.STARTING, "starting", "");
+    } else if (!shouldRun()) {
+      transitionTo(TaskState.SHUTDOWN, "shutdown", "");
+    } else if (assignmentReceived && !state.isTerminal()) {
+      // Wait for an assignment, because a previous agent process may have created the container and
+      // then been instructed not to run it.
+      transitionTo(TaskState.READY, "prepared", "");
+      if (assigned.desired().isAfter(TaskState.READY) && watchdog.mayStart(assigned)) {
+        transitionTo(TaskState.STARTING, "starting", "");
         engine.start(assigned.id(), assigned.desired() == TaskState.COMPLETE);
       }
     }
   }
 
-  private void running() {
-    if (isWanted() && !reached.terminal()) {
-      reach(TaskState.RUNNING, "started", "");
+  private void onRunning() {
+    if (shouldRun() && !state.isTerminal()) {
+      transitionTo(TaskState.RUNNING, "started", "");
     } else {
       engine.stop(assigned.id());
     }
   }
 
-  private void ended(int exitCode) {
-    if (unlisted) {
+  private void onExited(int exitCode) {
+    if (unassigned) {
       engine.remove(assigned.id());
-    } else if (!isWanted()) {
-      reach(TaskState.SHUTDOWN, "shutdown", "");
+    } else if (!shouldRun()) {
+      transitionTo(TaskState.SHUTDOWN, "shutdown", "");
     } else if (exitCode == 0) {
-      reach(TaskState.COMPLETE, "finished", "");
+      transitionTo(TaskState.COMPLETE, "finished", "");
     } else {
-      reach(TaskState.FAILED, "started", "task: non-zero exit (" + exitCode + ")");
+      transitionTo(TaskState.FAILED, "started", "task: non-zero exit (" + exitCode + ")");
     }
   }
 
-  /** Reports a state, unless the task has come as far before. */
-  private void reach(TaskState state, String message, String error) {
-    if (!reached.terminal() && state.isAfter(reached)) {
-      reached = state;
+  /** Reports a state, unless the task is terminal or has already reached that state. */
+  private void transitionTo(TaskState next, String message, String error) {
+    if (!state.isTerminal() && next.isAfter(state)) {
+      state = next;
       report.accept(
           assigned.id(),
-          new Status(state, Instant.EPOCH, message, error, null, List.of(), null, false));
+          new Status(next, Instant.EPOCH, message, error, null, List.of(), null, false));
     }
   }
 }

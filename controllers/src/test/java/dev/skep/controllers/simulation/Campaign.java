@@ -12,36 +12,36 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * Many seeds, one after the other on each processor. Nothing is kept of those that keep the rules
- * but sums, so that a night's worth needs no more memory than an hour's; it says how far it is now
- * and then, and ends early when enough have failed to see what is wrong.
+ * Runs many seeds in parallel, with one worker per processor. Only totals are kept for passing
+ * seeds, so memory use does not grow with the length of the run. The campaign prints its progress
+ * periodically and stops early once enough seeds have failed.
  */
 final class Campaign {
-  /** Failures after which no other seed begins. */
-  private static final int ENOUGH = 20;
+  /** Number of failures after which no more seeds are started. */
+  private static final int MAX_FAILURES = 20;
 
-  private static final long SAYS_EVERY = Duration.ofSeconds(30).toNanos();
+  private static final long PROGRESS_INTERVAL_NANOS = Duration.ofSeconds(30).toNanos();
 
   private final long from;
   private final long end;
   private final int traceLines;
   private final long startedAt = System.nanoTime();
-  private final List<Result> broken = new ArrayList<>();
+  private final List<Result> failures = new ArrayList<>();
   private long next;
-  private long saidAt = startedAt;
+  private long lastProgressAt = startedAt;
   private Totals totals = Totals.NONE;
 
-  /** Sums, and the least and the most, of all seeds that are done. */
+  /** Aggregate statistics for all completed simulation runs. */
   record Totals(
       long seeds,
       long virtualMillis,
       long events,
       long commits,
       long operations,
-      long fewestOperations,
-      long shortest,
-      int fewestHosts,
-      int fewestManagers,
+      long minOperations,
+      long minVirtualMillis,
+      int minHosts,
+      int minManagers,
       long faults,
       long terms,
       long convergedAfter) {
@@ -60,18 +60,18 @@ final class Campaign {
             0,
             0);
 
-    Totals and(Result result) {
-      boolean whole = result.violation().isEmpty();
+    Totals plus(Result result) {
+      boolean passed = result.violation().isEmpty();
       return new Totals(
           seeds + 1,
           virtualMillis + result.virtualMillis(),
           events + result.events(),
           commits + result.commits(),
           operations + result.operations(),
-          whole ? Math.min(fewestOperations, result.operations()) : fewestOperations,
-          whole ? Math.min(shortest, result.virtualMillis()) : shortest,
-          Math.min(fewestHosts, result.hosts()),
-          Math.min(fewestManagers, result.managers()),
+          passed ? Math.min(minOperations, result.operations()) : minOperations,
+          passed ? Math.min(minVirtualMillis, result.virtualMillis()) : minVirtualMillis,
+          Math.min(minHosts, result.hosts()),
+          Math.min(minManagers, result.managers()),
           faults + result.faults(),
           terms + result.terms(),
           Math.max(convergedAfter, result.convergedAfter()));
@@ -79,8 +79,10 @@ final class Campaign {
   }
 
   /**
+   * Creates a campaign for a range of seeds.
+   *
    * @param from the first seed
-   * @param traceLines how much of the trace of a failing seed is kept
+   * @param traceLines the number of trace lines to keep for a failing seed
    */
   Campaign(long from, long seeds, int traceLines) {
     this.from = from;
@@ -103,41 +105,42 @@ final class Campaign {
     } catch (ExecutionException e) {
       throw new IllegalStateException("the simulation itself failed", e.getCause());
     } catch (InterruptedException e) {
-      throw new IllegalStateException("interrupted while seeds run", e);
+      throw new IllegalStateException("interrupted while running seeds", e);
     }
   }
 
   private void work() {
-    for (long seed = take(); seed < end; seed = take()) {
-      done(Simulation.run(seed, traceLines));
+    for (long seed = nextSeed(); seed < end; seed = nextSeed()) {
+      recordResult(Simulation.run(seed, traceLines));
     }
   }
 
-  private synchronized long take() {
-    return broken.size() < ENOUGH ? next++ : end;
+  private synchronized long nextSeed() {
+    return failures.size() < MAX_FAILURES ? next++ : end;
   }
 
-  private synchronized void done(Result result) {
-    totals = totals.and(result);
+  private synchronized void recordResult(Result result) {
+    totals = totals.plus(result);
     if (result.violation().isPresent()) {
-      broken.add(result);
+      failures.add(result);
       System.out.printf(
-          "simulation: seed %d broke a rule: %s%n", result.seed(), result.violation().get().rule());
+          "simulation: seed %d violated an invariant: %s%n",
+          result.seed(), result.violation().get().invariant());
     }
     long now = System.nanoTime();
-    if (now - saidAt >= SAYS_EVERY) {
-      saidAt = now;
+    if (now - lastProgressAt >= PROGRESS_INTERVAL_NANOS) {
+      lastProgressAt = now;
       System.out.printf(
           Locale.ROOT,
-          "simulation: %d of %d seeds, %d failed, %.0f a minute%n",
+          "simulation: %d of %d seeds, %d failed, %.0f seeds per minute%n",
           totals.seeds(),
           end - from,
-          broken.size(),
-          totals.seeds() / seconds() * 60);
+          failures.size(),
+          totals.seeds() / elapsedSeconds() * 60);
     }
   }
 
-  double seconds() {
+  double elapsedSeconds() {
     return (System.nanoTime() - startedAt) / 1e9;
   }
 
@@ -145,8 +148,8 @@ final class Campaign {
     return totals;
   }
 
-  /** The seeds that broke a rule, the lowest first. */
-  synchronized List<Result> broken() {
-    return broken.stream().sorted(Comparator.comparingLong(Result::seed)).toList();
+  /** Returns the results of the failed seeds, ordered by seed. */
+  synchronized List<Result> failures() {
+    return failures.stream().sorted(Comparator.comparingLong(Result::seed)).toList();
   }
 }

@@ -16,23 +16,30 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/** One session as the leader sees it: the whole set first, increments after that. */
+/**
+ * The leader's side of one agent session. It sends the full set of assignments first and
+ * incremental updates afterward.
+ */
 final class DispatcherSession {
-  private static final long LONGEST_PAUSE = 100;
+  private static final long MAX_SEND_DELAY = 100;
 
-  private final World world;
+  private final SimWorld world;
   private final FaultyStore store;
   private final SimProcess process;
-  private final Connection.End connection;
+  private final SimConnection.Endpoint connection;
   private final Id node;
-  private final TreeSet<Id> touched = new TreeSet<>();
+  private final TreeSet<Id> changedTasks = new TreeSet<>();
   private final TreeSet<Id> sent = new TreeSet<>();
-  private long number;
-  private boolean sending;
+  private long sequence;
+  private boolean sendScheduled;
   private boolean ended;
 
   DispatcherSession(
-      World world, FaultyStore store, SimProcess process, Connection.End connection, Id node) {
+      SimWorld world,
+      FaultyStore store,
+      SimProcess process,
+      SimConnection.Endpoint connection,
+      Id node) {
     this.world = world;
     this.store = store;
     this.process = process;
@@ -48,36 +55,36 @@ final class DispatcherSession {
     connection.send(new SessionMessage.Welcome(spec.heartbeatPeriod(), spec.lease(), List.of()));
     List<AssignedTask> all = assigned(store.state(), node);
     all.forEach(task -> sent.add(task.id()));
-    connection.send(new Assignments(++number, true, all, List.of(), List.of()));
+    connection.send(new Assignments(++sequence, true, all, List.of(), List.of()));
   }
 
   void acknowledge(long report) {
-    connection.send(new SessionMessage.Acknowledged(report));
+    connection.send(new SessionMessage.ReportsAck(report));
   }
 
-  void grant(SessionMessage.Granted answer) {
+  void grant(SessionMessage.LeaseGrant response) {
     if (!ended) {
-      connection.send(answer);
+      connection.send(response);
     }
   }
 
-  /** A task of the node changed; what the state says of it by then is sent soon. */
-  void touched(Id task) {
-    touched.add(task);
-    if (!sending) {
-      sending = true;
-      process.in(world.chance().between(1, LONGEST_PAUSE), this::sendTouched);
+  /** Marks one of the node's tasks as changed. Its latest state is sent after a short delay. */
+  void markChanged(Id task) {
+    changedTasks.add(task);
+    if (!sendScheduled) {
+      sendScheduled = true;
+      process.schedule(world.random().between(1, MAX_SEND_DELAY), this::sendChanges);
     }
   }
 
-  private void sendTouched() {
-    sending = false;
+  private void sendChanges() {
+    sendScheduled = false;
     if (ended) {
       return;
     }
     List<AssignedTask> put = new ArrayList<>();
     List<Id> removed = new ArrayList<>();
-    for (Id id : touched) {
+    for (Id id : changedTasks) {
       Optional<AssignedTask> task =
           store.state().task(id).flatMap(t -> assigned(store.state(), node, t));
       if (task.isPresent()) {
@@ -87,8 +94,8 @@ final class DispatcherSession {
         removed.add(id);
       }
     }
-    touched.clear();
-    connection.send(new Assignments(++number, false, put, removed, List.of()));
+    changedTasks.clear();
+    connection.send(new Assignments(++sequence, false, put, removed, List.of()));
   }
 
   void end() {
@@ -129,9 +136,12 @@ final class DispatcherSession {
         });
   }
 
-  /** What ended never runs again, also on a host that has forgotten that it ended. */
+  /**
+   * Returns the desired state to send to the agent. A terminated task must never run again, even on
+   * a host that has no record of its termination.
+   */
   private static TaskState desired(Task task) {
-    boolean over = task.state().terminal() && TaskState.SHUTDOWN.isAfter(task.desired());
-    return over ? TaskState.SHUTDOWN : task.desired();
+    boolean terminated = task.state().isTerminal() && TaskState.SHUTDOWN.isAfter(task.desired());
+    return terminated ? TaskState.SHUTDOWN : task.desired();
   }
 }

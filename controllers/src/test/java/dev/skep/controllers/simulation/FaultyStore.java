@@ -4,11 +4,11 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Revision;
 import dev.skep.api.state.Transaction;
-import dev.skep.api.store.Committed;
+import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.Subscription;
-import dev.skep.api.store.Watches;
+import dev.skep.api.store.WatchHub;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -19,48 +19,53 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A manager's store: a copy of the one history that lags behind, and commits that go wrong in every
- * way in which the contract lets them.
+ * A simulated manager's store. It holds a lagging replica of the committed history, and its commits
+ * can fail in every way that the {@link Store} contract allows.
  */
 final class FaultyStore implements Store {
-  /** Nobody in here falls behind, so a short history will do. */
-  private static final int HISTORY = 100;
+  /**
+   * Number of commits retained for watches. Simulated watchers never fall behind, so a short
+   * history is enough.
+   */
+  private static final int WATCH_HISTORY_SIZE = 100;
 
-  private final Replication replication;
+  private final SimConsensus replication;
   private final SimHost host;
-  private final Deque<Committed> inbound = new ArrayDeque<>();
+  private final Deque<CommitResult> inbound = new ArrayDeque<>();
   private final List<Consumer<Leadership.View>> listeners = new ArrayList<>();
-  private final Watches watches;
+  private final WatchHub watches;
   private @Nullable SimProcess process;
   private ClusterState state;
   private Leadership.View view = Leadership.View.none();
-  private boolean delivering;
+  private boolean deliveryScheduled;
 
-  FaultyStore(Replication replication, SimHost host, ClusterState start) {
+  FaultyStore(SimConsensus replication, SimHost host, ClusterState start) {
     this.replication = replication;
     this.host = host;
     this.state = start;
-    watches = new Watches(start.revision(), Runnable::run, HISTORY);
+    watches = new WatchHub(start.revision(), Runnable::run, WATCH_HISTORY_SIZE);
   }
 
   SimHost host() {
     return host;
   }
 
-  /** A process opens the store; the copy is where the last one left it. */
+  /**
+   * Attaches a new process to the store. The replica retains its state from the previous process.
+   */
   void open(SimProcess owner) {
     process = owner;
-    see(new Leadership.View(state.term(), Optional.empty(), false));
+    updateView(new Leadership.View(state.term(), Optional.empty(), false));
   }
 
-  /** Whether there is a process that can do something now. */
-  boolean isAwake() {
-    return process != null && process.isAwake();
+  /** Returns whether the owning process is alive and not frozen. */
+  boolean isResponsive() {
+    return process != null && process.isResponsive();
   }
 
   SimProcess process() {
     if (process == null) {
-      throw new IllegalStateException("nobody has opened the store of " + host.name());
+      throw new IllegalStateException("no process has opened the store of " + host.name());
     }
     return process;
   }
@@ -76,13 +81,13 @@ final class FaultyStore implements Store {
   }
 
   @Override
-  public CompletionStage<Committed> commit(Transaction transaction) {
+  public CompletionStage<CommitResult> commit(Transaction transaction) {
     return replication.commit(this, transaction);
   }
 
   @Override
-  public Subscription watch(Revision after, Consumer<Committed> each) {
-    return watches.watch(after, each);
+  public Subscription watch(Revision after, Consumer<CommitResult> listener) {
+    return watches.watch(after, listener);
   }
 
   @Override
@@ -102,44 +107,50 @@ final class FaultyStore implements Store {
     };
   }
 
-  /** What the history holds beyond the copy, on its way here. */
-  void receive(Committed committed) {
+  /** Queues a commit for replication to this store. */
+  void receive(CommitResult committed) {
     inbound.add(committed);
   }
 
-  /** Whether a delivery has to be planned; it has been then. */
-  boolean wantsDelivery() {
-    boolean wants = !inbound.isEmpty() && !delivering;
-    delivering |= wants;
-    return wants;
+  /**
+   * Returns true if commits are queued and no delivery is scheduled yet. In that case, the delivery
+   * is marked as scheduled and the caller must schedule it.
+   */
+  boolean claimDelivery() {
+    boolean needed = !inbound.isEmpty() && !deliveryScheduled;
+    deliveryScheduled |= needed;
+    return needed;
   }
 
-  void deliveryPlanned() {
-    delivering = false;
+  void deliveryStarted() {
+    deliveryScheduled = false;
   }
 
-  /** Brings the copy up to a revision, or as far as there is something. */
+  /** Applies the queued commits up to the given revision. */
   void catchUp(Revision to) {
     while (!inbound.isEmpty() && inbound.element().revision().compareTo(to) <= 0) {
-      Committed next = inbound.remove();
+      CommitResult next = inbound.remove();
       state = next.state();
       for (Change change : next.changes()) {
         if (change instanceof Change.TermStarted(long term, var leader)) {
-          see(new Leadership.View(term, Optional.of(leader), leader.equals(host.node())));
+          updateView(new Leadership.View(term, Optional.of(leader), leader.equals(host.node())));
         }
       }
       watches.publish(next);
     }
   }
 
-  /** A leader that cannot reach the others any more notices it. */
+  /**
+   * Gives up leadership of the given term, as a leader does when it detects that it cannot reach
+   * the other managers.
+   */
   void stepDown(long term) {
     if (view.term() == term && view.isSelf()) {
-      see(new Leadership.View(term, Optional.empty(), false));
+      updateView(new Leadership.View(term, Optional.empty(), false));
     }
   }
 
-  private void see(Leadership.View changed) {
+  private void updateView(Leadership.View changed) {
     if (!changed.equals(view)) {
       view = changed;
       List.copyOf(listeners).forEach(listener -> listener.accept(changed));

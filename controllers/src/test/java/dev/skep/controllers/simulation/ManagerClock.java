@@ -6,42 +6,45 @@ import java.time.InstantSource;
 import java.util.function.Supplier;
 
 /**
- * What a manager believes the time to be: it reads its host's clock when its process begins, and
- * counts on from there; it never goes back in that life, and is never behind the state. Its commits
- * are stamped by it, too.
+ * A simulated manager's clock, which also timestamps its commits. It reads the host clock once at
+ * process start and advances from there. It never moves backward within one process and is never
+ * earlier than the time of the cluster state.
  */
 final class ManagerClock implements InstantSource {
-  private final Agenda agenda;
+  private final EventQueue eventQueue;
   private final Supplier<Instant> floor;
-  private long aheadMillis;
+  private long offsetMillis;
 
   /**
-   * @param floor the commit time of the state that the manager has
+   * Creates a clock.
+   *
+   * @param floor supplies the commit time of the manager's current state
    */
-  ManagerClock(Agenda agenda, Supplier<Instant> floor) {
-    this.agenda = agenda;
+  ManagerClock(EventQueue eventQueue, Supplier<Instant> floor) {
+    this.eventQueue = eventQueue;
     this.floor = floor;
   }
 
-  /** A process begins. */
-  void start(long hostAheadMillis) {
-    aheadMillis = hostAheadMillis;
+  /** Initializes the clock from the host clock when the process starts. */
+  void start(long hostOffsetMillis) {
+    offsetMillis = hostOffsetMillis;
   }
 
   @Override
   public Instant instant() {
-    Instant time = agenda.now().plusMillis(aheadMillis);
-    Instant least = floor.get();
-    if (time.isBefore(least)) {
-      // Goes on from there, or nothing that waits for a time would happen for as long.
-      aheadMillis = Duration.between(agenda.now(), least).toMillis();
-      return least;
+    Instant time = eventQueue.now().plusMillis(offsetMillis);
+    Instant earliest = floor.get();
+    if (time.isBefore(earliest)) {
+      // Continue from the state's time. Otherwise, all timers would stall until the clock caught
+      // up.
+      offsetMillis = Duration.between(eventQueue.now(), earliest).toMillis();
+      return earliest;
     }
     return time;
   }
 
-  /** The process slept, and learns only now how late it is. */
+  /** Moves the clock forward, as happens when a suspended process resumes. */
   void jump(long millis) {
-    aheadMillis += millis;
+    offsetMillis += millis;
   }
 }

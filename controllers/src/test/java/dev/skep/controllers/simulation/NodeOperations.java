@@ -13,55 +13,55 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** What operators ask of nodes. */
+/** Generates the operations that simulated operators perform on nodes. */
 final class NodeOperations {
-  private static final long LONGEST_UNTIL_LEFT = 20_000;
+  private static final long MAX_LEAVE_DELAY = 20_000;
 
-  private final World world;
+  private final SimWorld world;
 
-  NodeOperations(World world) {
+  NodeOperations(SimWorld world) {
     this.world = world;
   }
 
-  List<Habit> habits() {
+  List<WeightedOperation> weightedOperations() {
     return List.of(
-        new Habit(22, () -> anyNode().map(this::availability)),
-        new Habit(10, () -> anyNode().map(this::label)),
-        new Habit(3, () -> anyNode().map(node -> role(node, Node.Role.MANAGER))),
-        new Habit(3, () -> anyNode().map(node -> role(node, Node.Role.WORKER))),
-        new Habit(5, () -> anyNode().map(this::remove)),
-        new Habit(4, this::add));
+        new WeightedOperation(22, () -> anyNode().map(this::availability)),
+        new WeightedOperation(10, () -> anyNode().map(this::label)),
+        new WeightedOperation(3, () -> anyNode().map(node -> role(node, Node.Role.MANAGER))),
+        new WeightedOperation(3, () -> anyNode().map(node -> role(node, Node.Role.WORKER))),
+        new WeightedOperation(5, () -> anyNode().map(this::remove)),
+        new WeightedOperation(4, this::add));
   }
 
   private Optional<Node> anyNode() {
     List<Node> nodes =
-        world.replication().state().nodes().sorted(Comparator.comparing(Node::id)).toList();
-    return Optional.of(world.chance().pick(nodes));
+        world.consensus().state().nodes().sorted(Comparator.comparing(Node::id)).toList();
+    return Optional.of(world.random().pick(nodes));
   }
 
   private static Operation update(
-      Node node, String text, NodeUpdate update, Consumer<Map<String, String>> effect) {
+      Node node, String description, NodeUpdate update, Consumer<Map<String, String>> effect) {
     return Operation.of(
-        text,
+        description,
         (state, request) -> Admission.updateNode(state, request, node.id().toString(), update),
         effect);
   }
 
   private Operation availability(Node node) {
-    Availability wanted =
-        world.chance().happens(0.5)
+    Availability desired =
+        world.random().withProbability(0.5)
             ? Availability.ACTIVE
-            : world.chance().pick(List.of(Availability.DRAIN, Availability.PAUSE));
+            : world.random().pick(List.of(Availability.DRAIN, Availability.PAUSE));
     return update(
         node,
-        wanted.name().toLowerCase(Locale.ROOT) + " " + node.meta().name(),
-        NodeUpdate.availability(wanted),
-        expected -> expected.put(OperationRule.availability(node.id()), wanted.name()));
+        desired.name().toLowerCase(Locale.ROOT) + " " + node.meta().name(),
+        NodeUpdate.availability(desired),
+        expected -> expected.put(OperationInvariant.availability(node.id()), desired.name()));
   }
 
   private Operation label(Node node) {
-    boolean remove = world.chance().happens(0.3);
-    String zone = world.chance().pick(List.of("east", "west"));
+    boolean remove = world.random().withProbability(0.3);
+    String zone = world.random().pick(List.of("east", "west"));
     NodeUpdate update =
         new NodeUpdate(
             Optional.empty(),
@@ -74,34 +74,37 @@ final class NodeOperations {
         update,
         expected -> {
           if (remove) {
-            expected.remove(OperationRule.label(node.id(), "zone"));
+            expected.remove(OperationInvariant.label(node.id(), "zone"));
           } else {
-            expected.put(OperationRule.label(node.id(), "zone"), zone);
+            expected.put(OperationInvariant.label(node.id(), "zone"), zone);
           }
         });
   }
 
-  /** {@link Membership} makes it so. */
-  private Operation role(Node node, Node.Role wanted) {
+  /**
+   * Returns an operation that changes a node's role. {@link SimMembershipReconciler} then starts or
+   * stops the manager.
+   */
+  private Operation role(Node node, Node.Role desired) {
     return update(
         node,
-        (wanted == Node.Role.MANAGER ? "promote " : "demote ") + node.meta().name(),
-        NodeUpdate.role(wanted),
-        expected -> expected.put(OperationRule.role(node.id()), wanted.name()));
+        (desired == Node.Role.MANAGER ? "promote " : "demote ") + node.meta().name(),
+        NodeUpdate.role(desired),
+        expected -> expected.put(OperationInvariant.role(node.id()), desired.name()));
   }
 
   private Operation remove(Node node) {
-    boolean force = world.chance().happens(0.5);
+    boolean force = world.random().withProbability(0.5);
     return Operation.of(
             "remove " + node.meta().name(),
             (state, request) -> Admission.removeNode(state, request, node.id().toString(), force),
             expected ->
                 expected.keySet().removeIf(key -> key.startsWith("node " + node.id() + " ")))
-        .then(() -> world.hostOf(node.id()).ifPresent(this::leaveSoon));
+        .then(() -> world.hostOf(node.id()).ifPresent(this::scheduleLeave));
   }
 
-  private void leaveSoon(SimHost host) {
-    world.agenda().in(world.chance().between(0, LONGEST_UNTIL_LEFT), host::leave);
+  private void scheduleLeave(SimHost host) {
+    world.eventQueue().schedule(world.random().between(0, MAX_LEAVE_DELAY), host::leave);
   }
 
   private Optional<Operation> add() {
@@ -109,7 +112,7 @@ final class NodeOperations {
   }
 
   private Operation add(SimHost host) {
-    Id id = world.chance().id();
+    Id id = world.random().id();
     NewNode node =
         new NewNode(
             id, Node.Role.WORKER, Availability.ACTIVE, host.description(), Optional.empty());
@@ -118,16 +121,16 @@ final class NodeOperations {
             (state, request) -> Admission.admitNode(state, request, node),
             expected -> expect(expected, id, Node.Role.WORKER))
         .then(() -> {
-          // Two operators may have had the same idea.
+          // Another operator may have added the same host concurrently.
           if (!host.isMember()) {
             host.join(id);
           }
         });
   }
 
-  /** A node as it is when it has just joined. */
+  /** Records the expected values for a node that has just joined. */
   static void expect(Map<String, String> expected, Id node, Node.Role role) {
-    expected.put(OperationRule.availability(node), Availability.ACTIVE.name());
-    expected.put(OperationRule.role(node), role.name());
+    expected.put(OperationInvariant.availability(node), Availability.ACTIVE.name());
+    expected.put(OperationInvariant.role(node), role.name());
   }
 }

@@ -1,7 +1,7 @@
 package dev.skep.controllers.simulation;
 
+import dev.skep.admission.decision.AdmissionResult;
 import dev.skep.admission.decision.Request;
-import dev.skep.admission.decision.Verdict;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
 import java.util.Map;
@@ -12,42 +12,42 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Something an operator wants.
+ * A request from a simulated operator.
  *
- * @param text for the trace
- * @param verb of admission
- * @param effect what it does to what is expected, see {@link OperationRule}, when it was decided on
- *     the given state
- * @param next what the operator wants once it has been granted by the given transaction
+ * @param description the description shown in the trace
+ * @param admission the admission operation to run
+ * @param effect updates the expected values in {@link OperationInvariant}, given the state on which
+ *     the request was admitted
+ * @param next returns the follow-up operation, given the ID of the committed transaction
  */
 record Operation(
-    String text,
-    BiFunction<ClusterState, Request, Verdict> verb,
+    String description,
+    BiFunction<ClusterState, Request, AdmissionResult> admission,
     BiConsumer<ClusterState, Map<String, String>> effect,
     Function<Id, Optional<Operation>> next) {
 
-  /** An operation whose effect is the same whatever there was before. */
+  /** Creates an operation whose effect does not depend on the current state. */
   static Operation of(
-      String text,
-      BiFunction<ClusterState, Request, Verdict> verb,
+      String description,
+      BiFunction<ClusterState, Request, AdmissionResult> admission,
       Consumer<Map<String, String>> effect) {
-    return seeing(text, verb, (state, expected) -> effect.accept(expected));
+    return stateDependent(description, admission, (state, expected) -> effect.accept(expected));
   }
 
-  /** An operation whose effect depends on the state on which it is decided. */
-  static Operation seeing(
-      String text,
-      BiFunction<ClusterState, Request, Verdict> verb,
+  /** Creates an operation whose effect depends on the state on which it is admitted. */
+  static Operation stateDependent(
+      String description,
+      BiFunction<ClusterState, Request, AdmissionResult> admission,
       BiConsumer<ClusterState, Map<String, String>> effect) {
-    return new Operation(text, verb, effect, transaction -> Optional.empty());
+    return new Operation(description, admission, effect, transaction -> Optional.empty());
   }
 
-  /** The same, with something else that is wanted when it has been granted by a transaction. */
-  Operation followedBy(Function<Id, Optional<Operation>> follower) {
-    return new Operation(text, verb, effect, follower);
+  /** Returns a copy that submits a follow-up operation after this one commits. */
+  Operation followedBy(Function<Id, Optional<Operation>> followUp) {
+    return new Operation(description, admission, effect, followUp);
   }
 
-  /** The same, with something that is done when it has been granted. */
+  /** Returns a copy that runs an action after this operation commits. */
   Operation then(Runnable action) {
     return followedBy(transaction -> {
       action.run();

@@ -5,85 +5,93 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Somebody who asks for one thing after another, through admission at any manager. What can be
- * asked for stands in the classes named after what it is about, each with its habits.
+ * A simulated user who submits one operation after another through admission on random managers.
+ * The operations come from {@link StackOperations}, {@link ServiceOperations} and {@link
+ * NodeOperations}.
  */
 final class Operator {
-  private static final long SHORTEST_THOUGHT = 1_000;
-  private static final long LONGEST_THOUGHT = 20_000;
-  private static final long LOOK = 20;
+  private static final long MIN_THINK_TIME = 1_000;
+  private static final long MAX_THINK_TIME = 20_000;
+  private static final long POLL_INTERVAL = 20;
 
-  private final World world;
+  private final SimWorld world;
   private final String name;
   private final StackOperations stacks;
-  private final List<Habit> habits;
+  private final List<WeightedOperation> weightedOperations;
   private long operations;
 
-  Operator(World world, String name, Catalogue catalogue) {
+  Operator(SimWorld world, String name, SpecGenerator generator) {
     this.world = world;
     this.name = name;
-    stacks = new StackOperations(world, catalogue);
-    habits =
+    stacks = new StackOperations(world, generator);
+    weightedOperations =
         Stream.of(
-                stacks.habits(),
-                new ServiceOperations(world, catalogue).habits(),
-                new NodeOperations(world).habits())
+                stacks.weightedOperations(),
+                new ServiceOperations(world, generator).weightedOperations(),
+                new NodeOperations(world).weightedOperations())
             .flatMap(List::stream)
             .toList();
   }
 
-  /** How many operations came to an end, one way or the other. */
+  /** Returns the number of finished operations, whether they were committed or rejected. */
   long operations() {
     return operations;
   }
 
-  void think() {
-    if (world.isCalm()) {
+  void scheduleNext() {
+    if (world.isFaultFree()) {
       return;
     }
-    long pause = world.chance().between(SHORTEST_THOUGHT, LONGEST_THOUGHT);
-    if (stacks.isGoing() && world.chance().happens(0.5)) {
-      awaitEnd(world.agenda().millis() + pause);
+    long delay = world.random().between(MIN_THINK_TIME, MAX_THINK_TIME);
+    if (stacks.isRemovalInProgress() && world.random().withProbability(0.5)) {
+      awaitStackRemoval(world.eventQueue().millis() + delay);
     } else {
-      world.agenda().in(pause, this::operate);
+      world.eventQueue().schedule(delay, this::submitNext);
     }
   }
 
-  /** Who removed a stack to make it anew goes on as soon as its services are gone. */
-  private void awaitEnd(long latest) {
-    if (stacks.isGoing() && world.agenda().millis() < latest) {
-      world.agenda().in(LOOK, () -> awaitEnd(latest));
+  /**
+   * Waits until the services of a removed stack are deleted, or until the deadline, and then
+   * submits the next operation. This models a user who removes a stack in order to recreate it.
+   */
+  private void awaitStackRemoval(long deadline) {
+    if (stacks.isRemovalInProgress() && world.eventQueue().millis() < deadline) {
+      world.eventQueue().schedule(POLL_INTERVAL, () -> awaitStackRemoval(deadline));
     } else {
-      operate();
+      submitNext();
     }
   }
 
-  private void operate() {
-    if (world.isCalm()) {
+  private void submitNext() {
+    if (world.isFaultFree()) {
       return;
     }
     submit(next());
   }
 
   private void submit(Operation operation) {
-    new Submission(world, name, operation, this::ended).decide();
+    new Submission(world, name, operation, this::onFinished).admit();
   }
 
-  private void ended(Optional<Operation> next) {
+  private void onFinished(Optional<Operation> next) {
     operations++;
-    next.ifPresentOrElse(this::submit, this::think);
+    next.ifPresentOrElse(this::submit, this::scheduleNext);
   }
 
-  /** The first operation of all is a stack, so that there is something to talk about. */
+  /**
+   * Picks the next operation. The first one always applies a stack, so that later operations have a
+   * target.
+   */
   private Operation next() {
-    Optional<Operation> regret = stacks.regret();
-    if (regret.isPresent()) {
-      return regret.get();
+    Optional<Operation> reapply = stacks.reapplyRemoved();
+    if (reapply.isPresent()) {
+      return reapply.get();
     }
     if (operations == 0) {
       return stacks.apply();
     }
-    Habit habit = world.chance().weighted(habits, Habit::weight);
-    return habit.what().get().orElseGet(stacks::apply);
+    WeightedOperation choice =
+        world.random().weighted(weightedOperations, WeightedOperation::weight);
+    return choice.factory().get().orElseGet(stacks::apply);
   }
 }

@@ -7,93 +7,100 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Links that are cut together.
+ * A network partition, defined as a set of links that are cut together.
  *
- * @param text for the trace
+ * @param description the description shown in the trace
  */
-record Partition(String text, List<Link> links) {
-  /** One of all the shapes that a network can break into. */
-  static Partition any(World world) {
-    Chance chance = world.chance();
-    Partition whole =
-        switch (chance.below(7)) {
+record Partition(String description, List<Link> links) {
+  /** Returns a partition with a random topology. */
+  static Partition random(SimWorld world) {
+    SimRandom random = world.random();
+    Partition complete =
+        switch (random.below(7)) {
           case 0, 1 -> halves(world);
           case 2 -> oneWay(world);
-          case 3 -> managersApart(world);
+          case 3 -> betweenManagers(world);
           case 4 -> reachesOnlyFollowers(world);
           case 5 -> reachesOneManager(world);
-          default -> holes(world);
+          default -> randomLinks(world);
         };
-    return chance.happens(0.2) ? whole.leaky(chance) : whole;
+    return random.withProbability(0.2) ? complete.partial(random) : complete;
   }
 
-  private Partition leaky(Chance chance) {
+  private Partition partial(SimRandom random) {
     return new Partition(
-        text + ", with gaps", links.stream().filter(link -> chance.happens(0.5)).toList());
+        description + " (partial)",
+        links.stream().filter(link -> random.withProbability(0.5)).toList());
   }
 
-  /** Two groups that do not hear each other at all. */
-  private static Partition halves(World world) {
-    List<SimHost> hosts = world.chance().shuffled(world.hosts());
-    List<SimHost> one = hosts.subList(0, 1 + world.chance().below(hosts.size() - 1));
+  /** Splits the hosts into two groups that cannot communicate in either direction. */
+  private static Partition halves(SimWorld world) {
+    List<SimHost> hosts = world.random().shuffled(world.hosts());
+    List<SimHost> one = hosts.subList(0, 1 + world.random().below(hosts.size() - 1));
     List<SimHost> rest = hosts.subList(one.size(), hosts.size());
-    return new Partition(names(one) + " | " + names(rest), both(one, rest));
+    return new Partition(names(one) + " | " + names(rest), bidirectionalLinks(one, rest));
   }
 
-  /** What some say does not arrive at the others; they hear everything. */
-  private static Partition oneWay(World world) {
-    List<SimHost> hosts = world.chance().shuffled(world.hosts());
-    List<SimHost> mute = hosts.subList(0, 1 + world.chance().below(hosts.size() - 1));
-    List<SimHost> rest = hosts.subList(mute.size(), hosts.size());
-    return new Partition(names(mute) + " -/-> " + names(rest), from(mute, rest));
+  /** Drops the outgoing traffic of some hosts, while they still receive all incoming traffic. */
+  private static Partition oneWay(SimWorld world) {
+    List<SimHost> hosts = world.random().shuffled(world.hosts());
+    List<SimHost> senders = hosts.subList(0, 1 + world.random().below(hosts.size() - 1));
+    List<SimHost> rest = hosts.subList(senders.size(), hosts.size());
+    return new Partition(names(senders) + " -/-> " + names(rest), from(senders, rest));
   }
 
-  /** Some managers do not reach each other, while the agents reach them all. */
-  private static Partition managersApart(World world) {
-    List<SimHost> managers = world.chance().shuffled(managers(world));
-    List<SimHost> one = managers.subList(0, 1 + world.chance().below(managers.size()));
+  /**
+   * Separates some managers from the others, while the remaining hosts can still reach all of them.
+   */
+  private static Partition betweenManagers(SimWorld world) {
+    List<SimHost> managers = world.random().shuffled(managers(world));
+    List<SimHost> one = managers.subList(0, 1 + world.random().below(managers.size()));
     List<SimHost> rest = managers.subList(one.size(), managers.size());
-    List<Link> links = world.chance().happens(0.5) ? both(one, rest) : from(one, rest);
+    List<Link> links =
+        world.random().withProbability(0.5) ? bidirectionalLinks(one, rest) : from(one, rest);
     return new Partition("managers " + names(one) + " | " + names(rest), links);
   }
 
-  /** Some hosts reach managers, but not the one that leads. */
-  private static Partition reachesOnlyFollowers(World world) {
-    Optional<SimHost> leader = world.replication().leader().map(FaultyStore::host);
-    List<SimHost> hosts = some(world);
+  /** Cuts some hosts off from the leader but not from the followers. */
+  private static Partition reachesOnlyFollowers(SimWorld world) {
+    Optional<SimHost> leader = world.consensus().leader().map(FaultyStore::host);
+    List<SimHost> hosts = randomHosts(world);
     return leader
-        .map(host -> new Partition(names(hosts) + " | leader", both(hosts, List.of(host))))
+        .map(host ->
+            new Partition(names(hosts) + " | leader", bidirectionalLinks(hosts, List.of(host))))
         .orElseGet(() -> halves(world));
   }
 
-  /** Some hosts reach one manager, whether it leads or not. */
-  private static Partition reachesOneManager(World world) {
-    List<SimHost> hosts = some(world);
-    SimHost reached = world.chance().pick(managers(world));
+  /** Cuts some hosts off from all managers except one, which may or may not be the leader. */
+  private static Partition reachesOneManager(SimWorld world) {
+    List<SimHost> hosts = randomHosts(world);
+    SimHost reached = world.random().pick(managers(world));
     List<SimHost> others = managers(world).stream().filter(host -> host != reached).toList();
-    return new Partition(names(hosts) + " | managers but " + reached.name(), both(hosts, others));
+    return new Partition(
+        names(hosts) + " | all managers except " + reached.name(),
+        bidirectionalLinks(hosts, others));
   }
 
-  /** Any direction of any pair. */
-  private static Partition holes(World world) {
-    double density = world.chance().pick(List.of(0.1, 0.3, 0.6));
+  /** Cuts random one-way links between any pairs of hosts. */
+  private static Partition randomLinks(SimWorld world) {
+    double density = world.random().pick(List.of(0.1, 0.3, 0.6));
     List<Link> links =
-        both(world.hosts(), world.hosts()).stream()
-            .filter(link -> world.chance().happens(density))
+        bidirectionalLinks(world.hosts(), world.hosts()).stream()
+            .filter(link -> world.random().withProbability(density))
             .toList();
-    return new Partition("holes", links);
+    return new Partition("random links", links);
   }
 
-  private static List<SimHost> some(World world) {
-    List<SimHost> hosts = world.chance().shuffled(world.hosts());
-    return hosts.subList(0, 1 + world.chance().below(2));
+  private static List<SimHost> randomHosts(SimWorld world) {
+    List<SimHost> hosts = world.random().shuffled(world.hosts());
+    return hosts.subList(0, 1 + world.random().below(2));
   }
 
-  private static List<SimHost> managers(World world) {
+  private static List<SimHost> managers(SimWorld world) {
     return world.managers().stream().map(SimManager::host).toList();
   }
 
-  private static List<Link> both(List<SimHost> one, List<SimHost> other) {
+  private static List<Link> bidirectionalLinks(List<SimHost> one, List<SimHost> other) {
     List<Link> links = from(one, other);
     links.addAll(from(other, one));
     return links;

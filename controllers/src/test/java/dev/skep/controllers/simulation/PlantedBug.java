@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A bug that somebody might have written, to see whether the simulation finds it; see {@code
- * src/test/mutations}.
+ * A realistic bug that is injected into the source code to verify that the simulation detects it.
+ * The bugs are defined in {@code src/test/mutations}.
  *
- * @param name of its file
- * @param effect what goes wrong
- * @param file the source file, below {@link #SOURCES}
- * @param replacements what makes the bug
+ * @param name the file name without its extension
+ * @param effect a description of the faulty behavior
+ * @param file the source file to modify, relative to {@link #SOURCES}
+ * @param replacements the edits that introduce the bug
  */
 record PlantedBug(String name, String effect, String file, List<Replacement> replacements) {
   private static final Path BUGS = Path.of("src", "test", "mutations");
@@ -25,10 +25,10 @@ record PlantedBug(String name, String effect, String file, List<Replacement> rep
   private static final String RIGHT = "--- right\n";
   private static final String WRONG = "\n+++ wrong\n";
 
-  /** Text that is right, and what stands in its place. */
-  record Replacement(String right, String wrong) {}
+  /** A piece of correct source code and the faulty code that replaces it. */
+  record Replacement(String original, String mutated) {}
 
-  /** All there are, by name. */
+  /** Returns all planted bugs, sorted by name. */
   static List<PlantedBug> all() {
     try (Stream<Path> files = Files.list(BUGS)) {
       return files
@@ -44,7 +44,7 @@ record PlantedBug(String name, String effect, String file, List<Replacement> rep
   private static PlantedBug read(Path path) {
     String name = path.getFileName().toString();
     String[] parts = text(path).split(RIGHT, -1);
-    String[] head = parts[0].split("\n" + FILE, 2);
+    String[] header = parts[0].split("\n" + FILE, 2);
     List<Replacement> replacements = new ArrayList<>();
     for (String part : List.of(parts).subList(1, parts.length)) {
       String[] sides = part.split(java.util.regex.Pattern.quote(WRONG), 2);
@@ -52,21 +52,21 @@ record PlantedBug(String name, String effect, String file, List<Replacement> rep
     }
     return new PlantedBug(
         name.substring(0, name.length() - SUFFIX.length()),
-        head[0].strip(),
-        head[1].strip(),
+        header[0].strip(),
+        header[1].strip(),
         List.copyOf(replacements));
   }
 
-  /** The source file with the bug. */
+  /** Returns the content of the source file with the bug applied. */
   String source() {
     String source = text(SOURCES.resolve(file));
     for (Replacement replacement : replacements) {
-      int at = source.indexOf(replacement.right());
-      if (at < 0 || source.indexOf(replacement.right(), at + 1) >= 0) {
+      int index = source.indexOf(replacement.original());
+      if (index < 0 || source.indexOf(replacement.original(), index + 1) >= 0) {
         throw new IllegalStateException(
-            name + ": " + file + " does not hold once what is right: " + replacement.right());
+            name + ": " + file + " must contain this code exactly once: " + replacement.original());
       }
-      source = source.replace(replacement.right(), replacement.wrong());
+      source = source.replace(replacement.original(), replacement.mutated());
     }
     return source;
   }

@@ -17,42 +17,45 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The simulation finds the bugs that are planted for it. */
+/** Mutation tests that verify that the simulation detects every planted bug. */
 class PlantedBugsTest {
-  /** How many seeds may be needed for one bug; 0 leaves the hunt out, which takes minutes. */
+  /**
+   * Maximum number of seeds to run per bug. The default of 0 skips the search, which takes several
+   * minutes.
+   */
   private static final int SEEDS = Integer.getInteger("skep.mutations.seeds", 0);
 
-  /** Names of the bugs to hunt, with commas between them; empty for all. */
-  private static final String ONLY = System.getProperty("skep.mutations.bugs", "");
+  /** Comma-separated names of the bugs to test, or empty to test all of them. */
+  private static final String SELECTED_BUGS = System.getProperty("skep.mutations.bugs", "");
 
-  /** Bugs that are found late are worth the server compiler's time. */
+  /** Minimum number of seeds for which enabling the optimizing JIT compiler pays off. */
   private static final int MANY_SEEDS = 500;
 
-  /** A bug may also make the simulation go on for ever. */
-  private static final long PATIENCE_MINUTES = 20;
+  /** Timeout per bug, because a bug can also make the simulation run forever. */
+  private static final long TIMEOUT_MINUTES = 20;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
-  void everyBugHasItsPlaceInTheSources() {
+  void everyBugCanBePlantedInCurrentSources() {
     assertThat(PlantedBug.all())
         .hasSizeGreaterThan(10)
         .allSatisfy(bug -> assertThat(bug.source()).isNotEmpty());
   }
 
   @Test
-  void everyBugIsFound() throws IOException, InterruptedException {
-    assumeTrue(SEEDS > 0, "planted bugs are hunted by: make mutations");
+  void simulationDetectsEveryBug() throws IOException, InterruptedException {
+    assumeTrue(SEEDS > 0, "run 'make mutations' to test the planted bugs");
     List<String> survivors = new ArrayList<>();
-    for (PlantedBug bug : chosen()) {
+    for (PlantedBug bug : selectedBugs()) {
       long start = System.nanoTime();
-      String found = hunt(bug);
+      String found = searchForFailure(bug);
       System.out.printf(
           Locale.ROOT,
           "%-36s %5.1f s  %s%n",
           bug.name(),
           (System.nanoTime() - start) / 1e9,
-          found.isEmpty() ? "SURVIVES " + SEEDS + " seeds" : found);
+          found.isEmpty() ? "SURVIVED " + SEEDS + " seeds" : found);
       if (found.isEmpty()) {
         survivors.add(bug.name() + ": " + bug.effect());
       }
@@ -60,19 +63,22 @@ class PlantedBugsTest {
     assertThat(survivors).isEmpty();
   }
 
-  private static List<PlantedBug> chosen() {
+  private static List<PlantedBug> selectedBugs() {
     List<PlantedBug> all = PlantedBug.all();
-    if (ONLY.isEmpty()) {
+    if (SELECTED_BUGS.isEmpty()) {
       return all;
     }
-    List<String> names = List.of(ONLY.split(","));
-    List<PlantedBug> some = all.stream().filter(bug -> names.contains(bug.name())).toList();
-    assertThat(some).as("bugs called " + ONLY).hasSameSizeAs(names);
-    return some;
+    List<String> names = List.of(SELECTED_BUGS.split(","));
+    List<PlantedBug> selected = all.stream().filter(bug -> names.contains(bug.name())).toList();
+    assertThat(selected).as("bugs named " + SELECTED_BUGS).hasSameSizeAs(names);
+    return selected;
   }
 
-  /** What {@link BugHunt} says in a process that has the bug before the right class in its path. */
-  private String hunt(PlantedBug bug) throws IOException, InterruptedException {
+  /**
+   * Runs {@link FailingSeedSearch} in a separate process with the mutated class first on the class
+   * path, and returns its output.
+   */
+  private String searchForFailure(PlantedBug bug) throws IOException, InterruptedException {
     Path classes = compile(bug);
     Process process =
         new ProcessBuilder(
@@ -82,21 +88,21 @@ class PlantedBugsTest {
                 "-Xmx1g",
                 "-cp",
                 classes + File.pathSeparator + System.getProperty("java.class.path"),
-                BugHunt.class.getName(),
+                FailingSeedSearch.class.getName(),
                 String.valueOf(SEEDS))
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .redirectOutput(classes.resolve("found").toFile())
             .start();
-    if (!process.waitFor(PATIENCE_MINUTES, TimeUnit.MINUTES)) {
+    if (!process.waitFor(TIMEOUT_MINUTES, TimeUnit.MINUTES)) {
       process.destroyForcibly().waitFor();
-      return "hangs";
+      return "timed out";
     }
     assertThat(process.exitValue()).as(bug.name()).isZero();
     return Files.readString(classes.resolve("found"), StandardCharsets.UTF_8).strip();
   }
 
   private Path compile(PlantedBug bug) throws IOException {
-    Path classes = Files.createDirectories(folder.resolve(bug.name()));
+    Path classes = Files.createDirectories(directory.resolve(bug.name()));
     Path name = Objects.requireNonNull(Path.of(bug.file()).getFileName());
     Path source = Files.writeString(classes.resolve(name), bug.source());
     int status =

@@ -3,7 +3,7 @@ package dev.skep.controllers.simulation;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 
-/** Writes the whole trace of one seed to the standard output. */
+/** Prints the full trace of one seed to standard output. */
 final class Replay {
   private Replay() {}
 

@@ -11,61 +11,64 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 
 /**
- * Reports on their way into the store: batches, one after the other, acknowledged when they are in.
+ * Commits task status reports in sequential batches and acknowledges each batch after it is
+ * committed.
  */
 final class ReportQueue {
-  private static final long LONGEST_PAUSE = 100;
-  private static final long LONGEST_BACK_OFF = 400;
+  private static final long MAX_BATCH_DELAY = 100;
+  private static final long MAX_BACKOFF = 400;
 
-  private final World world;
+  private final SimWorld world;
   private final FaultyStore store;
   private final SimProcess process;
-  private final Runnable giveUp;
-  private List<Entry> waiting = new ArrayList<>();
+  private final Runnable closeSessions;
+  private List<Entry> pending = new ArrayList<>();
   private boolean busy;
   private long generation;
 
   private record Entry(DispatcherSession session, Reports reports) {}
 
   /**
-   * @param giveUp ends all sessions, so that the agents report again
+   * Creates a queue.
+   *
+   * @param closeSessions closes all sessions, which causes the agents to resend their reports
    */
-  ReportQueue(World world, FaultyStore store, SimProcess process, Runnable giveUp) {
+  ReportQueue(SimWorld world, FaultyStore store, SimProcess process, Runnable closeSessions) {
     this.world = world;
     this.store = store;
     this.process = process;
-    this.giveUp = giveUp;
+    this.closeSessions = closeSessions;
   }
 
   void add(DispatcherSession session, Reports reports) {
-    waiting.add(new Entry(session, reports));
+    pending.add(new Entry(session, reports));
     if (!busy) {
       busy = true;
-      later(world.chance().between(1, LONGEST_PAUSE), this::begin);
+      schedule(world.random().between(1, MAX_BATCH_DELAY), this::commitNextBatch);
     }
   }
 
-  /** Everything is forgotten, also what is under way; it will be reported again. */
+  /** Discards all pending and in-flight reports. The agents will resend them. */
   void clear() {
-    waiting.clear();
+    pending.clear();
     busy = false;
     generation++;
   }
 
-  private void later(long pause, Runnable step) {
-    long of = generation;
-    process.in(
-        pause,
+  private void schedule(long delay, Runnable step) {
+    long startGeneration = generation;
+    process.schedule(
+        delay,
         () -> {
-          if (of == generation) {
+          if (startGeneration == generation) {
             step.run();
           }
         });
   }
 
-  private void begin() {
-    List<Entry> batch = waiting;
-    waiting = new ArrayList<>();
+  private void commitNextBatch() {
+    List<Entry> batch = pending;
+    pending = new ArrayList<>();
     if (batch.isEmpty()) {
       busy = false;
       return;
@@ -77,40 +80,40 @@ final class ReportQueue {
             new Mutation.ReportTask(report.task(), entry.session().node(), report.status()));
       }
     }
-    Id id = world.chance().id();
+    Id id = world.random().id();
     commit(Transaction.of(id, mutations), batch);
   }
 
   private void commit(Transaction transaction, List<Entry> batch) {
-    long of = generation;
+    long startGeneration = generation;
     store
         .commit(transaction)
         .whenComplete((committed, failure) -> {
-          if (of != generation) {
+          if (startGeneration != generation) {
             return;
           }
           if (failure == null) {
             batch.forEach(entry -> entry.session().acknowledge(entry.reports().number()));
-            begin();
+            commitNextBatch();
           } else {
-            failed(failure, transaction, batch);
+            onFailure(failure, transaction, batch);
           }
         });
   }
 
-  private void failed(Throwable failure, Transaction transaction, List<Entry> batch) {
+  private void onFailure(Throwable failure, Transaction transaction, List<Entry> batch) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     switch (cause) {
-      case StoreException.OutcomeUnknown unknown -> again(() -> commit(transaction, batch));
-      case StoreException.NoQuorum alone -> again(() -> commit(transaction, batch));
+      case StoreException.OutcomeUnknown unknown -> retry(() -> commit(transaction, batch));
+      case StoreException.NoQuorum noQuorum -> retry(() -> commit(transaction, batch));
       case null, default -> {
-        giveUp.run();
-        again(this::begin);
+        closeSessions.run();
+        retry(this::commitNextBatch);
       }
     }
   }
 
-  private void again(Runnable step) {
-    later(world.chance().between(20, LONGEST_BACK_OFF), step);
+  private void retry(Runnable step) {
+    schedule(world.random().between(20, MAX_BACKOFF), step);
   }
 }

@@ -1,7 +1,7 @@
 package dev.skep.controllers.simulation;
 
 import dev.skep.admission.Admission;
-import dev.skep.admission.decision.Search;
+import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.service.ServiceEdit;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
@@ -15,62 +15,62 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** What operators ask of single services. */
+/** Generates the operations that simulated operators perform on individual services. */
 final class ServiceOperations {
-  private final World world;
-  private final Catalogue catalogue;
+  private final SimWorld world;
+  private final SpecGenerator generator;
 
-  ServiceOperations(World world, Catalogue catalogue) {
+  ServiceOperations(SimWorld world, SpecGenerator generator) {
     this.world = world;
-    this.catalogue = catalogue;
+    this.generator = generator;
   }
 
-  List<Habit> habits() {
+  List<WeightedOperation> weightedOperations() {
     return List.of(
-        new Habit(22, () -> anyService().map(this::scale)),
-        new Habit(4, () -> Optional.of(create(catalogue.single()))),
-        new Habit(8, () -> anyService().map(this::update)),
-        new Habit(6, this::updateAgain),
-        new Habit(6, () -> anyOf(ServiceOperations::isChanging).map(this::scale)),
-        new Habit(4, () -> anyOf(ServiceOperations::isChanging).map(this::rollBack)),
-        new Habit(6, () -> anyService().map(this::rollBack)),
-        new Habit(5, () -> anyService().map(this::remove)));
+        new WeightedOperation(22, () -> anyService().map(this::scale)),
+        new WeightedOperation(4, () -> Optional.of(create(generator.standaloneService()))),
+        new WeightedOperation(8, () -> anyService().map(this::update)),
+        new WeightedOperation(6, this::repeatUpdate),
+        new WeightedOperation(6, () -> anyOf(ServiceOperations::isUpdating).map(this::scale)),
+        new WeightedOperation(4, () -> anyOf(ServiceOperations::isUpdating).map(this::rollBack)),
+        new WeightedOperation(6, () -> anyService().map(this::rollBack)),
+        new WeightedOperation(5, () -> anyService().map(this::remove)));
   }
 
-  /** The name of one that is not being removed. */
+  /** Returns the name of a random service that is not being removed. */
   private Optional<String> anyService() {
     return anyOf(service -> true);
   }
 
-  /** Whether its tasks are being replaced, or stopped being so because some failed. */
-  private static boolean isChanging(Service service) {
+  /** Returns whether the service has an update that is in progress or paused. */
+  private static boolean isUpdating(Service service) {
     @Nullable UpdateStatus update = service.update();
-    return update != null && (update.isUnderWay() || update.isPaused());
+    return update != null && (update.isInProgress() || update.isPaused());
   }
 
-  private Optional<String> anyOf(Predicate<Service> kind) {
-    List<Service> living =
+  private Optional<String> anyOf(Predicate<Service> condition) {
+    List<Service> candidates =
         world
-            .replication()
+            .consensus()
             .state()
             .services()
             .filter(service -> !service.isRemoving())
-            .filter(kind)
+            .filter(condition)
             .sorted(Comparator.comparing(Service::id))
             .toList();
-    return living.isEmpty()
+    return candidates.isEmpty()
         ? Optional.empty()
-        : Optional.of(world.chance().pick(living).meta().name());
+        : Optional.of(world.random().pick(candidates).meta().name());
   }
 
   private Operation scale(String service) {
-    long replicas = catalogue.replicas();
+    long replicas = generator.replicas();
     return Operation.of(
         "scale " + service + "=" + replicas,
         (state, request) -> Admission.scale(state, request, service, replicas),
         expected ->
             expected.computeIfPresent(
-                OperationRule.service(service),
+                OperationInvariant.service(service),
                 (key, spec) ->
                     spec.replaceFirst(
                             "Replicated\\[[^]]*]", new Mode.Replicated(replicas).toString())
@@ -81,57 +81,65 @@ final class ServiceOperations {
     return Operation.of(
         "create service " + spec.name(),
         (state, request) -> Admission.createService(state, request, spec),
-        expected -> expected.put(OperationRule.service(spec.name()), OperationRule.of(spec)));
+        expected ->
+            expected.put(OperationInvariant.service(spec.name()), OperationInvariant.of(spec)));
   }
 
-  /** Changes one thing of a service as it is when the operation is decided, and nothing else. */
+  /**
+   * Returns an operation that changes one setting in the spec that is current at admission time.
+   */
   private Operation update(String service) {
-    return update(service, catalogue.edit());
+    return update(service, generator.edit());
   }
 
-  /** Somebody tries once more what was tried before, above all if it went back. */
-  private Optional<Operation> updateAgain() {
-    return anyOf(ServiceOperations::wentBack)
-        .filter(service -> world.chance().happens(0.7))
+  /**
+   * Returns an operation that repeats an earlier edit, preferring services that were rolled back.
+   */
+  private Optional<Operation> repeatUpdate() {
+    return anyOf(ServiceOperations::wasRolledBack)
+        .filter(service -> world.random().withProbability(0.7))
         .or(this::anyService)
-        .flatMap(service -> catalogue.recent().edit(service).map(edit -> update(service, edit)));
+        .flatMap(
+            service -> generator.recent().lastEdit(service).map(edit -> update(service, edit)));
   }
 
-  /** Whether its last change failed, or was taken back by somebody. */
-  static boolean wentBack(Service service) {
+  /** Returns whether the service's last update was rolled back, automatically or manually. */
+  static boolean wasRolledBack(Service service) {
     @Nullable UpdateStatus update = service.update();
     return update != null && update.isRollback();
   }
 
   private Operation update(String service, ServiceEdit edit) {
-    catalogue.recent().edited(service, edit);
-    return Operation.seeing(
+    generator.recent().recordEdit(service, edit);
+    return Operation.stateDependent(
         "update service " + service,
         (state, request) -> Admission.updateService(state, request, service, edit),
         (state, expected) -> {
-          Service found = Search.service(state, service);
-          ServiceSpec present = state.spec(found.id()).orElseThrow();
-          expected.put(OperationRule.service(service), OperationRule.of(edit.on(present)));
+          Service found = ObjectLookup.service(state, service);
+          ServiceSpec current = state.spec(found.id()).orElseThrow();
+          expected.put(
+              OperationInvariant.service(service), OperationInvariant.of(edit.applyTo(current)));
         });
   }
 
   private Operation rollBack(String service) {
-    return Operation.seeing(
+    return Operation.stateDependent(
         "roll back " + service,
         (state, request) -> Admission.rollbackService(state, request, service),
         (state, expected) ->
             expected.put(
-                OperationRule.service(service), OperationRule.of(specBefore(state, service))));
+                OperationInvariant.service(service),
+                OperationInvariant.of(previousSpec(state, service))));
   }
 
-  private static ServiceSpec specBefore(ClusterState state, String service) {
-    return PreviousSpec.of(state, Search.service(state, service)).orElseThrow();
+  private static ServiceSpec previousSpec(ClusterState state, String service) {
+    return PreviousSpec.of(state, ObjectLookup.service(state, service)).orElseThrow();
   }
 
   private Operation remove(String service) {
     return Operation.of(
         "remove service " + service,
         (state, request) -> Admission.removeService(state, request, service),
-        expected -> expected.remove(OperationRule.service(service)));
+        expected -> expected.remove(OperationInvariant.service(service)));
   }
 }

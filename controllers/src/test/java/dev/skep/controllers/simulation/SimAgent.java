@@ -15,41 +15,44 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One life of an agent: keeps a session with the leader, does what it is told, tells what it sees,
- * and keeps its tasks running when nobody answers. It remembers nothing beyond its life; what the
- * engine has, it adopts.
+ * A simulated agent process. It maintains a session with the leader, runs its assignments, reports
+ * task status, and keeps its tasks running while no manager is reachable. It has no state across
+ * restarts and adopts the containers that it finds in the engine.
  */
 final class SimAgent {
-  private static final long WELCOME_WITHIN = 2_000;
-  private static final long HEARTBEAT = 1_000;
-  private static final long REPEAT_AFTER = 4_000;
+  private static final long WELCOME_TIMEOUT = 2_000;
+  private static final long HEARTBEAT_INTERVAL = 1_000;
+  private static final long RESEND_INTERVAL = 4_000;
 
-  /** A lease: a manager that is silent for longer is given up. */
-  private static final long LONGEST_SILENCE = 3_000;
+  /**
+   * Time in milliseconds after which the agent disconnects from an unresponsive manager. It equals
+   * one lease period.
+   */
+  private static final long SESSION_TIMEOUT = 3_000;
 
-  private final World world;
+  private final SimWorld world;
   private final SimHost host;
   private final Id node;
   private final SimProcess process;
   private final TreeMap<Id, AgentTask> tasks = new TreeMap<>();
   private final AgentOutbox outbox = new AgentOutbox();
-  private Connection.@Nullable End session;
-  private boolean welcome;
-  private boolean sending;
-  private long assignments;
+  private SimConnection.@Nullable Endpoint session;
+  private boolean established;
+  private boolean sendScheduled;
+  private long assignmentSequence;
   private String leader = "";
 
-  /** Where a session broke lately; all others are tried first. */
-  private String failed = "";
+  /** The manager whose session failed most recently. All other managers are tried first. */
+  private String lastFailedManager = "";
 
   private final List<SimManager> untried = new ArrayList<>();
 
-  private long heardAt;
-  private final TreeMap<Long, Long> asked = new TreeMap<>();
-  private long questions;
-  private long answered;
+  private long lastContactAt;
+  private final TreeMap<Long, Long> leaseRequestTimes = new TreeMap<>();
+  private long leaseRequestSequence;
+  private long lastConfirmedAt;
 
-  SimAgent(World world, SimHost host, Id node, SimProcess process) {
+  SimAgent(SimWorld world, SimHost host, Id node, SimProcess process) {
     this.world = world;
     this.host = host;
     this.node = node;
@@ -57,14 +60,17 @@ final class SimAgent {
   }
 
   void start() {
-    answered = host.guard().clock();
-    process.in(HEARTBEAT, this::cutOff);
-    host.engine().listener(task -> process.run(() -> changed(task)));
+    lastConfirmedAt = host.watchdog().clock();
+    process.schedule(HEARTBEAT_INTERVAL, this::stopDisconnectedTasks);
+    host.engine().listener(task -> process.run(() -> advanceTask(task)));
     adopt();
-    later(this::connect);
+    scheduleWithJitter(this::connect);
   }
 
-  /** What the engine has lives on; nothing is done to it before a manager says so. */
+  /**
+   * Adopts the engine's existing containers. They are left unchanged until a manager sends
+   * assignments.
+   */
   private List<AgentTask> adopt() {
     List<AgentTask> adopted = new ArrayList<>();
     for (Container container : host.engine().containers()) {
@@ -81,39 +87,39 @@ final class SimAgent {
     return new AgentTask(assigned, host, process, this::report);
   }
 
-  private void later(Runnable what) {
-    process.in(world.chance().between(50, 1_500), what);
+  private void scheduleWithJitter(Runnable action) {
+    process.schedule(world.random().between(50, 1_500), action);
   }
 
   private void connect() {
-    Optional<SimManager> target = world.managerAt(leader).or(this::any);
+    Optional<SimManager> target = world.managerAt(leader).or(this::nextManager);
     leader = "";
-    Connection connection = new Connection(world, host, target.orElseThrow().host());
-    Connection.End end = connection.agent();
+    SimConnection connection = new SimConnection(world, host, target.orElseThrow().host());
+    SimConnection.Endpoint end = connection.agent();
     session = end;
-    welcome = false;
-    assignments = 0;
-    asked.clear();
+    established = false;
+    assignmentSequence = 0;
+    leaseRequestTimes.clear();
     outbox.newSession();
-    end.open(process, message -> received(end, message), () -> lost(end));
+    end.open(process, message -> onMessage(end, message), () -> onDisconnected(end));
     target.get().accept(connection.manager());
     end.send(new SessionMessage.Hello(node, host.description(), null));
-    process.in(
-        WELCOME_WITHIN,
+    process.schedule(
+        WELCOME_TIMEOUT,
         () -> {
-          if (end == session && !welcome) {
-            failed = end.peer().name();
+          if (end == session && !established) {
+            lastFailedManager = end.peer().name();
             reconnect();
           }
         });
   }
 
-  private Optional<SimManager> any() {
+  private Optional<SimManager> nextManager() {
     untried.retainAll(world.managers());
     if (untried.isEmpty()) {
-      untried.addAll(world.chance().shuffled(world.managers()));
-      world.managerAt(failed).filter(untried::remove).ifPresent(untried::add);
-      failed = "";
+      untried.addAll(world.random().shuffled(world.managers()));
+      world.managerAt(lastFailedManager).filter(untried::remove).ifPresent(untried::add);
+      lastFailedManager = "";
     }
     return Optional.of(untried.removeFirst());
   }
@@ -123,178 +129,189 @@ final class SimAgent {
       session.close();
       session = null;
     }
-    later(this::connect);
+    scheduleWithJitter(this::connect);
   }
 
-  private void lost(Connection.End end) {
+  private void onDisconnected(SimConnection.Endpoint end) {
     if (end == session) {
-      failed = end.peer().name();
+      lastFailedManager = end.peer().name();
       reconnect();
     }
   }
 
-  private void received(Connection.End from, SessionMessage message) {
+  private void onMessage(SimConnection.Endpoint from, SessionMessage message) {
     if (from != session) {
       return;
     }
     switch (message) {
-      case SessionMessage.Welcome ignored -> welcomed(from);
+      case SessionMessage.Welcome ignored -> onWelcome(from);
       case SessionMessage.Redirect redirect -> {
         leader = redirect.leaderAddress();
         reconnect();
       }
       case Assignments change -> assigned(change);
-      case SessionMessage.Granted answer -> granted(answer);
-      case SessionMessage.Acknowledged done -> {
-        outbox.acknowledged(done.number());
+      case SessionMessage.LeaseGrant response -> onLeaseGrant(response);
+      case SessionMessage.ReportsAck ack -> {
+        outbox.acknowledged(ack.number());
         sendReports();
       }
       default -> {}
     }
   }
 
-  private void welcomed(Connection.End with) {
-    if (!welcome) {
-      welcome = true;
-      heardAt = world.agenda().millis();
-      world.trace().note(host.name(), names -> "has a session with " + with.peer().name());
-      beat(with);
+  private void onWelcome(SimConnection.Endpoint endpoint) {
+    if (!established) {
+      established = true;
+      lastContactAt = world.eventQueue().millis();
+      world.trace().log(host.name(), names -> "opened a session with " + endpoint.peer().name());
+      sendHeartbeat(endpoint);
       sendReports();
     }
   }
 
-  private void beat(Connection.End with) {
-    if (with == session) {
-      long now = world.agenda().millis();
-      heardAt = with.hearsPeer() ? now : heardAt;
-      if (now - heardAt > LONGEST_SILENCE) {
-        lost(with);
+  private void sendHeartbeat(SimConnection.Endpoint endpoint) {
+    if (endpoint == session) {
+      long now = world.eventQueue().millis();
+      lastContactAt = endpoint.isPeerResponsive() ? now : lastContactAt;
+      if (now - lastContactAt > SESSION_TIMEOUT) {
+        onDisconnected(endpoint);
         return;
       }
-      with.send(new SessionMessage.Heartbeat(0));
-      ask(with);
-      process.in(HEARTBEAT, () -> beat(with));
+      endpoint.send(new SessionMessage.Heartbeat(0));
+      requestLeases(endpoint);
+      process.schedule(HEARTBEAT_INTERVAL, () -> sendHeartbeat(endpoint));
     }
   }
 
-  /** The lease is counted from here, by the clock of this host. */
-  private void ask(Connection.End with) {
-    List<Id> asking =
-        tasks.entrySet().stream().filter(e -> e.getValue().asks()).map(e -> e.getKey()).toList();
-    if (!asking.isEmpty()) {
-      asked.put(++questions, host.guard().clock());
-      with.send(new SessionMessage.Asked(questions, asking));
+  /**
+   * Requests leases for the tasks that need them. A lease is measured from the time of the request
+   * on this host's clock.
+   */
+  private void requestLeases(SimConnection.Endpoint endpoint) {
+    List<Id> leasedTasks =
+        tasks.entrySet().stream()
+            .filter(e -> e.getValue().needsLease())
+            .map(e -> e.getKey())
+            .toList();
+    if (!leasedTasks.isEmpty()) {
+      leaseRequestTimes.put(++leaseRequestSequence, host.watchdog().clock());
+      endpoint.send(new SessionMessage.LeaseRequest(leaseRequestSequence, leasedTasks));
     }
   }
 
-  private void granted(SessionMessage.Granted answer) {
-    @Nullable Long sent = asked.remove(answer.number());
+  private void onLeaseGrant(SessionMessage.LeaseGrant response) {
+    @Nullable Long sent = leaseRequestTimes.remove(response.number());
     if (sent == null) {
       return;
     }
-    answered = Math.max(answered, sent);
-    for (Id id : answer.tasks()) {
+    lastConfirmedAt = Math.max(lastConfirmedAt, sent);
+    for (Id id : response.tasks()) {
       @Nullable AgentTask task = tasks.get(id);
       Duration lease = task == null ? null : task.assigned().spec().isolation().lease();
       if (lease != null) {
-        host.guard().renew(id, sent + lease.toMillis());
-        world.renewed(id, host.guard().trueTime(sent));
-        changed(id);
+        host.watchdog().renew(id, sent + lease.toMillis());
+        world.onLeaseRenewed(id, host.watchdog().trueTime(sent));
+        advanceTask(id);
       }
     }
   }
 
-  /** Stops what must not go on without a manager. */
-  private void cutOff() {
+  /**
+   * Stops the tasks whose isolation policy does not allow them to keep running without a manager.
+   */
+  private void stopDisconnectedTasks() {
     for (AgentTask task : List.copyOf(tasks.values())) {
-      @Nullable Duration most = task.assigned().spec().isolation().stopAfter();
-      long silence = host.guard().clock() - Math.max(answered, task.since());
-      if (most != null && task.asks() && silence > most.toMillis()) {
-        task.cutOff();
-        changed(task.assigned().id());
+      @Nullable Duration stopAfter = task.assigned().spec().isolation().stopAfter();
+      long disconnectedMillis =
+          host.watchdog().clock() - Math.max(lastConfirmedAt, task.assignedAt());
+      if (stopAfter != null && task.needsLease() && disconnectedMillis > stopAfter.toMillis()) {
+        task.markDisconnected();
+        advanceTask(task.assigned().id());
       }
     }
-    process.in(HEARTBEAT, this::cutOff);
+    process.schedule(HEARTBEAT_INTERVAL, this::stopDisconnectedTasks);
   }
 
   private void assigned(Assignments change) {
-    if (change.number() <= assignments) {
+    if (change.number() <= assignmentSequence) {
       return;
     }
-    if (change.number() != assignments + 1) {
+    if (change.number() != assignmentSequence + 1) {
       reconnect();
       return;
     }
-    assignments = change.number();
+    assignmentSequence = change.number();
     if (change.complete()) {
       adopt();
       List<Id> listed = change.put().stream().map(AssignedTask::id).toList();
       tasks.entrySet().stream()
           .filter(entry -> !listed.contains(entry.getKey()))
-          .forEach(entry -> entry.getValue().unlist());
+          .forEach(entry -> entry.getValue().unassign());
     }
     change.removed().stream()
         .flatMap(id -> Optional.ofNullable(tasks.get(id)).stream())
-        .forEach(AgentTask::unlist);
+        .forEach(AgentTask::unassign);
     tasks.forEach((id, task) -> {
-      if (task.isUnlisted()) {
-        host.forget(id);
+      if (task.isUnassigned()) {
+        host.uncacheTask(id);
       }
     });
     for (AssignedTask assigned : change.put()) {
-      host.remember(assigned);
+      host.cacheTask(assigned);
       tasks.computeIfAbsent(assigned.id(), id -> task(assigned)).assign(assigned);
     }
-    List.copyOf(tasks.keySet()).forEach(this::changed);
+    List.copyOf(tasks.keySet()).forEach(this::advanceTask);
   }
 
-  private void changed(Id id) {
-    if (!tasks.containsKey(id) && assignments > 0) {
-      // Begun by an earlier life of this agent, ended by the engine after the list came.
-      adopt().forEach(AgentTask::unlist);
+  private void advanceTask(Id id) {
+    if (!tasks.containsKey(id) && assignmentSequence > 0) {
+      // A previous agent process requested this container, and the engine finished creating it
+      // after the assignments arrived.
+      adopt().forEach(AgentTask::unassign);
     }
     @Nullable AgentTask task = tasks.get(id);
     if (task != null) {
       task.advance();
-      if (task.isGone()) {
+      if (task.isCleanedUp()) {
         tasks.remove(id);
       }
     }
   }
 
   private void report(Id task, Status status) {
-    world.trace().note(host.name(), names -> names.of(task) + " is " + status.state().word());
-    if (status.state().terminal()) {
-      host.forget(task);
+    world.trace().log(host.name(), names -> names.of(task) + " is " + status.state().wireName());
+    if (status.state().isTerminal()) {
+      host.uncacheTask(task);
     }
     outbox.put(task, status);
-    // As with the real one, somebody else sends them, who may see two steps as one.
-    if (!sending) {
-      sending = true;
-      process.in(
+    // As in the real agent, reports are sent asynchronously, so two state changes may be merged
+    // into one.
+    if (!sendScheduled) {
+      sendScheduled = true;
+      process.schedule(
           0,
           () -> {
-            sending = false;
+            sendScheduled = false;
             sendReports();
           });
     }
   }
 
   private void sendReports() {
-    if (welcome) {
+    if (established) {
       outbox.next().ifPresent(this::send);
     }
   }
 
   private void send(Reports reports) {
-    Connection.@Nullable End to = session;
+    SimConnection.@Nullable Endpoint to = session;
     if (to != null) {
       to.send(reports);
-      process.in(
-          REPEAT_AFTER,
+      process.schedule(
+          RESEND_INTERVAL,
           () -> {
-            if (to == session && outbox.isUnderWay(reports.number())) {
-              send(outbox.again());
+            if (to == session && outbox.isInFlight(reports.number())) {
+              send(outbox.resend());
             }
           });
     }

@@ -7,11 +7,11 @@ import dev.skep.api.model.Task;
 import dev.skep.api.session.SessionMessage;
 import dev.skep.api.session.SessionMessage.Hello;
 import dev.skep.api.state.Change;
-import dev.skep.api.store.Committed;
+import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Leadership;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Observations.NodeObservation;
-import dev.skep.controllers.slots.Fence;
+import dev.skep.controllers.slots.SingletonFence;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -20,78 +20,86 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's side of the agents' sessions, as the daemon has it: heartbeats become leases,
- * assignments follow the state, reports become commits. Managers that do not lead redirect.
+ * Simulates the daemon's dispatcher, which is the leader's side of the agent sessions. It turns
+ * heartbeats into node leases, sends assignments as the state changes, and commits status reports.
+ * A follower redirects agents to the leader.
  */
 final class SimDispatcher {
-  /** How often heartbeats are told to the driver; much less than a lease. */
-  private static final long CADENCE = 800;
+  /**
+   * Interval at which heartbeats are passed to the driver, in milliseconds. It is much shorter than
+   * a lease.
+   */
+  private static final long PUBLISH_INTERVAL = 800;
 
   private static final Duration RESTART_GRACE = Duration.ofSeconds(10);
 
-  private final World world;
+  private final SimWorld world;
   private final SimManager manager;
   private final SimProcess process;
-  private final Runnable observed;
+  private final Runnable onObservationsChanged;
   private final TreeMap<Id, DispatcherSession> sessions = new TreeMap<>();
-  private final TreeMap<Id, NodeObservation> heard = new TreeMap<>();
-  private final TreeMap<Id, Long> heardAt = new TreeMap<>();
-  private final TreeMap<Id, Long> toldOf = new TreeMap<>();
+  private final TreeMap<Id, NodeObservation> nodeObservations = new TreeMap<>();
+  private final TreeMap<Id, Long> lastHeartbeatAt = new TreeMap<>();
+  private final TreeMap<Id, Long> publishedHeartbeatAt = new TreeMap<>();
   private final ReportQueue reports;
   private Leadership.View view = Leadership.View.none();
-  private boolean telling;
+  private boolean publishScheduled;
   private long leadingSince;
 
-  SimDispatcher(World world, SimManager manager, SimProcess process, Runnable observed) {
+  SimDispatcher(
+      SimWorld world, SimManager manager, SimProcess process, Runnable onObservationsChanged) {
     this.world = world;
     this.manager = manager;
     this.process = process;
-    this.observed = observed;
-    reports = new ReportQueue(world, manager.store(), process, this::endAll);
+    this.onObservationsChanged = onObservationsChanged;
+    reports = new ReportQueue(world, manager.store(), process, this::closeAllSessions);
   }
 
-  /** For how long, truly, this leader's driver has not been told of a node. */
-  long silence(Id node) {
-    return world.agenda().millis() - toldOf.getOrDefault(node, leadingSince);
+  /**
+   * Returns the age of the node's most recent heartbeat delivered to this leader's driver, in
+   * milliseconds on the simulation's reference clock.
+   */
+  long heartbeatAge(Id node) {
+    return world.eventQueue().millis() - publishedHeartbeatAt.getOrDefault(node, leadingSince);
   }
 
-  /** The time by the manager's clock. */
+  /** Returns the current time on the manager's clock. */
   Instant now() {
     return manager.clock().instant();
   }
 
-  /** What the driver is told now. */
-  Observations tell() {
-    toldOf.clear();
-    toldOf.putAll(heardAt);
+  /** Returns the current observations and records that they were passed to the driver. */
+  Observations publishObservations() {
+    publishedHeartbeatAt.clear();
+    publishedHeartbeatAt.putAll(lastHeartbeatAt);
     return observations();
   }
 
   Observations observations() {
-    return Observations.of(heard);
+    return Observations.of(nodeObservations);
   }
 
-  void leads(Leadership.View changed) {
+  void onLeadershipChange(Leadership.View changed) {
     boolean sameLeader = changed.isSelf() && view.isSelf() && changed.term() == view.term();
     view = changed;
     if (!sameLeader) {
-      endAll();
-      heard.clear();
-      heardAt.clear();
-      leadingSince = world.agenda().millis();
+      closeAllSessions();
+      nodeObservations.clear();
+      lastHeartbeatAt.clear();
+      leadingSince = world.eventQueue().millis();
       reports.clear();
-      observed.run();
+      onObservationsChanged.run();
     }
   }
 
-  private void endAll() {
+  private void closeAllSessions() {
     for (DispatcherSession session : List.copyOf(sessions.values())) {
       session.end();
-      closed(session);
+      onSessionClosed(session);
     }
   }
 
-  void accept(Connection.End connection) {
+  void accept(SimConnection.Endpoint connection) {
     connection.open(
         process,
         message -> {
@@ -102,16 +110,16 @@ final class SimDispatcher {
         () -> {});
   }
 
-  private void hello(Connection.End connection, Hello hello) {
+  private void hello(SimConnection.Endpoint connection, Hello hello) {
     if (!view.isSelf()) {
       redirect(connection);
       return;
     }
-    // A leader that was asleep may be none any more, and what it knows may be old.
+    // A leader that was suspended may have lost its leadership, and its state may be stale.
     manager
         .store()
         .latest()
-        .whenComplete((newest, failure) -> {
+        .whenComplete((latest, failure) -> {
           if (failure == null && view.isSelf()) {
             welcome(connection, hello);
           } else {
@@ -120,7 +128,7 @@ final class SimDispatcher {
         });
   }
 
-  private void redirect(Connection.End connection) {
+  private void redirect(SimConnection.Endpoint connection) {
     String leader =
         view.leader()
             .filter(node -> !view.isSelf())
@@ -130,7 +138,7 @@ final class SimDispatcher {
     connection.send(new SessionMessage.Redirect(leader, List.of()));
   }
 
-  private void welcome(Connection.End connection, Hello hello) {
+  private void welcome(SimConnection.Endpoint connection, Hello hello) {
     @Nullable DispatcherSession before = sessions.remove(hello.node());
     if (before != null) {
       before.end();
@@ -142,9 +150,10 @@ final class SimDispatcher {
     DispatcherSession session =
         new DispatcherSession(world, manager.store(), process, connection, hello.node());
     sessions.put(hello.node(), session);
-    connection.open(process, message -> received(session, message), () -> closed(session));
-    heard(hello.node(), true, hello.description());
-    observed.run();
+    connection.open(
+        process, message -> onMessage(session, message), () -> onSessionClosed(session));
+    recordHeartbeat(hello.node(), true, hello.description());
+    onObservationsChanged.run();
     session.welcome(spec());
   }
 
@@ -152,95 +161,103 @@ final class SimDispatcher {
     return manager.store().state().cluster().map(Cluster::spec).orElse(Cluster.Spec.defaults());
   }
 
-  private void received(DispatcherSession session, SessionMessage message) {
+  private void onMessage(DispatcherSession session, SessionMessage message) {
     if (sessions.get(session.node()) != session) {
       return;
     }
     switch (message) {
       case SessionMessage.Heartbeat ignored -> {
-        @Nullable NodeObservation known = heard.get(session.node());
+        @Nullable NodeObservation known = nodeObservations.get(session.node());
         if (known != null) {
-          heard(session.node(), true, known.description());
-          tellSoon();
+          recordHeartbeat(session.node(), true, known.description());
+          schedulePublish();
         }
       }
-      case SessionMessage.Reports news -> reports.add(session, news);
-      case SessionMessage.Asked question -> asked(session, question);
+      case SessionMessage.Reports batch -> reports.add(session, batch);
+      case SessionMessage.LeaseRequest request -> onLeaseRequest(session, request);
       default -> {}
     }
   }
 
-  /** Only what was the newest state after the question came can answer it. */
-  private void asked(DispatcherSession session, SessionMessage.Asked question) {
+  /**
+   * Handles a lease request. The response must be based on cluster state that was read after the
+   * request arrived.
+   */
+  private void onLeaseRequest(DispatcherSession session, SessionMessage.LeaseRequest request) {
     manager
         .store()
         .latest()
-        .whenComplete((newest, failure) -> {
+        .whenComplete((latest, failure) -> {
           if (failure == null && view.isSelf()) {
             session.grant(
-                new SessionMessage.Granted(
-                    question.number(), Fence.granted(newest, session.node(), question.tasks())));
+                new SessionMessage.LeaseGrant(
+                    request.number(),
+                    SingletonFence.grantableLeases(latest, session.node(), request.tasks())));
           }
         });
   }
 
-  private void heard(Id node, boolean connected, Node.Description description) {
-    Instant leaseEnds = now().plus(spec().lease());
+  private void recordHeartbeat(Id node, boolean connected, Node.Description description) {
+    Instant leaseExpiry = now().plus(spec().lease());
     String address = world.hostOf(node).map(SimHost::name).orElse("");
-    heardAt.put(node, world.agenda().millis());
-    heard.put(node, new NodeObservation(leaseEnds, connected, address, description, 0));
+    lastHeartbeatAt.put(node, world.eventQueue().millis());
+    nodeObservations.put(
+        node, new NodeObservation(leaseExpiry, connected, address, description, 0));
   }
 
-  private void tellSoon() {
-    if (!telling) {
-      telling = true;
-      process.in(
-          CADENCE,
+  private void schedulePublish() {
+    if (!publishScheduled) {
+      publishScheduled = true;
+      process.schedule(
+          PUBLISH_INTERVAL,
           () -> {
-            telling = false;
-            observed.run();
+            publishScheduled = false;
+            onObservationsChanged.run();
           });
     }
   }
 
-  private void closed(DispatcherSession session) {
+  private void onSessionClosed(DispatcherSession session) {
     if (sessions.remove(session.node(), session)) {
-      heard.computeIfPresent(
+      nodeObservations.computeIfPresent(
           session.node(),
           (node, o) ->
               new NodeObservation(
-                  afterClose(o.leaseEnds()),
+                  leaseExpiryAfterClose(o.leaseExpiry()),
                   false,
                   o.address(),
                   o.description(),
                   o.networkRevision()));
-      observed.run();
+      onObservationsChanged.run();
     }
   }
 
-  /** Whose session was closed in time is most likely back soon. */
-  private Instant afterClose(Instant leaseEnds) {
+  /**
+   * Returns the lease expiry after a session closes. An agent that disconnects before its lease
+   * expires is probably restarting, so it gets a grace period.
+   */
+  private Instant leaseExpiryAfterClose(Instant leaseExpiry) {
     Instant grace = now().plus(RESTART_GRACE);
-    return leaseEnds.isAfter(now()) && leaseEnds.isBefore(grace) ? grace : leaseEnds;
+    return leaseExpiry.isAfter(now()) && leaseExpiry.isBefore(grace) ? grace : leaseExpiry;
   }
 
-  void committed(Committed committed) {
+  void committed(CommitResult committed) {
     for (Change change : committed.changes()) {
       switch (change) {
         case Change.Deleted(Node node) ->
             Optional.ofNullable(sessions.remove(node.id())).ifPresent(DispatcherSession::end);
-        // A task that has a node keeps it.
-        case Change.Updated(Task before, Task after) -> touched(after.node(), after.id());
-        case Change.Deleted(Task task) -> touched(task.node(), task.id());
+        // A task never moves to another node, so only its current node must be notified.
+        case Change.Updated(Task before, Task after) -> markChanged(after.node(), after.id());
+        case Change.Deleted(Task task) -> markChanged(task.node(), task.id());
         default -> {}
       }
     }
   }
 
-  private void touched(@Nullable Id node, Id task) {
+  private void markChanged(@Nullable Id node, Id task) {
     @Nullable DispatcherSession session = node == null ? null : sessions.get(node);
     if (session != null) {
-      session.touched(task);
+      session.markChanged(task);
     }
   }
 }

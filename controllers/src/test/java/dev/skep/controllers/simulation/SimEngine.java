@@ -12,39 +12,39 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A container engine: what really runs on a host, whatever anybody believes. */
+/** A simulated container engine. It is the ground truth for what is running on a host. */
 final class SimEngine {
-  private static final long LONGEST_CREATE = 6_000;
-  private static final long STUCK_LOOK = 5_000;
+  private static final long MAX_CREATE_TIME = 6_000;
+  private static final long STALL_POLL_INTERVAL = 5_000;
 
-  /** The agent ends a pull that has said nothing for so long. */
-  private static final long LONGEST_SILENCE = 120_000;
+  /** Time in milliseconds after which the agent cancels an image pull that makes no progress. */
+  private static final long PULL_STALL_TIMEOUT = 120_000;
 
-  private static final long LONGEST_START = 1_500;
-  private static final long LONGEST_STOP = 10_000;
-  private static final long LONGEST_LIFE = 90_000;
-  private static final long LONGEST_JOB = 12_000;
-  private static final int CRASHED = 137;
+  private static final long MAX_START_TIME = 1_500;
+  private static final long MAX_STOP_TIME = 10_000;
+  private static final long MAX_TIME_TO_EARLY_EXIT = 90_000;
+  private static final long MAX_JOB_DURATION = 12_000;
+  private static final int KILLED_EXIT_CODE = 137;
 
-  private final World world;
+  private final SimWorld world;
   private final TreeMap<Id, Container> containers = new TreeMap<>();
-  private final Set<Id> stuck = new HashSet<>();
+  private final Set<Id> stalledPulls = new HashSet<>();
   private Consumer<Id> listener = task -> {};
   private int boots;
 
-  SimEngine(World world) {
+  SimEngine(SimWorld world) {
     this.world = world;
   }
 
-  /** Where a container is in its life. */
+  /** The lifecycle phase of a container. */
   enum Phase {
     CREATED,
     STARTING,
     RUNNING,
-    ENDED
+    EXITED
   }
 
-  /** A container; it belongs to a task as its labels say. */
+  /** A simulated container and the task that it belongs to. */
   static final class Container {
     private final AssignedTask task;
     private Phase phase = Phase.CREATED;
@@ -69,7 +69,7 @@ final class SimEngine {
     }
   }
 
-  /** Hears of every container that changes; one agent at a time listens. */
+  /** Sets the listener that is notified of every container change, replacing the previous one. */
   void listener(Consumer<Id> changed) {
     listener = changed;
   }
@@ -82,39 +82,45 @@ final class SimEngine {
     return Optional.ofNullable(containers.get(task));
   }
 
-  /** Gets the image and makes the container; {@code done} gets an error, or nothing. */
+  /**
+   * Pulls the image and creates the container. {@code done} receives an error message, or an empty
+   * string on success.
+   */
   void create(AssignedTask task, Consumer<String> done) {
-    boolean bad = world.chance().happens(world.troubles().badStart);
-    if (world.chance().happens(world.troubles().stuckStart)) {
-      stuck.add(task.id());
-      untilGivenUp(task, done, world.agenda().millis() + LONGEST_SILENCE);
+    boolean fails = world.random().withProbability(world.faultSettings().startFailureRate);
+    if (world.random().withProbability(world.faultSettings().pullStallRate)) {
+      stalledPulls.add(task.id());
+      stallPull(task, done, world.eventQueue().millis() + PULL_STALL_TIMEOUT);
       return;
     }
-    later(
-        world.chance().between(5, LONGEST_CREATE),
+    schedule(
+        world.random().between(5, MAX_CREATE_TIME),
         () -> {
-          if (!bad) {
+          if (!fails) {
             containers.putIfAbsent(task.id(), new Container(task));
           }
-          done.accept(bad ? "No such image: " + task.spec().container().image() : "");
+          done.accept(fails ? "No such image: " + task.spec().container().image() : "");
           listener.accept(task.id());
         });
   }
 
-  /** A registry that does not answer, calm or not: another attempt has more luck. */
-  private void untilGivenUp(AssignedTask task, Consumer<String> done, long end) {
-    later(
-        STUCK_LOOK,
+  /**
+   * Simulates a pull from an unresponsive registry. The pull stays stalled even after fault
+   * injection stops, but a new attempt can succeed.
+   */
+  private void stallPull(AssignedTask task, Consumer<String> done, long deadline) {
+    schedule(
+        STALL_POLL_INTERVAL,
         () -> {
-          boolean wanted =
-              world.replication().state().task(task.id()).filter(Task::isWanted).isPresent();
-          if (wanted && world.agenda().millis() < end) {
-            untilGivenUp(task, done, end);
+          boolean desired =
+              world.consensus().state().task(task.id()).filter(Task::shouldRun).isPresent();
+          if (desired && world.eventQueue().millis() < deadline) {
+            stallPull(task, done, deadline);
             return;
           }
-          stuck.remove(task.id());
-          if (wanted) {
-            done.accept("the registry is silent");
+          stalledPulls.remove(task.id());
+          if (desired) {
+            done.accept("the registry is not responding");
             listener.accept(task.id());
           } else {
             create(task, done);
@@ -122,94 +128,97 @@ final class SimEngine {
         });
   }
 
-  /** Whether an image is awaited that does not come. */
-  boolean isStuck() {
-    return !stuck.isEmpty();
+  /** Returns whether an image pull is stalled. */
+  boolean hasStalledPull() {
+    return !stalledPulls.isEmpty();
   }
 
   /**
-   * Starts a container that was made; it runs, or ends at once.
+   * Starts a created container, which then either runs or fails immediately.
    *
-   * @param job whether it shall run to completion
+   * @param job whether the container runs to completion
    */
   void start(Id task, boolean job) {
-    Container container = required(task);
+    Container container = requireContainer(task);
     container.job = job;
     container.phase = Phase.STARTING;
     String image = container.task.spec().container().image();
-    boolean bad =
-        world.chance().happens(world.troubles().badStart)
-            || image.equals(world.troubles().brokenImage);
-    later(
-        world.chance().between(5, LONGEST_START),
+    boolean fails =
+        world.random().withProbability(world.faultSettings().startFailureRate)
+            || image.equals(world.faultSettings().brokenImage);
+    schedule(
+        world.random().between(5, MAX_START_TIME),
         () -> {
           if (container.phase != Phase.STARTING) {
             return;
           }
-          if (bad) {
-            end(container, 127);
+          if (fails) {
+            exit(container, 127);
           } else {
             container.phase = Phase.RUNNING;
-            world.containerStarted();
-            planEnd(container);
+            world.onContainerStarted();
+            scheduleExit(container);
             listener.accept(task);
           }
         });
   }
 
-  private void planEnd(Container container) {
+  private void scheduleExit(Container container) {
     if (container.job) {
-      planCompletion(container);
+      scheduleCompletion(container);
       return;
     }
-    if (world.chance().happens(world.troubles().earlyEnd)) {
-      int exitCode = world.chance().below(2);
-      long life = world.chance().between(10, LONGEST_LIFE);
-      later(
-          life,
+    if (world.random().withProbability(world.faultSettings().earlyExitRate)) {
+      int exitCode = world.random().below(2);
+      long lifetime = world.random().between(10, MAX_TIME_TO_EARLY_EXIT);
+      schedule(
+          lifetime,
           () -> {
-            if (container.phase == Phase.RUNNING && !world.isCalm()) {
-              end(container, exitCode);
+            if (container.phase == Phase.RUNNING && !world.isFaultFree()) {
+              exit(container, exitCode);
             }
           });
     }
   }
 
-  /** What runs to completion does so in the calm, too, and then without a failure. */
-  private void planCompletion(Container container) {
-    boolean fails = world.chance().happens(world.troubles().earlyEnd);
-    later(
-        world.chance().between(10, LONGEST_JOB),
+  /**
+   * Schedules the exit of a job container. After fault injection has stopped, jobs always exit
+   * successfully.
+   */
+  private void scheduleCompletion(Container container) {
+    boolean fails = world.random().withProbability(world.faultSettings().earlyExitRate);
+    schedule(
+        world.random().between(10, MAX_JOB_DURATION),
         () -> {
           if (container.phase == Phase.RUNNING) {
-            end(container, fails && !world.isCalm() ? 1 : 0);
+            exit(container, fails && !world.isFaultFree() ? 1 : 0);
           }
         });
   }
 
-  /** Asks a running container to stop; it does within its grace period. */
+  /** Stops a running container, which exits within its grace period. */
   void stop(Id task) {
-    Container container = required(task);
+    Container container = requireContainer(task);
     if (!container.stopping) {
       container.stopping = true;
-      world.stops(container.task);
-      later(
-          world.chance().between(5, LONGEST_STOP),
+      world.onContainerStop(container.task);
+      schedule(
+          world.random().between(5, MAX_STOP_TIME),
           () -> {
             if (container.phase == Phase.RUNNING) {
-              end(container, 143);
+              exit(container, 143);
             }
           });
     }
   }
 
-  /** The guard ends a container at once. */
+  /** Kills a container immediately on behalf of the watchdog. */
   void kill(Id task) {
     container(task)
         .filter(found -> found.phase == Phase.RUNNING || found.phase == Phase.STARTING)
         .ifPresent(found -> {
-          world.trace().note("guard", names -> "ends " + names.of(task));
-          end(found, CRASHED);
+          world.trace().log("watchdog", names -> "kills " + names.of(task));
+          exit(found, KILLED_EXIT_CODE);
         });
   }
 
@@ -217,63 +226,64 @@ final class SimEngine {
     containers.remove(task);
   }
 
-  private void end(Container container, int exitCode) {
-    container.phase = Phase.ENDED;
+  private void exit(Container container, int exitCode) {
+    container.phase = Phase.EXITED;
     container.exitCode = exitCode;
     listener.accept(container.task.id());
   }
 
-  private Container required(Id task) {
+  private Container requireContainer(Id task) {
     @Nullable Container container = containers.get(task);
     if (container == null) {
-      throw new IllegalStateException("no container of task " + task);
+      throw new IllegalStateException("no container for task " + task);
     }
     return container;
   }
 
-  /** The host goes down under the engine: nothing runs on, and maybe nothing is left. */
-  void crash(boolean forgetsContainers) {
+  /** Simulates a host crash. All containers stop, and they are optionally deleted as well. */
+  void crash(boolean losesContainers) {
     boots++;
-    stuck.clear();
+    stalledPulls.clear();
     listener = task -> {};
-    if (forgetsContainers) {
+    if (losesContainers) {
       containers.clear();
     }
     for (Iterator<Container> all = containers.values().iterator(); all.hasNext(); ) {
       Container container = all.next();
       container.stopping = false;
       if (container.phase == Phase.RUNNING || container.phase == Phase.STARTING) {
-        container.phase = Phase.ENDED;
-        container.exitCode = CRASHED;
+        container.phase = Phase.EXITED;
+        container.exitCode = KILLED_EXIT_CODE;
       }
     }
   }
 
-  /** Starts again what the crash of the host ended. */
-  void revive(Id task) {
+  /** Restarts a container that was stopped by a host crash. */
+  void restartAfterCrash(Id task) {
     container(task)
-        .filter(container -> container.phase == Phase.ENDED && container.exitCode == CRASHED)
+        .filter(
+            container -> container.phase == Phase.EXITED && container.exitCode == KILLED_EXIT_CODE)
         .ifPresent(container -> start(task, container.job));
   }
 
-  /** Removes every container, as leaving a cluster does. */
+  /** Removes all containers, as happens when the node leaves the cluster. */
   void wipe() {
     boots++;
-    stuck.clear();
+    stalledPulls.clear();
     listener = task -> {};
     containers.clear();
   }
 
-  /** What a crash of the host prevents. */
-  private void later(long millis, Runnable what) {
+  /** Schedules an action that is canceled if the host crashes first. */
+  private void schedule(long millis, Runnable action) {
     int boot = boots;
     world
-        .agenda()
-        .in(
+        .eventQueue()
+        .schedule(
             millis,
             () -> {
               if (boot == boots) {
-                what.run();
+                action.run();
               }
             });
   }

@@ -7,27 +7,27 @@ import dev.skep.api.value.TaskState;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A machine with an engine and an agent; a manager may run on it, too. */
+/** A simulated machine that runs an engine, an agent and optionally a manager. */
 final class SimHost {
-  private final World world;
+  private final SimWorld world;
   private final String name;
   private Node.Description description;
   private final SimEngine engine;
-  private final SimGuard guard;
+  private final SimWatchdog watchdog;
   private Id node;
   private final TreeMap<Id, AssignedTask> cache = new TreeMap<>();
   private boolean member;
   private boolean up = true;
-  private long clockAhead;
+  private long clockOffset;
   private @Nullable SimProcess agent;
 
-  SimHost(World world, String name, Node.Description description, Id node) {
+  SimHost(SimWorld world, String name, Node.Description description, Id node) {
     this.world = world;
     this.name = name;
     this.description = description;
     this.node = node;
     engine = new SimEngine(world);
-    guard = new SimGuard(world, engine);
+    watchdog = new SimWatchdog(world, engine);
   }
 
   String name() {
@@ -38,8 +38,8 @@ final class SimHost {
     return description;
   }
 
-  /** Somebody gave the machine more or less while it was off. */
-  void refit(Node.Description changed) {
+  /** Changes the machine's CPU and memory capacity. */
+  void resize(Node.Description changed) {
     description = changed;
   }
 
@@ -47,61 +47,67 @@ final class SimHost {
     return engine;
   }
 
-  SimGuard guard() {
-    return guard;
+  SimWatchdog watchdog() {
+    return watchdog;
   }
 
-  /** The node it is, or was last. */
+  /** Returns the ID of the host's current or most recent node. */
   Id node() {
     return node;
   }
 
-  /** What its clock shows beyond the true time, in milliseconds; negative when it is late. */
-  long clockAhead() {
-    return clockAhead;
+  /**
+   * Returns the offset of the host's clock from the simulation's reference clock, in milliseconds.
+   * The offset is negative if the host's clock is behind.
+   */
+  long clockOffset() {
+    return clockOffset;
   }
 
-  void setClock(long aheadMillis) {
-    clockAhead = aheadMillis;
+  void setClockOffset(long offsetMillis) {
+    clockOffset = offsetMillis;
   }
 
   boolean isUp() {
     return up;
   }
 
-  /** Whether it belongs to the cluster, as far as it knows. */
+  /** Returns whether the host considers itself a member of the cluster. */
   boolean isMember() {
     return member;
   }
 
-  /** Whether it has an agent that can do something now. */
-  boolean isAttentive() {
-    return up && agent != null && agent.isAwake();
+  /** Returns whether the host is up and its agent is running and not frozen. */
+  boolean isAgentResponsive() {
+    return up && agent != null && agent.isResponsive();
   }
 
   boolean hasAgent() {
     return agent != null;
   }
 
-  /** Becomes a member as the given node and starts its agent. */
-  void join(Id as) {
-    node = as;
+  /** Joins the cluster with the given node ID and starts the agent. */
+  void join(Id nodeId) {
+    node = nodeId;
     member = true;
     startAgent();
   }
 
-  /** What {@code skep swarm leave} does on a worker: nothing of the cluster is left here. */
+  /**
+   * Simulates {@code skep swarm leave} on a worker, which removes all cluster data and containers
+   * from the host.
+   */
   void leave() {
     stopAgent();
     member = false;
     engine.wipe();
     cache.clear();
-    world.trace().note(name, "has left");
+    world.trace().log(name, "left the cluster");
   }
 
   void startAgent() {
     if (up && member && agent == null) {
-      SimProcess process = new SimProcess(world.agenda());
+      SimProcess process = new SimProcess(world.eventQueue());
       agent = process;
       new SimAgent(world, this, node, process).start();
     }
@@ -120,37 +126,40 @@ final class SimHost {
     }
   }
 
-  /** Loses power. */
-  void crash(boolean forgetsContainers) {
+  /** Simulates a power failure. */
+  void crash(boolean losesContainers) {
     stopAgent();
     up = false;
-    engine.crash(forgetsContainers);
-    guard.forget();
+    engine.crash(losesContainers);
+    watchdog.clearLeases();
   }
 
   /**
-   * Has power again.
+   * Powers the host on.
    *
-   * @param restores whether its tasks begin again as its disk remembers them, before anybody is
-   *     asked
+   * @param restoreTasks whether to restart the tasks that are cached on disk before contacting a
+   *     manager
    */
-  void boot(boolean restores) {
+  void boot(boolean restoreTasks) {
     up = true;
-    if (restores) {
+    if (restoreTasks) {
       cache.values().stream()
-          .filter(task -> task.desired() == TaskState.RUNNING && guard.mayStart(task))
-          .forEach(task -> engine.revive(task.id()));
+          .filter(task -> task.desired() == TaskState.RUNNING && watchdog.mayStart(task))
+          .forEach(task -> engine.restartAfterCrash(task.id()));
     }
     startAgent();
   }
 
-  /** What survives a crash of the host. */
-  void remember(AssignedTask task) {
+  /** Stores an assignment in the on-disk cache, which survives a host crash. */
+  void cacheTask(AssignedTask task) {
     cache.put(task.id(), task);
   }
 
-  /** It ended, or is none of this host's any more, so it will not begin again here. */
-  void forget(Id task) {
+  /**
+   * Removes a terminated or unassigned task from the cache, so that it is not restarted after a
+   * reboot.
+   */
+  void uncacheTask(Id task) {
     cache.remove(task);
   }
 }

@@ -1,35 +1,37 @@
 package dev.skep.controllers.simulation;
 
 import dev.skep.api.Id;
-import dev.skep.api.store.Committed;
+import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Subscription;
-import dev.skep.controllers.driver.Driver;
+import dev.skep.controllers.driver.ControllerDriver;
 import dev.skep.controllers.driver.DriverSettings;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The manager on a host: a store for as long as the host exists, and one process after another. */
+/** A simulated manager. Its store persists while its process crashes and restarts. */
 final class SimManager {
-  /** Runs at one instant; more mean that the driver asks to be called at once for ever. */
-  private static final int MOST_RUNS_AT_ONCE = 1_000;
+  /**
+   * Maximum number of driver runs without the clock advancing. Exceeding it indicates a busy loop.
+   */
+  private static final int MAX_RUNS_PER_INSTANT = 1_000;
 
   private static final long NEVER = Long.MAX_VALUE;
 
-  private final World world;
+  private final SimWorld world;
   private final SimHost host;
   private final FaultyStore store;
   private final ManagerClock clock;
-  private @Nullable Life life;
-  private boolean dismissed;
+  private @Nullable ManagerProcess current;
+  private boolean removed;
 
-  SimManager(World world, SimHost host, FaultyStore store) {
+  SimManager(SimWorld world, SimHost host, FaultyStore store) {
     this.world = world;
     this.host = host;
     this.store = store;
-    clock = new ManagerClock(world.agenda(), () -> store.state().time());
+    clock = new ManagerClock(world.eventQueue(), () -> store.state().time());
   }
 
   SimHost host() {
@@ -44,86 +46,93 @@ final class SimManager {
     return clock;
   }
 
-  /** For how long a node has been there for whoever leads. */
-  long attendance(Id node) {
-    return world.attendance().of(node);
+  /** Returns how long the node has been continuously reachable from the leader, in milliseconds. */
+  long reachableFor(Id node) {
+    return world.reachability().reachableFor(node);
   }
 
   boolean isRunning() {
-    return life != null;
+    return current != null;
   }
 
   void start() {
-    if (life == null && host.isUp() && !dismissed) {
-      SimProcess process = new SimProcess(world.agenda());
-      clock.start(host.clockAhead());
+    if (current == null && host.isUp() && !removed) {
+      SimProcess process = new SimProcess(world.eventQueue());
+      clock.start(host.clockOffset());
       store.open(process);
-      Life begun = new Life(process);
-      life = begun;
-      begun.listen();
+      ManagerProcess started = new ManagerProcess(process);
+      current = started;
+      started.listen();
     }
   }
 
   void kill() {
-    if (life != null) {
-      life.end();
-      life = null;
-      replicationLost();
+    if (current != null) {
+      current.end();
+      current = null;
+      notifyProcessExit();
     }
   }
 
-  private void replicationLost() {
-    world.replication().left(store);
+  private void notifyProcessExit() {
+    world.consensus().onProcessExit(store);
   }
 
-  /** It manages no more, and never will again. */
-  void dismiss() {
-    dismissed = true;
+  /** Stops the manager permanently. */
+  void stopPermanently() {
+    removed = true;
     kill();
   }
 
   void freeze(long millis) {
-    if (life != null) {
-      life.process.freeze(millis);
+    if (current != null) {
+      current.process.freeze(millis);
     }
   }
 
-  /** An agent connects. */
-  void accept(Connection.End connection) {
-    if (life != null) {
-      life.dispatcher.accept(connection);
+  /** Accepts a connection from an agent. */
+  void accept(SimConnection.Endpoint connection) {
+    if (current != null) {
+      current.dispatcher.accept(connection);
     }
   }
 
-  /** The dispatcher of the living process. */
+  /** Returns the dispatcher, or empty if the manager is not running. */
   Optional<SimDispatcher> dispatcher() {
-    return Optional.ofNullable(life).map(living -> living.dispatcher);
+    return Optional.ofNullable(current).map(running -> running.dispatcher);
   }
 
-  /** One life of the process: what {@code skepd} does around the driver. */
-  private final class Life {
+  /**
+   * A single instance of the manager process, from start to exit. It connects the controller driver
+   * to the store and the dispatcher, as {@code skepd} does.
+   */
+  private final class ManagerProcess {
     private final SimProcess process;
-    private final Driver driver;
+    private final ControllerDriver driver;
     private final SimDispatcher dispatcher;
     private @Nullable Subscription watch;
     private @Nullable AutoCloseable leadership;
-    private boolean due;
+    private boolean runScheduled;
     private long wakeAt;
-    private long alarmAt = NEVER;
+    private long timerAt = NEVER;
     private long lastRunAt = -1;
-    private int runsAtOnce;
+    private int runsAtSameInstant;
 
-    Life(SimProcess process) {
+    ManagerProcess(SimProcess process) {
       this.process = process;
       driver =
-          new Driver(
-              store, world.controllers(), DriverSettings.defaults(), world::fault, this::soon);
-      dispatcher = new SimDispatcher(world, SimManager.this, process, this::observed);
+          new ControllerDriver(
+              store,
+              world.controllers(),
+              DriverSettings.defaults(),
+              world::onDriverError,
+              this::scheduleRun);
+      dispatcher = new SimDispatcher(world, SimManager.this, process, this::onObservationsChanged);
     }
 
     void listen() {
       watch = store.watch(store.state().revision(), c -> process.run(() -> committed(c)));
-      leadership = store.leadership().listen(view -> process.run(() -> leads(view)));
+      leadership = store.leadership().listen(view -> process.run(() -> onLeadershipChange(view)));
     }
 
     void end() {
@@ -142,60 +151,64 @@ final class SimManager {
       }
     }
 
-    private void leads(Leadership.View view) {
+    private void onLeadershipChange(Leadership.View view) {
       if (view.isSelf()) {
-        world.trace().note(host.name(), "leads in term " + view.term());
+        world.trace().log(host.name(), "elected leader in term " + view.term());
       }
-      driver.leadership(view);
-      dispatcher.leads(view);
-      soon();
+      driver.onLeadershipChange(view);
+      dispatcher.onLeadershipChange(view);
+      scheduleRun();
     }
 
-    private void committed(Committed committed) {
-      driver.committed(committed);
+    private void committed(CommitResult committed) {
+      driver.onCommit(committed);
       dispatcher.committed(committed);
-      soon();
+      scheduleRun();
     }
 
-    private void observed() {
-      driver.observed(dispatcher.tell());
-      soon();
+    private void onObservationsChanged() {
+      driver.onObservations(dispatcher.publishObservations());
+      scheduleRun();
     }
 
-    private void soon() {
-      if (!due) {
-        due = true;
-        process.in(0, this::run);
+    private void scheduleRun() {
+      if (!runScheduled) {
+        runScheduled = true;
+        process.schedule(0, this::run);
       }
     }
 
     private void run() {
-      due = false;
-      limitRunsAtOnce();
+      runScheduled = false;
+      checkForBusyLoop();
       Instant now = clock.instant();
       Optional<Instant> next = driver.run(now);
       wakeAt =
-          next.map(at -> world.agenda().millis() + Math.max(0, millisUntil(now, at))).orElse(NEVER);
-      setAlarm();
+          next.map(at -> world.eventQueue().millis() + Math.max(0, millisUntil(now, at)))
+              .orElse(NEVER);
+      setTimer();
     }
 
-    /** Most runs only put off what the one before asked for, so an alarm may ring too early. */
-    private void setAlarm() {
-      if (wakeAt < alarmAt) {
-        alarmAt = wakeAt;
-        long rings = wakeAt;
-        process.in(wakeAt - world.agenda().millis(), () -> alarm(rings));
+    /**
+     * Schedules the wake-up timer. Most driver runs only postpone the wake-up time, so the existing
+     * timer is kept and may fire early.
+     */
+    private void setTimer() {
+      if (wakeAt < timerAt) {
+        timerAt = wakeAt;
+        long firesAt = wakeAt;
+        process.schedule(wakeAt - world.eventQueue().millis(), () -> onTimer(firesAt));
       }
     }
 
-    private void alarm(long rings) {
-      if (rings != alarmAt) {
+    private void onTimer(long firesAt) {
+      if (firesAt != timerAt) {
         return;
       }
-      alarmAt = NEVER;
-      if (wakeAt > world.agenda().millis()) {
-        setAlarm();
-      } else if (!due) {
+      timerAt = NEVER;
+      if (wakeAt > world.eventQueue().millis()) {
+        setTimer();
+      } else if (!runScheduled) {
         run();
       }
     }
@@ -204,11 +217,12 @@ final class SimManager {
       return Duration.between(now, then).plusNanos(999_999).toMillis();
     }
 
-    private void limitRunsAtOnce() {
-      runsAtOnce = lastRunAt == world.agenda().millis() ? runsAtOnce + 1 : 0;
-      lastRunAt = world.agenda().millis();
-      if (runsAtOnce > MOST_RUNS_AT_ONCE) {
-        throw new Violation("driver rests", "it wants to run at once again and again");
+    private void checkForBusyLoop() {
+      runsAtSameInstant = lastRunAt == world.eventQueue().millis() ? runsAtSameInstant + 1 : 0;
+      lastRunAt = world.eventQueue().millis();
+      if (runsAtSameInstant > MAX_RUNS_PER_INSTANT) {
+        throw new InvariantViolation(
+            "the driver does not busy-loop", "the driver keeps requesting an immediate rerun");
       }
     }
   }

@@ -4,14 +4,20 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Which hosts reach which; each direction of each pair can be cut on its own. */
+/**
+ * Tracks which hosts can reach each other. Each direction between two hosts can be cut
+ * independently.
+ */
 final class SimNetwork {
   private final Map<Link, Integer> cuts = new HashMap<>();
 
-  /** One direction between two hosts. */
+  /** A one-way link between two hosts. */
   record Link(String from, String to) {}
 
-  /** Cuts may overlap; a link is whole when all of them are healed. */
+  /**
+   * Cuts the given links. Cuts can overlap, and a link works again only after all of its cuts are
+   * healed.
+   */
   void cut(List<Link> links) {
     links.forEach(link -> cuts.merge(link, 1, Integer::sum));
   }
@@ -31,7 +37,7 @@ final class SimNetwork {
         && (from == to || !cuts.containsKey(new Link(from.name(), to.name())));
   }
 
-  boolean bothReach(SimHost one, SimHost other) {
+  boolean areConnected(SimHost one, SimHost other) {
     return reaches(one, other) && reaches(other, one);
   }
 }

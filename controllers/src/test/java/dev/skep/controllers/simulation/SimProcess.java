@@ -4,57 +4,60 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * One life of a process. What happens to it waits while it is frozen, and never happens once it has
- * died.
+ * A simulated process. Its actions are deferred while it is frozen and are dropped after it is
+ * killed.
  */
 final class SimProcess {
-  private final Agenda agenda;
-  private final Deque<Runnable> held = new ArrayDeque<>();
+  private final EventQueue eventQueue;
+  private final Deque<Runnable> deferred = new ArrayDeque<>();
   private boolean alive = true;
   private boolean frozen;
 
-  SimProcess(Agenda agenda) {
-    this.agenda = agenda;
+  SimProcess(EventQueue eventQueue) {
+    this.eventQueue = eventQueue;
   }
 
   boolean isAlive() {
     return alive;
   }
 
-  /** Whether it can do something now. */
-  boolean isAwake() {
+  /** Returns whether the process is alive and not frozen. */
+  boolean isResponsive() {
     return alive && !frozen;
   }
 
   void run(Runnable action) {
     if (frozen) {
-      held.add(action);
+      deferred.add(action);
     } else if (alive) {
       action.run();
     }
   }
 
-  void in(long millis, Runnable action) {
-    agenda.in(millis, () -> run(action));
+  void schedule(long millis, Runnable action) {
+    eventQueue.schedule(millis, () -> run(action));
   }
 
-  /** Stops it for a while: a long garbage collection, a suspended machine. */
+  /**
+   * Suspends the process temporarily, which simulates a long garbage collection pause or a
+   * suspended machine.
+   */
   void freeze(long millis) {
-    if (isAwake()) {
+    if (isResponsive()) {
       frozen = true;
-      agenda.in(millis, this::thaw);
+      eventQueue.schedule(millis, this::thaw);
     }
   }
 
   private void thaw() {
     frozen = false;
-    while (alive && !frozen && !held.isEmpty()) {
-      held.remove().run();
+    while (alive && !frozen && !deferred.isEmpty()) {
+      deferred.remove().run();
     }
   }
 
   void kill() {
     alive = false;
-    held.clear();
+    deferred.clear();
   }
 }

@@ -5,55 +5,61 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One seed from its beginning to its end: trouble, then calm, then a state in which nothing changes
- * any more.
+ * Runs one seed through three phases: fault injection, convergence without faults, and a steady
+ * state in which nothing may change.
  */
 final class Simulation {
-  /** No seed is shorter than ten minutes, the calm at its end included. */
-  static final long SHORTEST = 600_000;
-
-  /** No seed has fewer operations; one in which they take long has more trouble instead. */
-  static final int FEWEST_OPERATIONS = 50;
-
-  private static final long TROUBLE = 265_000;
-  private static final long MORE_TROUBLE = 5_000;
+  /** Minimum virtual duration of a run in milliseconds, including the fault-free phases. */
+  static final long MIN_DURATION = 600_000;
 
   /**
-   * Within this time everything converges: a minute for a task that does not stop, a minute until
-   * everything is looked at again, and the delays of restarts, back-off and stops in between.
+   * Minimum number of operations per run. The fault injection phase is extended until this number
+   * is reached.
    */
-  private static final long CONVERGENCE = 240_000;
+  static final int MIN_OPERATIONS = 50;
+
+  private static final long FAULT_PHASE_DURATION = 265_000;
+  private static final long FAULT_PHASE_EXTENSION = 5_000;
 
   /**
-   * While something is missing, somebody does something within this time: it is more than the
-   * longest stop, restart delay or back-off, and less than it takes until everything is looked at
-   * again.
+   * Time limit for convergence, in milliseconds. It allows one minute for a task that does not
+   * stop, one minute for the next full resync, and the restart, backoff and stop delays in between.
    */
-  private static final long LONGEST_PAUSE = 25_000;
+  private static final long CONVERGENCE_TIMEOUT = 240_000;
 
-  /** Longer than it takes until everything has been looked at once more. */
-  private static final long REST = 75_000;
+  /**
+   * Maximum time without a commit while the cluster has not converged, in milliseconds. It is
+   * longer than any stop, restart delay or backoff, but shorter than the resync interval.
+   */
+  private static final long MAX_IDLE_TIME = 25_000;
 
-  private static final long LOOK = 3_000;
+  /**
+   * Minimum duration of the steady-state phase, in milliseconds. It is longer than the resync
+   * interval.
+   */
+  private static final long STEADY_STATE_DURATION = 75_000;
 
-  private static final long LONGEST_FREEZE = 12_000;
+  private static final long POLL_INTERVAL = 3_000;
+
+  private static final long MAX_FREEZE_DURATION = 12_000;
 
   private Simulation() {}
 
   /**
-   * What became of a seed.
+   * The result of running one seed.
    *
-   * @param hosts how many there are
-   * @param managers how many there are at the beginning
-   * @param problem what is wrong, with names for identifiers; empty when nothing is
-   * @param convergedAfter virtual milliseconds from the end of all trouble
-   * @param trace what happened, or the last part of it
+   * @param hosts the number of hosts
+   * @param managers the initial number of managers
+   * @param problem the violation message with IDs replaced by names, or empty if the seed passed
+   * @param convergedAfter the virtual time from the end of fault injection to convergence, in
+   *     milliseconds
+   * @param trace the event trace, which may be truncated to its last lines
    */
   record Result(
       long seed,
       int hosts,
       int managers,
-      Optional<Violation> violation,
+      Optional<InvariantViolation> violation,
       String problem,
       long virtualMillis,
       long events,
@@ -65,20 +71,20 @@ final class Simulation {
       String trace) {}
 
   static Result run(long seed, int traceLines) {
-    World world = new World(seed, traceLines);
+    SimWorld world = new SimWorld(seed, traceLines);
     int managers = world.managers().size();
-    Optional<Violation> violation = Optional.empty();
+    Optional<InvariantViolation> violation = Optional.empty();
     long convergedAfter = 0;
     try {
-      world.begin();
-      world.runUntil(TROUBLE);
-      while (world.operations() < FEWEST_OPERATIONS) {
-        world.runUntil(world.agenda().millis() + MORE_TROUBLE);
+      world.start();
+      world.runUntil(FAULT_PHASE_DURATION);
+      while (world.operations() < MIN_OPERATIONS) {
+        world.runUntil(world.eventQueue().millis() + FAULT_PHASE_EXTENSION);
       }
-      world.calmDown();
+      world.stopFaults();
       convergedAfter = converge(world);
-      rest(world);
-    } catch (Violation found) {
+      checkSteadyState(world);
+    } catch (InvariantViolation found) {
       violation = Optional.of(found);
     }
     return new Result(
@@ -86,57 +92,69 @@ final class Simulation {
         world.hosts().size(),
         managers,
         violation,
-        violation.map(Violation::getMessage).map(world.trace().labels()::in).orElse(""),
-        world.agenda().millis(),
-        world.agenda().events(),
+        violation
+            .map(InvariantViolation::getMessage)
+            .map(world.trace().labels()::replaceIds)
+            .orElse(""),
+        world.eventQueue().millis(),
+        world.eventQueue().eventCount(),
         world.commits(),
         world.operations(),
         world.faults(),
-        world.replication().term(),
+        world.consensus().term(),
         convergedAfter,
-        violation.isPresent() || traceLines > Trace.SHORT ? world.trace().text() : "");
+        violation.isPresent() || traceLines > Trace.DEFAULT_LIMIT ? world.trace().text() : "");
   }
 
-  /** When everything had converged, and stayed so for as long as anything can be frozen. */
-  private static long converge(World world) {
-    long start = world.agenda().millis();
-    long since = start;
-    while (world.agenda().millis() - since < LONGEST_FREEZE) {
-      world.runUntil(world.agenda().millis() + LOOK);
-      List<String> problems = Convergence.problems(world);
+  /**
+   * Runs the simulation until the cluster has stayed converged for longer than the maximum process
+   * freeze. Returns the time it took to converge, in milliseconds.
+   */
+  private static long converge(SimWorld world) {
+    long start = world.eventQueue().millis();
+    long convergedSince = start;
+    while (world.eventQueue().millis() - convergedSince < MAX_FREEZE_DURATION) {
+      world.runUntil(world.eventQueue().millis() + POLL_INTERVAL);
+      List<String> problems = ConvergenceCheck.problems(world);
       if (!problems.isEmpty()) {
-        since = world.agenda().millis();
+        convergedSince = world.eventQueue().millis();
       }
-      if (since - start > CONVERGENCE) {
-        throw new Violation("everything converges", String.join("\n  ", problems));
+      if (convergedSince - start > CONVERGENCE_TIMEOUT) {
+        throw new InvariantViolation("the cluster converges", String.join("\n  ", problems));
       }
-      long pause = world.agenda().millis() - Math.max(start, world.lastCommitAt());
-      if (!problems.isEmpty() && pause > LONGEST_PAUSE && !isWaitedFor(world)) {
-        throw new Violation("nothing is overlooked", String.join("\n  ", problems));
+      long idleMillis = world.eventQueue().millis() - Math.max(start, world.lastCommitAt());
+      if (!problems.isEmpty() && idleMillis > MAX_IDLE_TIME && !isDelayExpected(world)) {
+        throw new InvariantViolation(
+            "controllers make progress without waiting for a resync",
+            String.join("\n  ", problems));
       }
     }
-    return since - start;
+    return convergedSince - start;
   }
 
-  /** A node that flapped, and an image that does not come, may be waited for longer than that. */
-  private static boolean isWaitedFor(World world) {
-    ClusterState state = world.replication().state();
+  /**
+   * Returns whether a flapping node or a stalled image pull justifies a longer period without
+   * commits.
+   */
+  private static boolean isDelayExpected(SimWorld world) {
+    ClusterState state = world.consensus().state();
     return state.nodes().anyMatch(node -> node.status().heldUntil() != null)
-        || world.hosts().stream().anyMatch(host -> host.engine().isStuck());
+        || world.hosts().stream().anyMatch(host -> host.engine().hasStalledPull());
   }
 
-  /** What has converged stays so, and nothing is committed for it. */
-  private static void rest(World world) {
+  /** Checks that the cluster stays converged and that no further commits occur. */
+  private static void checkSteadyState(SimWorld world) {
     long commits = world.commits();
-    world.runUntil(Math.max(SHORTEST, world.agenda().millis() + REST));
-    List<String> problems = Convergence.problems(world);
+    world.runUntil(Math.max(MIN_DURATION, world.eventQueue().millis() + STEADY_STATE_DURATION));
+    List<String> problems = ConvergenceCheck.problems(world);
     if (!problems.isEmpty()) {
-      throw new Violation("what has converged stays so", String.join("\n  ", problems));
+      throw new InvariantViolation("the cluster stays converged", String.join("\n  ", problems));
     }
     if (world.commits() != commits) {
-      throw new Violation(
-          "nothing is committed for nothing", (world.commits() - commits) + " commits at rest");
+      throw new InvariantViolation(
+          "a converged cluster produces no commits",
+          (world.commits() - commits) + " commits after convergence");
     }
-    world.rules().everything(world.replication().state());
+    world.invariants().checkState(world.consensus().state());
   }
 }

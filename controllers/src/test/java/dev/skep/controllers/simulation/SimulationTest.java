@@ -16,7 +16,10 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The control plane survives whatever a seed brings. */
+/**
+ * Checks that the control plane satisfies all invariants and converges under randomly injected
+ * faults.
+ */
 class SimulationTest {
   private static final int DEFAULT_SEEDS = 200;
 
@@ -24,64 +27,66 @@ class SimulationTest {
   private static final long SEEDS = Long.getLong("skep.sim.seeds", DEFAULT_SEEDS);
 
   @Test
-  void everySeedKeepsTheRulesAndConverges() {
-    Campaign campaign = new Campaign(FROM, SEEDS, SEEDS == 1 ? Integer.MAX_VALUE : Trace.SHORT);
+  void allSeedsSatisfyInvariantsAndConverge() {
+    Campaign campaign =
+        new Campaign(FROM, SEEDS, SEEDS == 1 ? Integer.MAX_VALUE : Trace.DEFAULT_LIMIT);
     campaign.run();
-    summarise(campaign);
-    if (!campaign.broken().isEmpty()) {
-      report(campaign.broken());
+    printSummary(campaign);
+    if (!campaign.failures().isEmpty()) {
+      reportFailures(campaign.failures());
     }
     if (SEEDS == 1) {
       System.out.println(Replay.trace(FROM));
     }
     Campaign.Totals totals = campaign.totals();
-    assertThat(totals.fewestHosts()).isGreaterThanOrEqualTo(5);
-    assertThat(totals.fewestManagers()).isGreaterThanOrEqualTo(3);
-    assertThat(totals.shortest()).isGreaterThanOrEqualTo(Simulation.SHORTEST);
-    assertThat(totals.fewestOperations()).isGreaterThanOrEqualTo(Simulation.FEWEST_OPERATIONS);
+    assertThat(totals.minHosts()).isGreaterThanOrEqualTo(5);
+    assertThat(totals.minManagers()).isGreaterThanOrEqualTo(3);
+    assertThat(totals.minVirtualMillis()).isGreaterThanOrEqualTo(Simulation.MIN_DURATION);
+    assertThat(totals.minOperations()).isGreaterThanOrEqualTo(Simulation.MIN_OPERATIONS);
   }
 
-  private static void summarise(Campaign campaign) {
+  private static void printSummary(Campaign campaign) {
     Campaign.Totals totals = campaign.totals();
     System.out.printf(
         Locale.ROOT,
-        "simulation: %d seeds, %.0f virtual minutes in %.1f s (%.0f s of processors), %d events,"
-            + " %d commits, %d operations (at least %d), %d faults, %d terms; converged after %.0f s"
-            + " at most%n",
+        "simulation: %d seeds, %.0f virtual minutes in %.1f s (%.0f s CPU time), %d events, %d"
+            + " commits, %d operations (at least %d per seed), %d faults, %d terms; slowest"
+            + " convergence: %.0f s%n",
         totals.seeds(),
         totals.virtualMillis() / 60_000.0,
-        campaign.seconds(),
-        processorSeconds(),
+        campaign.elapsedSeconds(),
+        cpuSeconds(),
         totals.events(),
         totals.commits(),
         totals.operations(),
-        totals.fewestOperations(),
+        totals.minOperations(),
         totals.faults(),
         totals.terms(),
         totals.convergedAfter() / 1000.0);
   }
 
   /**
-   * What this process has used so far, also for compiling; on a busy machine the better measure.
+   * Returns the CPU time of this process in seconds, including JIT compilation. On a busy machine,
+   * this is a better measure than elapsed time.
    */
-  private static double processorSeconds() {
+  private static double cpuSeconds() {
     return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getProcessCpuTime()
         / 1e9;
   }
 
-  private static void report(List<Result> broken) {
-    Result first = broken.getFirst();
-    Map<String, List<Long>> byRule =
-        broken.stream()
+  private static void reportFailures(List<Result> failures) {
+    Result first = failures.getFirst();
+    Map<String, List<Long>> seedsByInvariant =
+        failures.stream()
             .collect(
                 Collectors.groupingBy(
-                    result -> result.violation().orElseThrow().rule(),
+                    result -> result.violation().orElseThrow().invariant(),
                     TreeMap::new,
                     Collectors.mapping(Result::seed, Collectors.toList())));
     StringBuilder overview = new StringBuilder();
-    byRule.forEach((rule, seeds) ->
+    seedsByInvariant.forEach((invariant, seeds) ->
         overview
-            .append(rule)
+            .append(invariant)
             .append(": ")
             .append(seeds.size())
             .append(" seeds, for example ")
@@ -90,7 +95,7 @@ class SimulationTest {
     fail(
         "seed "
             + first.seed()
-            + " broke a rule after "
+            + " violated an invariant after "
             + first.virtualMillis() / 1000
             + " virtual seconds\n"
             + first.problem()
@@ -98,20 +103,23 @@ class SimulationTest {
             + first.trace()
             + "\n"
             + overview
-            + "replay it: make simulate FROM="
+            + "to replay, run: make simulate FROM="
             + first.seed()
             + " SEEDS=1\n",
         first.violation().orElseThrow());
   }
 
   @Test
-  void oneSeedIsOneHistory() {
+  void sameSeedProducesSameTrace() {
     assertThat(Replay.trace(FROM)).isNotEmpty().isEqualTo(Replay.trace(FROM));
   }
 
-  /** Hash tables of the platform are in another order there. */
+  /**
+   * Runs in a separate process because the iteration order of the JDK's hash tables differs between
+   * processes.
+   */
   @Test
-  void oneSeedIsOneHistoryInAnotherProcess() throws IOException, InterruptedException {
+  void sameSeedProducesSameTraceInAnotherProcess() throws IOException, InterruptedException {
     Process other =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

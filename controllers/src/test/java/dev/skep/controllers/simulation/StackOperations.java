@@ -1,9 +1,9 @@
 package dev.skep.controllers.simulation;
 
 import dev.skep.admission.Admission;
-import dev.skep.admission.decision.Search;
+import dev.skep.admission.applyset.ApplyOptions;
+import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.payload.StagedPayloads;
-import dev.skep.admission.set.ApplyOptions;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
@@ -19,44 +19,47 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What operators ask of stacks. */
+/** Generates the operations that simulated operators perform on stacks. */
 final class StackOperations {
-  private final World world;
-  private final Catalogue catalogue;
+  private final SimWorld world;
+  private final SpecGenerator generator;
 
-  /** The stack that was removed last; maybe it shall come back while it is still going. */
+  /**
+   * The most recently removed stack, which may be applied again while its removal is still in
+   * progress.
+   */
   private @Nullable String removed;
 
-  StackOperations(World world, Catalogue catalogue) {
+  StackOperations(SimWorld world, SpecGenerator generator) {
     this.world = world;
-    this.catalogue = catalogue;
+    this.generator = generator;
   }
 
-  List<Habit> habits() {
+  List<WeightedOperation> weightedOperations() {
     return List.of(
-        new Habit(28, () -> Optional.of(apply())),
-        new Habit(10, () -> catalogue.recent().last(stackToRepeat()).map(this::apply)),
-        new Habit(6, () -> catalogue.recent().beforeLast(anyStack()).map(this::apply)),
-        new Habit(4, this::remove),
-        new Habit(5, this::rollBack));
+        new WeightedOperation(28, () -> Optional.of(apply())),
+        new WeightedOperation(10, () -> generator.recent().last(stackToRepeat()).map(this::apply)),
+        new WeightedOperation(6, () -> generator.recent().previous(anyStack()).map(this::apply)),
+        new WeightedOperation(4, this::remove),
+        new WeightedOperation(5, this::rollBack));
   }
 
-  /** Whether the stack that was removed last still has services. */
-  boolean isGoing() {
+  /** Returns whether the most recently removed stack still has services. */
+  boolean isRemovalInProgress() {
     @Nullable String stack = removed;
     return stack != null
         && world
-            .replication()
+            .consensus()
             .state()
             .services()
             .anyMatch(service -> service.meta().name().startsWith(stack + "_"));
   }
 
-  /** What was removed comes back at once. */
-  Optional<Operation> regret() {
-    Optional<String> regretted = Optional.ofNullable(removed);
+  /** Randomly returns an operation that immediately reapplies the most recently removed stack. */
+  Optional<Operation> reapplyRemoved() {
+    Optional<String> lastRemoved = Optional.ofNullable(removed);
     removed = null;
-    return regretted.filter(stack -> world.chance().happens(0.5)).map(this::apply);
+    return lastRemoved.filter(stack -> world.random().withProbability(0.5)).map(this::apply);
   }
 
   Operation apply() {
@@ -64,44 +67,50 @@ final class StackOperations {
   }
 
   private String anyStack() {
-    return world.chance().pick(Catalogue.STACKS);
+    return world.random().pick(SpecGenerator.STACKS);
   }
 
-  /** Above all one with a service that went back: somebody runs the pipeline once more. */
+  /**
+   * Picks a stack to reapply, preferring one with a service that was rolled back. This models a
+   * user who reruns a pipeline.
+   */
   private String stackToRepeat() {
-    List<String> wentBack =
-        Catalogue.STACKS.stream().filter(stack -> anyWentBack(stack + "_")).toList();
-    return wentBack.isEmpty() ? anyStack() : world.chance().pick(wentBack);
+    List<String> rolledBack =
+        SpecGenerator.STACKS.stream().filter(stack -> hasRolledBackService(stack + "_")).toList();
+    return rolledBack.isEmpty() ? anyStack() : world.random().pick(rolledBack);
   }
 
-  private boolean anyWentBack(String prefix) {
+  private boolean hasRolledBackService(String prefix) {
     return world
-        .replication()
+        .consensus()
         .state()
         .services()
         .anyMatch(service ->
-            service.meta().name().startsWith(prefix) && ServiceOperations.wentBack(service));
+            service.meta().name().startsWith(prefix) && ServiceOperations.wasRolledBack(service));
   }
 
   private Operation apply(String name) {
-    return apply(catalogue.stack(name));
+    return apply(generator.stack(name));
   }
 
-  /** Files that are new, or that were applied before. */
+  /** Returns an operation that applies a new or previously applied stack definition. */
   private Operation apply(DesiredStack stack) {
-    catalogue.recent().applied(stack);
+    generator.recent().recordApply(stack);
     return Stream.concat(stack.secrets().stream(), stack.configs().stream())
         .findFirst()
         .map(payload -> stage(stack, payload))
         .orElseGet(() -> apply(stack, StagedPayloads.none()));
   }
 
-  /** Contents go first, so that the transaction that refers to them stays small. */
+  /**
+   * Returns an operation that stages the secret or config data first, which keeps the apply
+   * transaction small.
+   */
   private Operation stage(DesiredStack stack, DesiredPayload payload) {
     String content = payload.content().toString();
     return Operation.of(
             "stage " + payload.name(),
-            (state, request) -> Admission.stageBlob(request, Samples.sealed(content)),
+            (state, request) -> Admission.stageBlob(request, Samples.encrypted(content)),
             expected -> {})
         .followedBy(transaction -> {
           PayloadVersion version =
@@ -131,11 +140,11 @@ final class StackOperations {
 
   private static void expect(
       Map<String, String> expected, String stack, List<ServiceSpec> services, String manifest) {
-    expected.keySet().removeIf(key -> key.startsWith(OperationRule.service(stack + "_")));
+    expected.keySet().removeIf(key -> key.startsWith(OperationInvariant.service(stack + "_")));
     for (ServiceSpec spec : services) {
-      expected.put(OperationRule.service(spec.name()), OperationRule.of(spec));
+      expected.put(OperationInvariant.service(spec.name()), OperationInvariant.of(spec));
     }
-    expected.put(OperationRule.stack(stack), manifest);
+    expected.put(OperationInvariant.stack(stack), manifest);
   }
 
   private Optional<Operation> remove() {
@@ -145,21 +154,23 @@ final class StackOperations {
             "remove stack " + stack,
             (state, request) -> Admission.removeStack(state, request, stack),
             expected -> {
-              expected.remove(OperationRule.stack(stack));
-              expected.keySet().removeIf(key -> key.startsWith(OperationRule.service(stack + "_")));
+              expected.remove(OperationInvariant.stack(stack));
+              expected
+                  .keySet()
+                  .removeIf(key -> key.startsWith(OperationInvariant.service(stack + "_")));
             });
     return Optional.of(operation.then(() -> removed = stack));
   }
 
-  /** Back to the revision before the last one. */
+  /** Returns an operation that rolls a random stack back to its previous revision. */
   private Optional<Operation> rollBack() {
     String name = anyStack();
     return Optional.of(
-        Operation.seeing(
+        Operation.stateDependent(
             "roll back stack " + name,
             (state, request) -> Admission.rollbackStack(state, request, name, OptionalLong.empty()),
             (state, expected) -> {
-              Stack stack = Search.stack(state, name);
+              Stack stack = ObjectLookup.stack(state, name);
               Stack.Revision before = stack.revisions().get(stack.revisions().size() - 2);
               expect(expected, name, services(state, before), stack.manifestOf(before));
             }));

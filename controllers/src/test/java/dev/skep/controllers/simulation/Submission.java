@@ -1,12 +1,12 @@
 package dev.skep.controllers.simulation;
 
-import dev.skep.admission.decision.Admitted;
-import dev.skep.admission.decision.Refusal;
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Transaction;
-import dev.skep.api.store.Committed;
+import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.StoreException;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
@@ -15,61 +15,64 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One operation on its way into the store: decided anew after a conflict, repeated as it is, maybe
- * at another manager, while its outcome is not known.
+ * Submits one operation to the store. After a conflict, the operation goes through admission again.
+ * While the outcome is unknown, the same transaction is retried, possibly on another manager.
  */
 final class Submission {
-  private static final long PATIENCE = 8_000;
+  private static final long REQUEST_TIMEOUT = 8_000;
 
-  private final World world;
-  private final String by;
+  private final SimWorld world;
+  private final String actor;
   private final Operation operation;
-  private final Consumer<Optional<Operation>> end;
+  private final Consumer<Optional<Operation>> onFinished;
   private int attempt;
 
   /**
-   * @param end gets what the operator wants next
+   * Creates a submission.
+   *
+   * @param onFinished called with the follow-up operation, if any, when this one finishes
    */
-  Submission(World world, String by, Operation operation, Consumer<Optional<Operation>> end) {
+  Submission(
+      SimWorld world, String actor, Operation operation, Consumer<Optional<Operation>> onFinished) {
     this.world = world;
-    this.by = by;
+    this.actor = actor;
     this.operation = operation;
-    this.end = end;
+    this.onFinished = onFinished;
   }
 
-  void decide() {
+  void admit() {
     SimManager manager = anyManager();
     if (!manager.isRunning()) {
-      later(this::decide);
+      retryLater(this::admit);
       return;
     }
     await(
         manager.store().latest(),
-        state -> decideOn(state, manager),
-        failure -> later(this::decide));
+        state -> admitOn(state, manager),
+        failure -> retryLater(this::admit));
   }
 
   private SimManager anyManager() {
-    return world.chance().pick(world.managers());
+    return world.random().pick(world.managers());
   }
 
-  private void decideOn(ClusterState state, SimManager manager) {
-    Request request = new Request(world.chance().id(), manager.clock().instant(), by);
-    switch (operation.verb().apply(state, request)) {
-      case Refusal refusal -> {
-        note("is refused to " + operation.text() + ": " + refusal.message());
-        end.accept(Optional.empty());
+  private void admitOn(ClusterState state, SimManager manager) {
+    Request request = new Request(world.random().id(), manager.clock().instant(), actor);
+    switch (operation.admission().apply(state, request)) {
+      case Rejection rejection -> {
+        note("request rejected: " + operation.description() + ": " + rejection.message());
+        onFinished.accept(Optional.empty());
       }
-      case Admitted admitted when admitted.changesNothing() -> {
-        note("asks to " + operation.text() + ", which changes nothing");
-        end.accept(operation.next().apply(request.transaction()));
+      case AdmittedRequest admitted when admitted.changesNothing() -> {
+        note("requests: " + operation.description() + " (no changes)");
+        onFinished.accept(operation.next().apply(request.transaction()));
       }
-      case Admitted admitted -> {
-        note("asks to " + operation.text());
+      case AdmittedRequest admitted -> {
+        note("requests: " + operation.description());
         world
-            .rules()
+            .invariants()
             .operations()
-            .asked(
+            .expect(
                 admitted.transaction().id(),
                 expected -> operation.effect().accept(state, expected));
         commit(admitted.transaction());
@@ -80,65 +83,68 @@ final class Submission {
   private void commit(Transaction transaction) {
     SimManager manager = anyManager();
     if (!manager.isRunning()) {
-      later(() -> commit(transaction));
+      retryLater(() -> commit(transaction));
       return;
     }
-    CompletionStage<Committed> answer = manager.store().commit(transaction);
-    await(answer, committed -> granted(transaction.id()), failure -> failed(failure, transaction));
+    CompletionStage<CommitResult> response = manager.store().commit(transaction);
+    await(
+        response,
+        committed -> onCommitted(transaction.id()),
+        failure -> onFailure(failure, transaction));
   }
 
-  private void granted(Id transaction) {
-    note("was granted to " + operation.text());
-    world.rules().operations().acknowledged(transaction, world.replication().state());
-    end.accept(operation.next().apply(transaction));
+  private void onCommitted(Id transaction) {
+    note("request committed: " + operation.description());
+    world.invariants().operations().acknowledged(transaction, world.consensus().state());
+    onFinished.accept(operation.next().apply(transaction));
   }
 
-  private void failed(@Nullable Throwable failure, Transaction transaction) {
+  private void onFailure(@Nullable Throwable failure, Transaction transaction) {
     switch (failure) {
       case StoreException.Conflict conflict -> {
-        world.rules().operations().refused(transaction.id(), world.replication().state());
-        later(this::decide);
+        world.invariants().operations().rejected(transaction.id(), world.consensus().state());
+        retryLater(this::admit);
       }
       case StoreException.Rejected rejected -> {
-        note("is refused to " + operation.text() + ": " + rejected.getMessage());
-        world.rules().operations().refused(transaction.id(), world.replication().state());
-        end.accept(Optional.empty());
+        note("request rejected: " + operation.description() + ": " + rejected.getMessage());
+        world.invariants().operations().rejected(transaction.id(), world.consensus().state());
+        onFinished.accept(Optional.empty());
       }
-      case null, default -> later(() -> commit(transaction));
+      case null, default -> retryLater(() -> commit(transaction));
     }
   }
 
-  /** Waits for an answer, but not for ever: the manager that was asked may have died. */
+  /** Waits for a response with a timeout, because the manager may have crashed. */
   private <T> void await(
-      CompletionStage<T> stage, Consumer<T> answered, Consumer<@Nullable Throwable> failed) {
-    int mine = ++attempt;
+      CompletionStage<T> stage, Consumer<T> onSuccess, Consumer<@Nullable Throwable> onError) {
+    int thisAttempt = ++attempt;
     stage.whenComplete((result, failure) -> {
-      if (mine == attempt) {
+      if (thisAttempt == attempt) {
         attempt++;
         if (failure == null) {
-          answered.accept(result);
+          onSuccess.accept(result);
         } else {
-          failed.accept(failure instanceof CompletionException ? failure.getCause() : failure);
+          onError.accept(failure instanceof CompletionException ? failure.getCause() : failure);
         }
       }
     });
     world
-        .agenda()
-        .in(
-            PATIENCE,
+        .eventQueue()
+        .schedule(
+            REQUEST_TIMEOUT,
             () -> {
-              if (mine == attempt) {
+              if (thisAttempt == attempt) {
                 attempt++;
-                failed.accept(null);
+                onError.accept(null);
               }
             });
   }
 
-  private void later(Runnable step) {
-    world.agenda().in(world.chance().between(20, 500), step);
+  private void retryLater(Runnable step) {
+    world.eventQueue().schedule(world.random().between(20, 500), step);
   }
 
-  private void note(String what) {
-    world.trace().note(by, what);
+  private void note(String message) {
+    world.trace().log(actor, message);
   }
 }

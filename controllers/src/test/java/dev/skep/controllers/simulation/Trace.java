@@ -6,41 +6,46 @@ import java.util.Locale;
 import java.util.function.Function;
 
 /**
- * What happened, for people. Lines are put into words only when someone wants to read them, so they
- * must be made of immutable things.
+ * A human-readable log of simulation events. Lines are formatted lazily, so they must capture only
+ * immutable values.
  */
 final class Trace {
-  /** Enough to see what led to a violation, little enough to be read. */
-  static final int SHORT = 120;
+  /**
+   * Default number of lines to keep. It is enough to show what led to a violation and short enough
+   * to read.
+   */
+  static final int DEFAULT_LIMIT = 120;
 
   private final Deque<Line> lines = new ArrayDeque<>();
-  private final Agenda agenda;
-  private final Labels labels = new Labels();
+  private final EventQueue eventQueue;
+  private final TraceLabels labels = new TraceLabels();
   private final int limit;
 
-  private record Line(long at, String who, Function<Labels, String> what) {}
+  private record Line(long at, String source, Function<TraceLabels, String> message) {}
 
   /**
-   * @param limit how many of the last lines are kept
+   * Creates a trace.
+   *
+   * @param limit the number of most recent lines to keep
    */
-  Trace(Agenda agenda, int limit) {
-    this.agenda = agenda;
+  Trace(EventQueue eventQueue, int limit) {
+    this.eventQueue = eventQueue;
     this.limit = limit;
   }
 
-  Labels labels() {
+  TraceLabels labels() {
     return labels;
   }
 
-  void note(String who, Function<Labels, String> what) {
-    lines.addLast(new Line(agenda.millis(), who, what));
+  void log(String source, Function<TraceLabels, String> message) {
+    lines.addLast(new Line(eventQueue.millis(), source, message));
     if (lines.size() > limit) {
       lines.removeFirst();
     }
   }
 
-  void note(String who, String what) {
-    note(who, names -> what);
+  void log(String source, String message) {
+    log(source, names -> message);
   }
 
   String text() {
@@ -51,8 +56,8 @@ final class Trace {
               Locale.ROOT,
               "%9.3f  %-10s  %s%n",
               line.at() / 1000.0,
-              line.who(),
-              line.what().apply(labels)));
+              line.source(),
+              line.message().apply(labels)));
     }
     return text.toString();
   }

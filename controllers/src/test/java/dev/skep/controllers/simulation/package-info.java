@@ -1,13 +1,15 @@
 /**
- * The whole control plane in one thread, from one seed: real drivers, planners, admission and
- * states; simulated hosts, engines, agents, network, replication and clocks.
+ * A deterministic, single-threaded simulation of the whole control plane. The controller drivers,
+ * controllers, admission and cluster state are the production code. Hosts, engines, agents, the
+ * network, replication and clocks are simulated.
  *
- * <p>What always holds: everything that happens is an event of the {@link
- * dev.skep.controllers.simulation.Agenda}, and every choice is drawn from one {@link
- * dev.skep.controllers.simulation.Chance}; so a seed is a history, and a failure can be replayed.
- * Nothing in here looks at the real time or at the order of a hash table. Rules of safety are
- * checked after every step, {@link dev.skep.controllers.simulation.Convergence} when the faults
- * have stopped.
+ * <p>Every action is an event on the {@link dev.skep.controllers.simulation.EventQueue}, and every
+ * random choice comes from one {@link dev.skep.controllers.simulation.SimRandom}. The seed
+ * therefore determines the entire run, and any failure can be replayed. The simulation must never
+ * depend on the wall clock or on hash table iteration order.
+ *
+ * <p>Safety invariants are checked after every step. {@link
+ * dev.skep.controllers.simulation.ConvergenceCheck} runs after fault injection has stopped.
  */
 @NullMarked
 package dev.skep.controllers.simulation;

@@ -10,109 +10,124 @@ import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.value.TaskState;
-import dev.skep.controllers.Given;
-import dev.skep.controllers.Trait;
-import dev.skep.controllers.job.Job;
-import dev.skep.controllers.restart.Restart;
-import dev.skep.controllers.rollingupdate.RollingUpdate;
+import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.SpecModifier;
+import dev.skep.controllers.job.JobController;
+import dev.skep.controllers.restart.RestartController;
+import dev.skep.controllers.rollingupdate.RollingUpdateController;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class DependentsTest {
-  private static final Trait AFTER_DB =
-      Trait.dependsOn(new Dependency("db", Condition.SERVICE_HEALTHY, true, false));
+  private static final SpecModifier DEPENDS_ON_DB =
+      SpecModifier.dependsOn(new Dependency("db", Condition.SERVICE_HEALTHY, true, false));
 
-  private final Given given =
-      Given.nodes("a")
+  private final ClusterFixture fixture =
+      ClusterFixture.nodes("a")
           .service("db", 1)
-          .service("web", 1, AFTER_DB)
+          .service("web", 1, DEPENDS_ON_DB)
           .service("other", 1)
           .tasks("db", "1 ready@a")
           .tasks("web", "1 ready@a -> ready");
 
-  private List<String> touched(Change change) {
-    return Dependents.touchedBy(change, given.state()).stream().map(s -> s.meta().name()).toList();
+  private List<String> affectedServices(Change change) {
+    return Dependents.affectedBy(change, fixture.state()).stream()
+        .map(s -> s.meta().name())
+        .toList();
   }
 
-  private Change reported(String service, TaskState state) {
-    Task before = given.newest(service, 1);
-    given.reported(before, state);
-    return new Change.Updated(before, given.newest(service, 1));
-  }
-
-  @Test
-  void taskThatGoesOnTouchesWhoDependsOnItsService() {
-    assertThat(touched(reported("db", TaskState.STARTING))).containsExactly("web");
-    assertThat(touched(reported("db", TaskState.RUNNING))).containsExactly("web");
-    assertThat(touched(reported("db", TaskState.COMPLETE))).containsExactly("web");
-    assertThat(touched(reported("web", TaskState.STARTING))).isEmpty();
+  private Change reportChange(String service, TaskState state) {
+    Task before = fixture.newestTask(service, 1);
+    fixture.reportTask(before, state);
+    return new Change.Updated(before, fixture.newestTask(service, 1));
   }
 
   @Test
-  void reportThatSaysNothingNewTouchesNobody() {
-    Task task = given.newest("db", 1);
-    assertThat(touched(new Change.Updated(task, task))).isEmpty();
+  void taskProgressAffectsDependents() {
+    assertThat(affectedServices(reportChange("db", TaskState.STARTING))).containsExactly("web");
+    assertThat(affectedServices(reportChange("db", TaskState.RUNNING))).containsExactly("web");
+    assertThat(affectedServices(reportChange("db", TaskState.COMPLETE))).containsExactly("web");
+    assertThat(affectedServices(reportChange("web", TaskState.STARTING))).isEmpty();
   }
 
   @Test
-  void anotherSpecTouchesTheServiceAndWhoDependsOnIt() {
-    Service before = given.service("db");
-    given.revised("db", Trait.image("db:2"));
-    assertThat(touched(new Change.Updated(before, given.service("db"))))
+  void unchangedTaskAffectsNoService() {
+    Task task = fixture.newestTask("db", 1);
+    assertThat(affectedServices(new Change.Updated(task, task))).isEmpty();
+  }
+
+  @Test
+  void specChangeAffectsServiceAndItsDependents() {
+    Service before = fixture.service("db");
+    fixture.updateService("db", SpecModifier.image("db:2"));
+    assertThat(affectedServices(new Change.Updated(before, fixture.service("db"))))
         .containsExactly("db", "web");
   }
 
   @Test
-  void serviceThatComesOrGoesTouchesWhoDependsOnItsName() {
-    Service db = given.service("db");
-    assertThat(touched(new Change.Created(db))).containsExactly("web");
-    given.removed("db");
-    assertThat(touched(new Change.Updated(db, given.service("db")))).containsExactly("web");
+  void creatingOrRemovingServiceAffectsDependents() {
+    Service db = fixture.service("db");
+    assertThat(affectedServices(new Change.Created(db))).containsExactly("web");
+    fixture.removeService("db");
+    assertThat(affectedServices(new Change.Updated(db, fixture.service("db"))))
+        .containsExactly("web");
   }
 
   @Test
-  void nodeThatComesBackTouchesWhoDependsOnItsTasks() {
-    Node before = given.node("a");
-    given.node("a", Node.State.DOWN);
-    assertThat(touched(new Change.Updated(before, given.node("a")))).containsExactly("web");
+  void nodeStateChangeAffectsDependentsOfItsTasks() {
+    Node before = fixture.node("a");
+    fixture.node("a", Node.State.DOWN);
+    assertThat(affectedServices(new Change.Updated(before, fixture.node("a"))))
+        .containsExactly("web");
   }
 
-  /** Why somebody waits may have said that the slot is not tried again. */
+  /**
+   * Checks that a new task in a dependency requeues its dependents, whose wait reason can still
+   * claim that the dependency will not be restarted.
+   */
   @Test
-  void newTaskTouchesWhoDependsOnItsService() {
-    assertThat(touched(new Change.Created(given.newest("db", 1)))).containsExactly("web");
+  void newTaskAffectsDependents() {
+    assertThat(affectedServices(new Change.Created(fixture.newestTask("db", 1))))
+        .containsExactly("web");
   }
 
-  /** Why somebody waits names a task that has ended, and some are named by their nodes. */
+  /**
+   * A dependent service's wait reason can mention a terminated task, and some task names include
+   * the node's name.
+   */
   @Test
-  void endedTaskWhoseNodeIsRemovedTouchesWhoDependsOnItsService() {
-    reported("db", TaskState.COMPLETE);
-    Task task = given.newest("db", 1);
-    assertThat(touched(new Change.Updated(task, task.withNode(null)))).containsExactly("web");
+  void removingNodeOfTerminatedTaskAffectsDependents() {
+    reportChange("db", TaskState.COMPLETE);
+    Task task = fixture.newestTask("db", 1);
+    assertThat(affectedServices(new Change.Updated(task, task.withNode(null))))
+        .containsExactly("web");
   }
 
   @Test
-  void nodeThatIsNoPlaceAnyMoreTouchesWhoDependsOnAGlobalService() {
-    Given agents =
-        Given.nodes("a", "b")
-            .service("db", 1, Trait.mode(new Mode.Global()))
-            .service("web", 1, AFTER_DB)
+  void nodeBecomingIneligibleAffectsDependentsOfGlobalService() {
+    ClusterFixture globalFixture =
+        ClusterFixture.nodes("a", "b")
+            .service("db", 1, SpecModifier.mode(new Mode.Global()))
+            .service("web", 1, DEPENDS_ON_DB)
             .service("other", 1);
-    Node before = agents.node("b");
-    agents.node("b", Node.Availability.PAUSE);
-    assertThat(Dependents.touchedBy(new Change.Updated(before, agents.node("b")), agents.state()))
-        .containsExactly(agents.service("web"));
-    assertThat(Dependents.touchedBy(new Change.Deleted(before), agents.state()))
-        .containsExactly(agents.service("web"));
+    Node before = globalFixture.node("b");
+    globalFixture.node("b", Node.Availability.PAUSE);
+    assertThat(
+            Dependents.affectedBy(
+                new Change.Updated(before, globalFixture.node("b")), globalFixture.state()))
+        .containsExactly(globalFixture.service("web"));
+    assertThat(Dependents.affectedBy(new Change.Deleted(before), globalFixture.state()))
+        .containsExactly(globalFixture.service("web"));
   }
 
   @Test
-  void controllersLookAtWhatIsTouched() {
-    Change change = reported("db", TaskState.RUNNING);
-    Service web = given.service("web");
-    assertThat(new Restart().concerns(change, given.state()))
-        .contains(dev.skep.controllers.slots.SlotId.of(given.newest("web", 1)));
-    assertThat(new RollingUpdate().concerns(change, given.state())).contains(web.id());
-    assertThat(new Job().concerns(change, given.state())).isEmpty();
+  void controllersReconcileAffectedDependents() {
+    Change change = reportChange("db", TaskState.RUNNING);
+    Service web = fixture.service("web");
+    assertThat(new RestartController().affectedKeys(change, fixture.state()))
+        .contains(dev.skep.controllers.slots.SlotId.of(fixture.newestTask("web", 1)));
+    assertThat(new RollingUpdateController().affectedKeys(change, fixture.state()))
+        .contains(web.id());
+    assertThat(new JobController().affectedKeys(change, fixture.state())).isEmpty();
   }
 }

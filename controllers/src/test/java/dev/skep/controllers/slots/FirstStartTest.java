@@ -7,52 +7,78 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Controller;
-import dev.skep.controllers.Given;
-import dev.skep.controllers.enforcement.Enforcement;
-import dev.skep.controllers.replicated.Replicated;
-import dev.skep.controllers.rollingupdate.RollingUpdate;
+import dev.skep.controllers.enforcement.ConstraintEnforcementController;
+import dev.skep.controllers.replicated.ReplicatedServiceController;
+import dev.skep.controllers.rollingupdate.RollingUpdateController;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * In a large cluster that starts, one task after the other begins to run; nobody looks at all tasks
- * of a service for each of them.
+ * Tests that the first start of a task does not trigger a reconciliation of its service. Otherwise,
+ * controllers would scan all tasks of a service once per task while a large cluster starts up.
  */
 class FirstStartTest {
   private static final Id WEB = Samples.id("web");
 
-  private static Set<Id> touched(Controller<Id, ?> controller, Given given, TaskState state) {
-    Task before = given.newest("web", 1);
-    given.reported(before, state);
-    return controller.concerns(new Change.Updated(before, given.newest("web", 1)), given.state());
+  private static Set<Id> affectedKeysAfterReport(
+      Controller<Id, ?> controller, ClusterFixture fixture, TaskState state) {
+    Task before = fixture.newestTask("web", 1);
+    fixture.reportTask(before, state);
+    return controller.affectedKeys(
+        new Change.Updated(before, fixture.newestTask("web", 1)), fixture.state());
   }
 
-  private static Given starting(String... tasks) {
-    return Given.nodes("a", "b").service("web", 1).tasks("web", tasks);
-  }
-
-  @Test
-  void aFirstTaskThatRunsCallsForNoLookAtItsService() {
-    assertThat(touched(new Replicated(), starting("1 starting@a"), TaskState.RUNNING)).isEmpty();
-    assertThat(touched(new RollingUpdate(), starting("1 starting@a"), TaskState.RUNNING)).isEmpty();
-    assertThat(touched(new Enforcement(), starting("1 starting@a"), TaskState.RUNNING)).isEmpty();
+  private static ClusterFixture withTasks(String... tasks) {
+    return ClusterFixture.nodes("a", "b").service("web", 1).tasks("web", tasks);
   }
 
   @Test
-  void oneThatFollowsAnotherCallsForALook() {
+  void startOfFirstTaskInSlotDoesNotTriggerReconciliation() {
+    assertThat(
+            affectedKeysAfterReport(
+                new ReplicatedServiceController(), withTasks("1 starting@a"), TaskState.RUNNING))
+        .isEmpty();
+    assertThat(
+            affectedKeysAfterReport(
+                new RollingUpdateController(), withTasks("1 starting@a"), TaskState.RUNNING))
+        .isEmpty();
+    assertThat(
+            affectedKeysAfterReport(
+                new ConstraintEnforcementController(),
+                withTasks("1 starting@a"),
+                TaskState.RUNNING))
+        .isEmpty();
+  }
+
+  @Test
+  void startOfReplacementTaskTriggersReconciliation() {
     String[] tasks = {"1 shutdown@a -> shutdown", "1 starting@b"};
 
-    assertThat(touched(new RollingUpdate(), starting(tasks), TaskState.RUNNING)).contains(WEB);
-    assertThat(touched(new Enforcement(), starting(tasks), TaskState.RUNNING)).contains(WEB);
+    assertThat(
+            affectedKeysAfterReport(
+                new RollingUpdateController(), withTasks(tasks), TaskState.RUNNING))
+        .contains(WEB);
+    assertThat(
+            affectedKeysAfterReport(
+                new ConstraintEnforcementController(), withTasks(tasks), TaskState.RUNNING))
+        .contains(WEB);
   }
 
   @Test
-  void oneThatFailsCallsForALook() {
-    assertThat(touched(new Replicated(), starting("1 starting@a"), TaskState.FAILED)).contains(WEB);
-    assertThat(touched(new RollingUpdate(), starting("1 starting@a"), TaskState.FAILED))
+  void failureOfFirstTaskTriggersReconciliation() {
+    assertThat(
+            affectedKeysAfterReport(
+                new ReplicatedServiceController(), withTasks("1 starting@a"), TaskState.FAILED))
         .contains(WEB);
-    assertThat(touched(new Enforcement(), starting("1 starting@a"), TaskState.FAILED))
+    assertThat(
+            affectedKeysAfterReport(
+                new RollingUpdateController(), withTasks("1 starting@a"), TaskState.FAILED))
+        .contains(WEB);
+    assertThat(
+            affectedKeysAfterReport(
+                new ConstraintEnforcementController(), withTasks("1 starting@a"), TaskState.FAILED))
         .contains(WEB);
   }
 }

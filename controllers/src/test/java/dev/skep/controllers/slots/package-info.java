@@ -1,4 +1,4 @@
-/** When tasks wait for the services that theirs depends on, and what then lets them go. */
+/** Tests for how tasks wait for service dependencies and singleton leases before they start. */
 @NullMarked
 package dev.skep.controllers.slots;
 

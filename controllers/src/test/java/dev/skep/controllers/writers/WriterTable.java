@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** The table as it stands in the package comment. */
+/** Parses the writer table from the controllers' package documentation. */
 final class WriterTable {
   private static final Path SOURCE =
       Path.of("src", "main", "java", "dev", "skep", "controllers", "package-info.java");
@@ -18,16 +18,16 @@ final class WriterTable {
   private WriterTable() {}
 
   /**
-   * What is written on an occasion.
+   * One kind of write to system-managed state, as listed in the writer table.
    *
-   * @param what a kind that comes or goes, or a field of one
-   * @param when which of the cases of it
-   * @param mutation the type that writes it
+   * @param target the kind of object that is created or deleted, or the field that is written
+   * @param condition the condition under which the write happens
+   * @param mutation the name of the mutation type
    */
-  record Occasion(String what, String when, String mutation) {}
+  record WriteCase(String target, String condition, String mutation) {}
 
-  /** One line. */
-  record Row(Occasion occasion, String writer) {}
+  /** A row of the table, which maps a write case to its writer. */
+  record Row(WriteCase writeCase, String writer) {}
 
   static List<Row> read() {
     String text;
@@ -40,6 +40,6 @@ final class WriterTable {
   }
 
   private static Row row(MatchResult match) {
-    return new Row(new Occasion(match.group(1), match.group(2), match.group(3)), match.group(4));
+    return new Row(new WriteCase(match.group(1), match.group(2), match.group(3)), match.group(4));
   }
 }

@@ -3,10 +3,10 @@ package dev.skep.controllers.writers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.Admission;
-import dev.skep.admission.decision.Admitted;
+import dev.skep.admission.applyset.ApplyOptions;
+import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.node.NodeUpdate;
 import dev.skep.admission.payload.StagedPayloads;
-import dev.skep.admission.set.ApplyOptions;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredNetwork;
@@ -17,8 +17,8 @@ import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.ApplySet.Member;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
-import dev.skep.api.model.Isolation;
-import dev.skep.api.model.Meta;
+import dev.skep.api.model.IsolationPolicy;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
@@ -37,8 +37,8 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.TaskState;
-import dev.skep.controllers.Trait;
-import dev.skep.controllers.reaping.BlobReaping;
+import dev.skep.controllers.SpecModifier;
+import dev.skep.controllers.gc.BlobGcController;
 import dev.skep.controllers.writers.WriterTable.Row;
 import java.lang.reflect.RecordComponent;
 import java.time.Duration;
@@ -52,17 +52,26 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Every status field of every kind has exactly one writing controller. */
+/**
+ * Tests that every system-managed field of every resource kind is written by exactly one
+ * controller.
+ */
 class WritersTest {
-  /** Not a controller: what a node says of its tasks is committed as it comes. */
-  private static final String SESSION = "its node's session";
+  /**
+   * The only writer that is not a controller. Task status reports from nodes are committed as they
+   * arrive.
+   */
+  private static final String SESSION_WRITER = "its node's session";
 
-  /** Fields that hold what users ask for; admission writes them, the commit what it remembers. */
-  private static final Set<String> SPEC =
+  /**
+   * Fields that hold the user-specified desired state. Admission writes them, except for
+   * bookkeeping values that are set at commit time.
+   */
+  private static final Set<String> SPEC_FIELDS =
       Set.of(
           "Cluster.spec",
           "Cluster.trust",
-          "Cluster.newest",
+          "Cluster.lastAllocation",
           "Cluster.logins",
           "Node.role",
           "Node.availability",
@@ -73,7 +82,7 @@ class WritersTest {
           "Service.number",
           "Service.rollout",
           "Service.changes",
-          "Service.removing",
+          "Service.removingSince",
           "Service.logins",
           "ServiceRevision.service",
           "ServiceRevision.number",
@@ -89,56 +98,61 @@ class WritersTest {
           "Policy.enforce",
           "Policy.appliesTo",
           "Notification.spec",
-          "Notification.sent",
+          "Notification.lastSentEvent",
           "Notification.problem",
           "Stack.manifest",
           "Stack.revisions",
-          "Stack.removing",
+          "Stack.removingSince",
           "ApplySet.members",
           "Stack.pruned",
           "Blob.content");
 
-  /** Fields that say which one a task is and what it is for; they never change. */
-  private static final Set<String> IDENTITY =
+  /** Immutable fields that identify a task and its purpose. */
+  private static final Set<String> IDENTITY_FIELDS =
       Set.of(
           "Task.service",
           "Task.revision",
           "Task.slot",
           "Task.slotNode",
-          "Task.rollsOut",
-          "Task.givenUpIn");
+          "Task.partOfRollout",
+          "Task.abandonedInRevision",
+          // Written together with the desired state when the task is evicted.
+          "Task.eviction");
 
   private static final String SHOP = "shop";
   private static final Map<String, String> LABELS = Map.of(Stack.NAMESPACE_LABEL, SHOP);
-  private static final Member LEFT = new Member(Kind.NETWORK, Samples.id("left"), List.of(), true);
-  private static final Member GONE = new Member(Kind.SECRET, Samples.id("gone"), List.of(), true);
+  private static final Member PRUNED_NETWORK =
+      new Member(Kind.NETWORK, Samples.id("left"), List.of(), true);
+  private static final Member PRUNED_SECRET =
+      new Member(Kind.SECRET, Samples.id("gone"), List.of(), true);
   private static final Node N1 = Samples.node("n1");
   private static final Node N2 = Samples.node("n2");
 
   private final List<Row> table = WriterTable.read();
 
   @Test
-  void theTableIsWhereItIsLookedFor() {
+  void findsTableInPackageDocumentation() {
     assertThat(table).hasSizeGreaterThan(10);
   }
 
   @Test
-  void everyOccasionHasOneWriter() {
-    assertThat(table).extracting(Row::occasion).doesNotHaveDuplicates();
+  void everyWriteCaseHasOneWriter() {
+    assertThat(table).extracting(Row::writeCase).doesNotHaveDuplicates();
   }
 
   @Test
-  void everyFieldOfEveryKindIsAskedForOrInTheTable() {
+  void everyResourceFieldIsUserSpecifiedOrListedInTable() {
     Set<String> written =
         table.stream()
-            .map(row -> row.occasion().what())
-            .filter(what -> what.contains(".") && !what.endsWith(".waitingOn"))
+            .map(row -> row.writeCase().target())
+            .filter(target -> target.contains(".") && !target.endsWith(".waitingOn"))
             .collect(Collectors.toSet());
     Set<String> fields = fields().collect(Collectors.toSet());
-    Set<String> decided =
-        fields.stream().filter(f -> !SPEC.contains(f)).collect(Collectors.toSet());
-    assertThat(fields).containsAll(SPEC).containsAll(IDENTITY);
-    assertThat(decided.stream().filter(f -> !IDENTITY.contains(f))).hasSameElementsAs(written);
+    Set<String> systemFields =
+        fields.stream().filter(f -> !SPEC_FIELDS.contains(f)).collect(Collectors.toSet());
+    assertThat(fields).containsAll(SPEC_FIELDS).containsAll(IDENTITY_FIELDS);
+    assertThat(systemFields.stream().filter(f -> !IDENTITY_FIELDS.contains(f)))
+        .hasSameElementsAs(written);
   }
 
   private static Stream<String> fields() {
@@ -153,113 +167,135 @@ class WritersTest {
   }
 
   @Test
-  void controllersWriteWhatTheTableSaysAndAllOfIt() {
-    Set<Row> ofControllers =
-        table.stream().filter(row -> !row.writer().equals(SESSION)).collect(Collectors.toSet());
-    assertThat(told().written()).hasSameElementsAs(ofControllers);
+  void controllerWritesMatchTableExactly() {
+    Set<Row> controllerRows =
+        table.stream()
+            .filter(row -> !row.writer().equals(SESSION_WRITER))
+            .collect(Collectors.toSet());
+    assertThat(runScenario().recordedWrites()).hasSameElementsAs(controllerRows);
   }
 
-  /** A life of a cluster in which everything in the table has to happen. */
-  private static Story told() {
-    Story story = new Story();
-    story.commit(
+  /**
+   * Runs a scenario in which every write in the table occurs, and returns the resulting cluster.
+   */
+  private static RecordingCluster runScenario() {
+    RecordingCluster cluster = new RecordingCluster();
+    cluster.commit(
         List.of(
             new Mutation.Put(Samples.cluster()),
             new Mutation.Put(N1.withStatus(Node.Status.unknown())),
             new Mutation.Put(N2.withDescription(Node.Description.unknown("n2")))));
-    story.hear(N1, Duration.ofDays(3));
-    story.hear(N2, Duration.ofMinutes(1));
-    crowd(story);
-    PayloadVersion content = staged(story, "digest");
-    apply(story, staged(story, "earlier digest"), web("web:1", 3), lost(), waits());
-    apply(story, content, web("web:2", 3), lost(), waits());
-    story.pass(Duration.ofSeconds(10));
-    story.settle();
-    apply(story, content, goingBack(web(Story.BROKEN + ":1", 3)), lost());
-    story.pass(Duration.ofSeconds(10));
-    story.settle();
-    story.report(running(story), TaskState.FAILED);
-    story.settle();
-    story.commit(List.of(new Mutation.Put(labelled("ssd"))));
-    story.settle();
-    story.commit(List.of(new Mutation.Put(labelled("hdd"))));
-    story.settle();
-    story.pass(Duration.ofMinutes(2));
-    story.settle();
-    story.pass(Cluster.Spec.ORPHANED_AFTER);
-    story.settle();
+    cluster.observeNode(N1, Duration.ofDays(3));
+    cluster.observeNode(N2, Duration.ofMinutes(1));
+    exhaustNetwork(cluster);
+    PayloadVersion content = staged(cluster, "digest");
+    apply(
+        cluster,
+        staged(cluster, "earlier digest"),
+        web("web:1", 3),
+        unschedulableService(),
+        dependentService());
+    apply(cluster, content, web("web:2", 3), unschedulableService(), dependentService());
+    cluster.advanceTime(Duration.ofSeconds(10));
+    cluster.settle();
+    apply(
+        cluster,
+        content,
+        withRollbackOnFailure(web(RecordingCluster.BROKEN + ":1", 3)),
+        unschedulableService());
+    cluster.advanceTime(Duration.ofSeconds(10));
+    cluster.settle();
+    cluster.report(firstRunningTask(cluster), TaskState.FAILED);
+    cluster.settle();
+    cluster.commit(List.of(new Mutation.Put(nodeWithDiskLabel("ssd"))));
+    cluster.settle();
+    cluster.commit(List.of(new Mutation.Put(nodeWithDiskLabel("hdd"))));
+    cluster.settle();
+    cluster.advanceTime(Duration.ofMinutes(2));
+    cluster.settle();
+    cluster.advanceTime(Cluster.Spec.DEFAULT_ORPHAN_TIMEOUT);
+    cluster.settle();
     for (int replicas = Stack.MAX_REVISIONS; replicas > 0; replicas--) {
-      apply(story, content, web("web:2", replicas));
+      apply(cluster, content, web("web:2", replicas));
     }
-    modes(story, content);
-    story.request((state, request) -> Admission.removeStack(state, request, SHOP));
-    story.commit(List.of(new Mutation.Put(set(Member.of(Samples.cluster()), LEFT, GONE))));
-    story.settle();
-    story.commit(List.of(new Mutation.Put(set(LEFT))));
-    story.settle();
-    story.pass(BlobReaping.GRACE);
-    story.settle();
+    runOtherModes(cluster, content);
+    cluster.request((state, request) -> Admission.removeStack(state, request, SHOP));
+    cluster.commit(
+        List.of(
+            new Mutation.Put(set(Member.of(Samples.cluster()), PRUNED_NETWORK, PRUNED_SECRET))));
+    cluster.settle();
+    cluster.commit(List.of(new Mutation.Put(set(PRUNED_NETWORK))));
+    cluster.settle();
+    cluster.advanceTime(BlobGcController.GRACE_PERIOD);
+    cluster.settle();
     assertThat(Stream.of(Kind.TASK, Kind.SERVICE, Kind.SERVICE_REVISION, Kind.STACK, Kind.BLOB))
-        .allSatisfy(kind -> assertThat(story.count(kind)).isZero());
-    return story;
+        .allSatisfy(kind -> assertThat(cluster.count(kind)).isZero());
+    return cluster;
   }
 
-  private static Node labelled(String disk) {
+  private static Node nodeWithDiskLabel(String disk) {
     return N1.withMeta(N1.meta().withLabels(Map.of("disk", disk)));
   }
 
-  /** A service of more tasks than its network has addresses, which comes and goes. */
-  private static void crowd(Story story) {
+  /** Creates and then removes a service that has more tasks than its network has addresses. */
+  private static void exhaustNetwork(RecordingCluster cluster) {
     Network.Spec small =
         new Network.Spec("overlay", false, false, false, Map.of(), List.of("10.7.0.0/29"));
-    Network network = new Network(Meta.of(Samples.id("small"), "small", Map.of()), small);
-    List<Mutation> crowd = new ArrayList<>(List.of(new Mutation.Put(network)));
-    crowd.addAll(
+    Network network = new Network(Metadata.of(Samples.id("small"), "small", Map.of()), small);
+    List<Mutation> mutations = new ArrayList<>(List.of(new Mutation.Put(network)));
+    mutations.addAll(
         Samples.create(
-            Trait.all(
+            SpecModifier.applyAll(
                 Samples.spec("crowd", 5),
-                Trait.networks("small"),
-                Trait.ports(Trait.mesh(80, 0)))));
-    story.commit(crowd);
-    story.settle();
-    story.commit(
+                SpecModifier.networks("small"),
+                SpecModifier.ports(SpecModifier.ingressPort(80, 0)))));
+    cluster.commit(mutations);
+    cluster.settle();
+    cluster.commit(
         List.of(
             new Mutation.Put(
-                story.state().service(Samples.id("crowd")).orElseThrow().asRemoving())));
-    story.settle();
+                cluster.state().service(Samples.id("crowd")).orElseThrow().markRemoving())));
+    cluster.settle();
   }
 
-  /** A service of each other mode; a node is drained, and jobs fail and begin anew. */
-  private static void modes(Story story, PayloadVersion content) {
-    Placement anywhere = Placement.anywhere();
-    ServiceSpec each = service("shop_each", 1, "web:1", anywhere).withMode(new Mode.Global());
-    Trait tooMuch = Trait.reserves(new Amount(Long.MAX_VALUE / 2, 0, 0, Map.of()));
-    ServiceSpec all =
-        tooMuch.of(service("shop_all", 1, "web:1", anywhere).withMode(new Mode.GlobalJob()));
-    RestartPolicy once = new RestartPolicy(Condition.ANY, Duration.ofSeconds(5), 1, Duration.ZERO);
+  /**
+   * Runs a service in each of the other modes, lets a job fail and restart, and drains and
+   * reactivates a node.
+   */
+  private static void runOtherModes(RecordingCluster cluster, PayloadVersion content) {
+    Placement anywhere = Placement.unconstrained();
+    ServiceSpec globalService =
+        service("shop_each", 1, "web:1", anywhere).withMode(new Mode.Global());
+    SpecModifier oversizedReservation =
+        SpecModifier.reservation(new Amount(Long.MAX_VALUE / 2, 0, 0, Map.of()));
+    ServiceSpec globalJob =
+        oversizedReservation.apply(
+            service("shop_all", 1, "web:1", anywhere).withMode(new Mode.GlobalJob()));
+    RestartPolicy retryOnce =
+        new RestartPolicy(Condition.ANY, Duration.ofSeconds(5), 1, Duration.ZERO);
     ServiceSpec job =
-        service("shop_job", 1, Story.BROKEN + ":1", anywhere)
+        service("shop_job", 1, RecordingCluster.BROKEN + ":1", anywhere)
             .withMode(new Mode.ReplicatedJob(1, 2));
-    apply(story, content, each, all, Trait.restart(once).of(job));
-    story.pass(Duration.ofSeconds(10));
-    story.settle();
-    drain(story, Node.Availability.DRAIN);
-    drain(story, Node.Availability.ACTIVE);
+    apply(cluster, content, globalService, globalJob, SpecModifier.restart(retryOnce).apply(job));
+    cluster.advanceTime(Duration.ofSeconds(10));
+    cluster.settle();
+    setAvailability(cluster, Node.Availability.DRAIN);
+    setAvailability(cluster, Node.Availability.ACTIVE);
   }
 
-  private static void drain(Story story, Node.Availability availability) {
-    story.request((state, request) ->
+  private static void setAvailability(RecordingCluster cluster, Node.Availability availability) {
+    cluster.request((state, request) ->
         Admission.updateNode(
             state, request, N1.id().toString(), NodeUpdate.availability(availability)));
-    story.settle();
+    cluster.settle();
   }
 
   private static ApplySet set(Member... members) {
-    return new ApplySet(Meta.of(Samples.id("set"), "set", Map.of()), List.of(members));
+    return new ApplySet(Metadata.of(Samples.id("set"), "set", Map.of()), List.of(members));
   }
 
-  private static Task running(Story story) {
-    return story
+  private static Task firstRunningTask(RecordingCluster cluster) {
+    return cluster
         .state()
         .tasks()
         .filter(task -> task.state() == TaskState.RUNNING)
@@ -267,18 +303,20 @@ class WritersTest {
         .orElseThrow();
   }
 
-  private static PayloadVersion staged(Story story, String digest) {
-    Admitted admitted =
-        story.request((state, request) -> Admission.stageBlob(request, Samples.sealed("content")));
+  private static PayloadVersion staged(RecordingCluster cluster, String digest) {
+    AdmittedRequest admitted =
+        cluster.request(
+            (state, request) -> Admission.stageBlob(request, Samples.encrypted("content")));
     Id blob = Admission.blobId(admitted.transaction().id());
     return new PayloadVersion(digest, blob, 7);
   }
 
-  private static void apply(Story story, PayloadVersion content, ServiceSpec... services) {
+  private static void apply(
+      RecordingCluster cluster, PayloadVersion content, ServiceSpec... services) {
     Network.Spec overlay = new Network.Spec("overlay", false, false, false, Map.of(), List.of());
     List<DesiredPayload> payload =
         List.of(new DesiredPayload("shop_file", LABELS, false, Bytes.EMPTY));
-    DesiredStack wanted =
+    DesiredStack desired =
         new DesiredStack(
             SHOP,
             "",
@@ -287,38 +325,41 @@ class WritersTest {
             payload,
             payload);
     Map<String, PayloadVersion> staged = Map.of("shop_file", content);
-    story.request((state, request) ->
+    cluster.request((state, request) ->
         Admission.apply(
             state,
             request,
-            DesiredObjects.of(wanted),
+            DesiredObjects.of(desired),
             new StagedPayloads(staged, staged),
             ApplyOptions.defaults()));
-    story.settle();
+    cluster.settle();
   }
 
   private static ServiceSpec web(String image, long replicas) {
-    return service("shop_web", replicas, image, TaskSpec.Placement.anywhere());
+    return service("shop_web", replicas, image, TaskSpec.Placement.unconstrained());
   }
 
-  private static ServiceSpec goingBack(ServiceSpec spec) {
-    return Trait.onFailure(FailureAction.ROLLBACK, 0).of(spec);
+  private static ServiceSpec withRollbackOnFailure(ServiceSpec spec) {
+    return SpecModifier.onFailure(FailureAction.ROLLBACK, 0).apply(spec);
   }
 
-  /** A service for which there is no node. */
-  private static ServiceSpec lost() {
-    List<String> nowhere = List.of("node.labels.disk == ssd");
+  /** Returns a service whose constraint initially matches no node. */
+  private static ServiceSpec unschedulableService() {
+    List<String> constraints = List.of("node.labels.disk == ssd");
     return service(
-        "shop_lost", 1, "web:1", new TaskSpec.Placement(nowhere, List.of(), 0, List.of()));
+        "shop_lost", 1, "web:1", new TaskSpec.Placement(constraints, List.of(), 0, List.of()));
   }
 
-  /** A service whose tasks are prepared and wait for those of the lost one. */
-  private static ServiceSpec waits() {
-    ServiceSpec spec = service("shop_waits", 1, "web:1", TaskSpec.Placement.anywhere());
-    return Trait.dependsOn(
+  /**
+   * Returns a service whose tasks are prepared but wait for the service from {@link
+   * #unschedulableService}.
+   */
+  private static ServiceSpec dependentService() {
+    ServiceSpec spec = service("shop_waits", 1, "web:1", TaskSpec.Placement.unconstrained());
+    return SpecModifier.dependsOn(
             new ServiceSpec.Dependency(
                 "shop_lost", ServiceSpec.Dependency.Condition.SERVICE_STARTED, true, false))
-        .of(spec);
+        .apply(spec);
   }
 
   private static ServiceSpec service(
@@ -332,7 +373,7 @@ class WritersTest {
             placement,
             List.of(),
             0,
-            Isolation.keep());
+            IsolationPolicy.keep());
     return new ServiceSpec(
         name,
         LABELS,

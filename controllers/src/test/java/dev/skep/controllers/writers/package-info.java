@@ -1,9 +1,10 @@
 /**
- * Holds the table in the package comment of {@code dev.skep.controllers}: who writes what.
+ * Verifies the writer table in the package documentation of {@code dev.skep.controllers}, which
+ * lists the controller that writes each system-managed field.
  *
- * <p>The table is read from the source, so that what people read is what is tested. It is compared
- * with the fields that there are, and with what the controllers plan in a story in which each of
- * them has to act.
+ * <p>The table is parsed from the source file, so the documentation cannot diverge from the tests.
+ * It is compared with the fields of the model, and with the mutations that the controllers plan in
+ * a scenario that exercises every row.
  */
 @NullMarked
 package dev.skep.controllers.writers;

@@ -1,26 +1,26 @@
 package dev.skep.manifests.convert;
 
-import dev.skep.api.swarm.InvalidFields;
+import dev.skep.api.swarm.InvalidFieldListener;
 import dev.skep.api.tree.Mapping;
 import dev.skep.api.tree.Tree;
 import dev.skep.manifests.tree.Problems;
 import java.util.Locale;
 
 /**
- * Tells what a request says and the model cannot hold: at its place in the file, and by the file's
- * key for it.
+ * Reports request values that the model cannot represent, using their position and key name in the
+ * Compose file.
  *
- * @param problems receives it as an error
+ * @param problems collects the errors
  */
-record ComposeProblems(Problems problems) implements InvalidFields {
+record ComposeProblems(Problems problems) implements InvalidFieldListener {
   @Override
-  public void tell(Mapping object, String name, String key, String problem) {
+  public void onInvalidField(Mapping object, String name, String key, String problem) {
     problems.error(
         object.get(key).map(Tree::position).orElse(object.position()),
-        "'" + word(object, name + "." + key, key) + "' " + problem);
+        "'" + composeKey(object, name + "." + key, key) + "' " + problem);
   }
 
-  private static String word(Mapping object, String path, String key) {
+  private static String composeKey(Mapping object, String path, String key) {
     return switch (path) {
       case "EndpointSpec.Mode" -> "endpoint_mode";
       case "Placement.MaxReplicas" -> "max_replicas_per_node";

@@ -4,23 +4,26 @@ import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.EngineOptions.Device;
 import dev.skep.api.model.EngineOptions.DeviceRequest;
 import dev.skep.api.model.EngineOptions.Namespaces;
-import dev.skep.api.model.EngineOptions.Pull;
+import dev.skep.api.model.EngineOptions.PullPolicy;
 import dev.skep.api.model.EngineOptions.Tuning;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.values.ByteSize;
 import dev.skep.manifests.values.GoDuration;
-import dev.skep.manifests.values.InvalidValue;
+import dev.skep.manifests.values.InvalidValueException;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** What a service asks of its node's engine beyond what swarm's services know. */
+/**
+ * Converts a service's engine options, which are Docker Engine container settings that Swarm
+ * services do not support.
+ */
 record EngineConverter(Fields service) {
-  private static final Set<String> IPC = Set.of("none", "private", "shareable", "host");
-  private static final Set<String> HOST = Set.of("host");
-  private static final Set<String> CGROUP = Set.of("host", "private");
+  private static final Set<String> IPC_MODES = Set.of("none", "private", "shareable", "host");
+  private static final Set<String> HOST_ONLY = Set.of("host");
+  private static final Set<String> CGROUP_MODES = Set.of("host", "private");
   private static final String ALL_PERMISSIONS = "rwm";
   private static final String GPU = "gpu";
 
@@ -28,8 +31,8 @@ record EngineConverter(Fields service) {
     List<Device> devices = new ArrayList<>();
     List<DeviceRequest> requests = new ArrayList<>();
     devices(devices, requests);
-    service.each("gpus").forEach(request -> requests.add(request(request, List.of(GPU))));
-    service.within("deploy").within("resources").within("reservations").each("devices").stream()
+    service.mappings("gpus").forEach(request -> requests.add(request(request, List.of(GPU))));
+    service.within("deploy").within("resources").within("reservations").mappings("devices").stream()
         .map(request -> request(request, List.of()))
         .forEach(requests::add);
     return new EngineOptions(
@@ -45,16 +48,16 @@ record EngineConverter(Fields service) {
         bytes("shm_size"),
         service.text("runtime"),
         service.text("domainname"),
-        pull());
+        pullPolicy());
   }
 
   private void devices(List<Device> devices, List<DeviceRequest> requests) {
-    for (Fields device : service.each("devices")) {
+    for (Fields device : service.mappings("devices")) {
       String source = device.text("source");
       String target = device.text("target");
       String permissions = device.text("permissions");
       if (!permissions.chars().allMatch(each -> ALL_PERMISSIONS.indexOf(each) >= 0)) {
-        device.refuse("permissions", "a device's permissions are of r, w and m");
+        device.reject("permissions", "device permissions must be a combination of r, w and m");
       }
       if (source.startsWith("/")) {
         devices.add(
@@ -73,14 +76,15 @@ record EngineConverter(Fields service) {
     List<String> capabilities = request.texts("capabilities");
     String count = request.text("count");
     if (!ids.isEmpty() && !count.isEmpty()) {
-      request.refuse("count", "'count' and 'device_ids' exclude each other; remove one");
+      request.reject(
+          "count", "'count' and 'device_ids' are mutually exclusive; remove one of them");
     }
     if (capabilities.isEmpty() && defaultCapabilities.isEmpty()) {
       request
           .problems()
           .error(
               request.position(),
-              "a reservation of devices needs 'capabilities', for example [gpu]");
+              "a device reservation requires 'capabilities', for example [gpu]");
     }
     int number = DeviceRequest.ALL;
     if (!ids.isEmpty()) {
@@ -97,35 +101,35 @@ record EngineConverter(Fields service) {
   }
 
   private Namespaces namespaces() {
-    String cgroup = oneOf("cgroup", CGROUP);
+    String cgroup = oneOf("cgroup", CGROUP_MODES);
     return new Namespaces(
-        oneOf("ipc", IPC),
-        oneOf("pid", HOST),
-        oneOf("uts", HOST),
-        oneOf("userns_mode", HOST),
-        cgroup.isEmpty() ? oneOf("cgroupns_mode", CGROUP) : cgroup,
+        oneOf("ipc", IPC_MODES),
+        oneOf("pid", HOST_ONLY),
+        oneOf("uts", HOST_ONLY),
+        oneOf("userns_mode", HOST_ONLY),
+        cgroup.isEmpty() ? oneOf("cgroupns_mode", CGROUP_MODES) : cgroup,
         service.text("cgroup_parent"));
   }
 
-  private String oneOf(String key, Set<String> words) {
-    String word = service.text(key);
-    if (word.isEmpty() || words.contains(word)) {
-      return word;
+  private String oneOf(String key, Set<String> allowed) {
+    String value = service.text(key);
+    if (value.isEmpty() || allowed.contains(value)) {
+      return value;
     }
-    String known = String.join(", ", words.stream().sorted().toList());
-    boolean another = word.startsWith("service:") || word.startsWith("container:");
-    service.refuse(
+    String choices = String.join(", ", allowed.stream().sorted().toList());
+    boolean refersToContainer = value.startsWith("service:") || value.startsWith("container:");
+    service.reject(
         key,
-        another
-            ? ("'%s' cannot name another container, tasks of services are placed on their own; it is"
-                    + " one of %s")
-                .formatted(key, known)
-            : "'" + key + "' is one of " + known + ", not '" + word + "'");
+        refersToContainer
+            ? ("'%s' cannot refer to another container because tasks are scheduled independently;"
+                    + " use one of %s")
+                .formatted(key, choices)
+            : "'" + key + "' must be one of " + choices + ", not '" + value + "'");
     return "";
   }
 
   private Tuning tuning() {
-    boolean swappy = !service.text("mem_swappiness").isEmpty();
+    boolean hasSwappiness = !service.text("mem_swappiness").isEmpty();
     return new Tuning(
         service.count("cpu_shares", Integer.MAX_VALUE, 0),
         micros("cpu_period"),
@@ -134,7 +138,7 @@ record EngineConverter(Fields service) {
         micros("cpu_rt_runtime"),
         service.text("cpuset"),
         service.text("memswap_limit").equals("-1") ? -1 : bytes("memswap_limit"),
-        swappy ? service.count("mem_swappiness", 100, 0) : null,
+        hasSwappiness ? service.count("mem_swappiness", 100, 0) : null,
         service.isSet("oom_kill_disable"),
         oomScore(),
         service.within("blkio_config").count("weight", Integer.MAX_VALUE, 0));
@@ -145,12 +149,15 @@ record EngineConverter(Fields service) {
     try {
       return text.isEmpty() ? 0 : new BigDecimal(text).intValueExact();
     } catch (ArithmeticException | NumberFormatException e) {
-      service.refuse("oom_score_adj", "'oom_score_adj' is a whole number");
+      service.reject("oom_score_adj", "'oom_score_adj' must be an integer");
       return 0;
     }
   }
 
-  /** Digits are microseconds; a duration has a unit. */
+  /**
+   * Parses a value in microseconds. The value is either a plain number of microseconds or a
+   * duration with a unit.
+   */
   private long micros(String key) {
     String text = service.text(key);
     try {
@@ -160,9 +167,10 @@ record EngineConverter(Fields service) {
       return text.chars().allMatch(Character::isDigit)
           ? service.count(key, Long.MAX_VALUE).orElse(0)
           : GoDuration.parse(text).toNanos() / 1_000;
-    } catch (InvalidValue | ArithmeticException e) {
-      service.refuse(
-          key, "'" + key + "' is a number of microseconds or a duration like 50ms, not " + text);
+    } catch (InvalidValueException | ArithmeticException e) {
+      service.reject(
+          key,
+          "'" + key + "' must be a number of microseconds or a duration such as 50ms, not " + text);
       return 0;
     }
   }
@@ -171,33 +179,33 @@ record EngineConverter(Fields service) {
     String text = service.text(key);
     try {
       return text.isEmpty() ? 0 : ByteSize.parse(text);
-    } catch (InvalidValue e) {
-      service.refuse(key, "'" + key + "': " + e.problem());
+    } catch (InvalidValueException e) {
+      service.reject(key, "'" + key + "': " + e.problem());
       return 0;
     }
   }
 
-  private Pull pull() {
+  private PullPolicy pullPolicy() {
     return switch (service.text("pull_policy")) {
-      case "", "missing", "if_not_present" -> Pull.MISSING;
-      case "always" -> Pull.ALWAYS;
-      case "never" -> Pull.NEVER;
+      case "", "missing", "if_not_present" -> PullPolicy.MISSING;
+      case "always" -> PullPolicy.ALWAYS;
+      case "never" -> PullPolicy.NEVER;
       case "build" -> {
         service
             .problems()
             .warning(
                 service.at("pull_policy"),
-                "'pull_policy: build' is ignored: a cluster builds no images; build and push them"
-                    + " before");
-        yield Pull.MISSING;
+                "'pull_policy: build' is ignored because the cluster does not build images; build"
+                    + " and push the image first");
+        yield PullPolicy.MISSING;
       }
       default -> {
-        service.refuse(
+        service.reject(
             "pull_policy",
-            "'pull_policy' is one of always, missing, never, not '"
+            "'pull_policy' must be one of always, missing, never, not '"
                 + service.text("pull_policy")
-                + "'; a cluster pulls by no calendar");
-        yield Pull.MISSING;
+                + "'; time-based pull policies are not supported");
+        yield PullPolicy.MISSING;
       }
     };
   }

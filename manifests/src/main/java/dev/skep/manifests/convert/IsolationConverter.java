@@ -1,39 +1,43 @@
 package dev.skep.manifests.convert;
 
-import dev.skep.api.model.Isolation;
+import dev.skep.api.model.IsolationPolicy;
 import dev.skep.manifests.tree.Fields;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Reads under {@code x-skep} of a service what becomes of tasks that no manager can reach. */
-record IsolationConverter(Fields skep) {
+/**
+ * Converts the {@code x-skep} settings of a service that control what happens to its tasks when
+ * their node is disconnected from the managers.
+ */
+record IsolationConverter(Fields extension) {
   private static final Duration DEFAULT_STOP_AFTER = Duration.ofSeconds(30);
   private static final String KEEP = "keep";
   private static final String STOP = "stop";
 
-  Isolation convert() {
-    Duration lease = skep.duration("singleton_lease").orElse(Isolation.DEFAULT_LEASE);
-    boolean singleton = skep.isSet("singleton");
-    if (!singleton && isThere("singleton_lease")) {
-      skep.refuse("singleton_lease", "'singleton_lease' needs 'singleton: true' beside it");
+  IsolationPolicy convert() {
+    Duration lease = extension.duration("singleton_lease").orElse(IsolationPolicy.DEFAULT_LEASE);
+    boolean singleton = extension.isSet("singleton");
+    if (!singleton && isPresent("singleton_lease")) {
+      extension.reject("singleton_lease", "'singleton_lease' requires 'singleton: true'");
     }
-    return new Isolation(stopAfter(), singleton ? lease : null);
+    return new IsolationPolicy(stopAfter(), singleton ? lease : null);
   }
 
   private @Nullable Duration stopAfter() {
-    String word = skep.text("disconnect");
-    if (word.equals(STOP)) {
-      return skep.duration("disconnect_after").orElse(DEFAULT_STOP_AFTER);
+    String policy = extension.text("disconnect");
+    if (policy.equals(STOP)) {
+      return extension.duration("disconnect_after").orElse(DEFAULT_STOP_AFTER);
     }
-    if (!word.isEmpty() && !word.equals(KEEP)) {
-      skep.refuse("disconnect", "'disconnect' is one of keep, stop, not '" + word + "'");
-    } else if (isThere("disconnect_after")) {
-      skep.refuse("disconnect_after", "'disconnect_after' needs 'disconnect: stop' beside it");
+    if (!policy.isEmpty() && !policy.equals(KEEP)) {
+      extension.reject(
+          "disconnect", "'disconnect' must be one of keep, stop, not '" + policy + "'");
+    } else if (isPresent("disconnect_after")) {
+      extension.reject("disconnect_after", "'disconnect_after' requires 'disconnect: stop'");
     }
     return null;
   }
 
-  private boolean isThere(String key) {
-    return !skep.text(key).isEmpty();
+  private boolean isPresent(String key) {
+    return !extension.text(key).isEmpty();
   }
 }

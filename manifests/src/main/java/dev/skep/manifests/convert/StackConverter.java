@@ -16,10 +16,10 @@ import dev.skep.api.rules.PayloadRules;
 import dev.skep.api.swarm.ServiceCodec;
 import dev.skep.api.tree.Mapping;
 import dev.skep.api.value.Kind;
-import dev.skep.manifests.docker.Declared;
+import dev.skep.manifests.docker.DeclaredResource;
 import dev.skep.manifests.docker.Namespace;
 import dev.skep.manifests.docker.StackRequests;
-import dev.skep.manifests.normalise.FileContext.FileAccess;
+import dev.skep.manifests.normalize.FileContext.FileAccess;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.tree.Problems;
 import java.util.ArrayList;
@@ -28,53 +28,54 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Converts a whole file: reads the stack off the requests for it. */
+/** Converts a Compose file to a stack by building its API requests and then decoding them. */
 public final class StackConverter {
   private final Namespace namespace;
   private final StackRequests requests;
   private final Map<String, String> secretTemplates;
   private final Map<String, String> configTemplates;
-  private final boolean modern;
+  private final boolean composeSpec;
   private final Problems problems;
 
   private StackConverter(
-      Namespace namespace, StackRequests requests, boolean modern, Problems problems) {
+      Namespace namespace, StackRequests requests, boolean composeSpec, Problems problems) {
     this.namespace = namespace;
     this.requests = requests;
-    this.modern = modern;
+    this.composeSpec = composeSpec;
     this.problems = problems;
-    secretTemplates = templates(requests.secrets());
-    configTemplates = templates(requests.configs());
+    secretTemplates = templateDrivers(requests.secrets());
+    configTemplates = templateDrivers(requests.configs());
   }
 
   /**
-   * Converts a file in its long form.
+   * Converts a normalized Compose file to a stack.
    *
-   * @param stack the stack's name
-   * @param file the file
-   * @param manifest the text to keep with the stack
+   * @param stack the stack name
+   * @param file the Compose file in long syntax
+   * @param manifest the manifest text to store with the stack
    * @param files reads the contents of secrets and configs
-   * @param modern whether to honour what only today's Compose Specification knows or means
-   * @param problems receives errors; if there are any, the result is not to be used
+   * @param composeSpec whether to apply the keys and semantics that exist only in the Compose
+   *     Specification
+   * @param problems collects errors; the result must not be used if there are any
    */
   public static DesiredStack convert(
       String stack,
       Mapping file,
       String manifest,
       FileAccess files,
-      boolean modern,
+      boolean composeSpec,
       Problems problems) {
     Namespace namespace = new Namespace(stack);
-    StackRequests requests = StackRequests.of(namespace, file, files, modern, problems);
-    return new StackConverter(namespace, requests, modern, problems)
+    StackRequests requests = StackRequests.of(namespace, file, files, composeSpec, problems);
+    return new StackConverter(namespace, requests, composeSpec, problems)
         .convert(new Fields(file, problems).within("services"), manifest);
   }
 
-  private DesiredStack convert(Fields written, String manifest) {
+  private DesiredStack convert(Fields definition, String manifest) {
     List<ServiceSpec> services = new ArrayList<>();
     requests
         .services()
-        .forEach((name, request) -> services.add(service(written.within(name), request)));
+        .forEach((name, request) -> services.add(service(definition.within(name), request)));
     return new DesiredStack(
         namespace.stack(),
         manifest,
@@ -84,27 +85,34 @@ public final class StackConverter {
         payloads(Kind.CONFIG, requests.configs()));
   }
 
-  /** No request can say what is asked of the engine, or on what a service depends. */
-  private ServiceSpec service(Fields written, Mapping request) {
-    ServiceSpec read = ServiceCodec.read(request, new ComposeProblems(problems));
-    written.each("ports").forEach(StackConverter::requireTarget);
-    TaskSpec task = read.task();
+  /**
+   * Converts a service. Engine options and dependencies are read from the file because a request
+   * cannot express them.
+   */
+  private ServiceSpec service(Fields definition, Mapping request) {
+    ServiceSpec decoded = ServiceCodec.read(request, new ComposeProblems(problems));
+    definition.mappings("ports").forEach(StackConverter::requireTarget);
+    TaskSpec task = decoded.task();
     ContainerSpec container =
         task.container().toBuilder()
-            .engine(modern ? new EngineConverter(written).convert() : EngineOptions.none())
-            .secrets(templated(task.container().secrets(), secretTemplates))
-            .configs(templated(task.container().configs(), configTemplates))
+            .engine(composeSpec ? new EngineConverter(definition).convert() : EngineOptions.none())
+            .secrets(withTemplateDrivers(task.container().secrets(), secretTemplates))
+            .configs(withTemplateDrivers(task.container().configs(), configTemplates))
             .build();
     ServiceSpec spec =
-        read.withTask(task.withContainer(container)).withDependencies(dependencies(written));
-    return modern
+        decoded.withTask(task.withContainer(container)).withDependencies(dependencies(definition));
+    return composeSpec
         ? spec.withTask(
-            spec.task().withIsolation(new IsolationConverter(written.within("x-skep")).convert()))
+            spec.task()
+                .withIsolation(new IsolationConverter(definition.within("x-skep")).convert()))
         : spec;
   }
 
-  /** A request says of the object that it is a template, the model says so of each file. */
-  private static List<FileReference> templated(
+  /**
+   * Sets the template driver on each file reference. The API stores the driver on the secret or
+   * config, whereas the model stores it on each reference.
+   */
+  private static List<FileReference> withTemplateDrivers(
       List<FileReference> files, Map<String, String> drivers) {
     return files.stream()
         .map(file -> file.withTemplateDriver(drivers.getOrDefault(file.name(), "")))
@@ -113,15 +121,15 @@ public final class StackConverter {
 
   private static void requireTarget(Fields port) {
     if (port.count("target", Long.MAX_VALUE).orElse(0) == 0) {
-      port.refuse("target", "a port needs a 'target' from 1 to 65535");
+      port.reject("target", "a port requires a 'target' between 1 and 65535");
     }
   }
 
   private List<Dependency> dependencies(Fields service) {
-    Fields written = service.within("depends_on");
+    Fields definition = service.within("depends_on");
     List<Dependency> dependencies = new ArrayList<>();
-    for (String name : written.mapping().entries().keySet()) {
-      Fields dependency = written.within(name);
+    for (String name : definition.mapping().entries().keySet()) {
+      Fields dependency = definition.within(name);
       dependencies.add(
           new Dependency(
               namespace.scope(name),
@@ -138,16 +146,16 @@ public final class StackConverter {
       case "service_healthy" -> Condition.SERVICE_HEALTHY;
       case "service_completed_successfully" -> Condition.SERVICE_COMPLETED_SUCCESSFULLY;
       default -> {
-        dependency.refuse(
+        dependency.reject(
             "condition",
-            "'condition' is one of service_started, service_healthy,"
+            "'condition' must be one of service_started, service_healthy,"
                 + " service_completed_successfully");
         yield Condition.SERVICE_STARTED;
       }
     };
   }
 
-  private DesiredNetwork network(Declared network) {
+  private DesiredNetwork network(DeclaredResource network) {
     Fields request = request(network);
     return new DesiredNetwork(
         network.name(),
@@ -159,28 +167,28 @@ public final class StackConverter {
             request.isSet("Internal"),
             false,
             request.pairs("Options"),
-            request.within("IPAM").each("Config").stream()
+            request.within("IPAM").mappings("Config").stream()
                 .map(pool -> pool.text("Subnet"))
                 .filter(subnet -> !subnet.isEmpty())
                 .toList()));
   }
 
-  private Map<String, String> templates(List<Declared> payloads) {
+  private Map<String, String> templateDrivers(List<DeclaredResource> payloads) {
     Map<String, String> drivers = new HashMap<>();
     payloads.forEach(
         each -> drivers.put(each.name(), request(each).within("Templating").text("Name")));
     return drivers;
   }
 
-  private List<DesiredPayload> payloads(Kind kind, List<Declared> declared) {
+  private List<DesiredPayload> payloads(Kind kind, List<DeclaredResource> declared) {
     List<DesiredPayload> payloads = new ArrayList<>();
-    for (Declared each : declared) {
+    for (DeclaredResource each : declared) {
       Fields request = request(each);
       Bytes content = Bytes.of(Base64.getDecoder().decode(request.text("Data")));
-      // Of what exists already, and of what a driver provides, there is no file.
-      if (modern && !each.written().text("file").isEmpty()) {
-        PayloadRules.checkInFile(kind, content.length())
-            .forEach(wrong -> each.written().refuse("file", wrong.inFiles()));
+      // External secrets and configs, and those that a driver provides, have no file.
+      if (composeSpec && !each.definition().text("file").isEmpty()) {
+        PayloadRules.checkInManifest(kind, content.length())
+            .forEach(violation -> each.definition().reject("file", violation.manifestMessage()));
       }
       payloads.add(
           new DesiredPayload(
@@ -189,8 +197,8 @@ public final class StackConverter {
     return payloads;
   }
 
-  /** Of what exists already nothing is asked. */
-  private Fields request(Declared declared) {
+  /** Returns the fields of the create request, which are empty for an external resource. */
+  private Fields request(DeclaredResource declared) {
     return new Fields(declared.request().orElse(Mapping.empty(requests.at())), problems);
   }
 }

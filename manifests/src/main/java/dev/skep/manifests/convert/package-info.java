@@ -1,12 +1,12 @@
 /**
- * The requests for a stack become a {@link dev.skep.api.intent.DesiredStack}: what {@code docker
- * stack deploy} would send is what is applied. Only what no request can say, an engine's options
- * and dependencies, is taken from the file beside them.
+ * Converts the API requests for a stack to a {@link dev.skep.api.intent.DesiredStack}, so that skep
+ * applies exactly what {@code docker stack deploy} would send. Only engine options and service
+ * dependencies, which the requests cannot express, are read directly from the file.
  *
- * <p>What always holds: everything that a request says and the model can hold is kept, whether or
- * not the cluster can carry it out yet; refusing that is the business of another stage. Words and
- * numbers that the model cannot hold are problems with their place in the file. Where a request
- * leaves a value out, swarm's default stands.
+ * <p>Every request value that the model can represent is kept, even if the cluster does not support
+ * it yet; a later stage rejects unsupported features. Values that the model cannot represent are
+ * reported as problems with their source position. Values that a request omits get Swarm's
+ * defaults.
  */
 @NullMarked
 package dev.skep.manifests.convert;

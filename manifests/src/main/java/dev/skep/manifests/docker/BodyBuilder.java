@@ -7,7 +7,7 @@ import dev.skep.api.tree.Scalar;
 import dev.skep.api.tree.Sequence;
 import dev.skep.api.tree.Tree;
 import dev.skep.manifests.tree.Fields;
-import dev.skep.manifests.values.InvalidValue;
+import dev.skep.manifests.values.InvalidValueException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +16,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
 
-/** Builds an object of a request. What is empty is left out, as the docker CLI leaves it out. */
+/** Builds a JSON object in a request body. Like the Docker CLI, it omits empty values. */
 final class BodyBuilder {
   private final Position at;
   private final LinkedHashMap<String, Entry> entries = new LinkedHashMap<>();
@@ -25,7 +25,7 @@ final class BodyBuilder {
     this.at = at;
   }
 
-  /** An object about what stands at a place. */
+  /** Creates a builder for an object with the given source position. */
   static BodyBuilder at(Position at) {
     return new BodyBuilder(at);
   }
@@ -36,123 +36,128 @@ final class BodyBuilder {
     return this;
   }
 
-  /** Adds a value, if there is one. */
-  BodyBuilder maybe(String key, Optional<? extends Tree> value) {
+  /** Adds a value if it is present. */
+  BodyBuilder setIfPresent(String key, Optional<? extends Tree> value) {
     value.ifPresent(tree -> set(key, tree));
     return this;
   }
 
-  /** Adds an object. */
+  /** Adds a nested object. */
   BodyBuilder set(String key, BodyBuilder value) {
     return set(key, value.build());
   }
 
-  /** Adds an object about a part of the file, if there is that part. */
-  BodyBuilder part(
-      String key, Optional<Fields> part, BiFunction<BodyBuilder, Fields, BodyBuilder> fill) {
-    part.ifPresent(fields -> set(key, fill.apply(at(fields.position()), fields)));
+  /** Adds a nested object built from a section of the file, if that section is present. */
+  BodyBuilder section(
+      String key, Optional<Fields> section, BiFunction<BodyBuilder, Fields, BodyBuilder> fill) {
+    section.ifPresent(fields -> set(key, fill.apply(at(fields.position()), fields)));
     return this;
   }
 
-  /** Adds a text, also an empty one. */
+  /** Adds a string, even if it is empty. */
   BodyBuilder setText(String key, String value) {
     return set(key, Scalar.text(at, value));
   }
 
-  /** Adds a text that is not empty. */
+  /** Adds a string unless it is empty. */
   BodyBuilder text(String key, String value) {
     return value.isEmpty() ? this : setText(key, value);
   }
 
-  /** Adds a text of the file that is not empty, with its place. */
+  /**
+   * Copies a string from the Compose file, preserving its source position. An empty string is
+   * omitted.
+   */
   BodyBuilder text(String key, Fields from, String name) {
     String value = from.text(name);
     return value.isEmpty() ? this : set(key, Scalar.text(from.at(name), value));
   }
 
-  /** Adds a boolean, also a false one. */
+  /** Adds a boolean, even if it is false. */
   BodyBuilder setFlag(String key, boolean value) {
-    return set(key, Scalar.flag(at, value));
+    return set(key, Scalar.bool(at, value));
   }
 
-  /** Adds a boolean that is true. */
+  /** Adds a boolean only if it is true. */
   BodyBuilder flag(String key, boolean value) {
     return value ? setFlag(key, true) : this;
   }
 
-  /** Adds a number, also zero. */
+  /** Adds a number, even if it is zero. */
   BodyBuilder setNumber(String key, long value) {
     return set(key, Scalar.integer(at, value));
   }
 
-  /** Adds a number that is not zero. */
+  /** Adds a number unless it is zero. */
   BodyBuilder number(String key, long value) {
     return value == 0 ? this : setNumber(key, value);
   }
 
-  /** Adds a whole number of the file that is not zero, with its place. */
+  /** Copies an integer from the Compose file, preserving its source position. Zero is omitted. */
   BodyBuilder number(String key, Fields from, String name) {
     long value = from.count(name, Long.MAX_VALUE).orElse(0);
     return value == 0 ? this : set(key, Scalar.integer(from.at(name), value));
   }
 
-  /** What a text of the file means. */
+  /** Parses a quantity, such as a byte size or a CPU count. */
   @FunctionalInterface
-  interface Amount {
-    long parse(String text) throws InvalidValue;
+  interface QuantityParser {
+    long parse(String text) throws InvalidValueException;
   }
 
-  /** Adds what a text of the file means, unless it is zero. */
-  BodyBuilder number(String key, Fields from, String name, Amount amount) {
+  /** Parses a quantity from the Compose file and adds it to the request. Zero is omitted. */
+  BodyBuilder number(String key, Fields from, String name, QuantityParser parser) {
     String text = from.text(name);
     try {
-      return text.isEmpty() ? this : number(key, amount.parse(text));
-    } catch (InvalidValue e) {
-      from.refuse(name, e.problem());
+      return text.isEmpty() ? this : number(key, parser.parse(text));
+    } catch (InvalidValueException e) {
+      from.reject(name, e.problem());
       return this;
     }
   }
 
-  /** Adds a whole number of the file, also zero, with its place, or another in its stead. */
-  BodyBuilder setNumber(String key, Fields from, String name, long otherwise) {
+  /**
+   * Copies an integer from the Compose file, including zero, and preserves its source position.
+   * Uses the default if the file has no value.
+   */
+  BodyBuilder setNumber(String key, Fields from, String name, long defaultValue) {
     return set(
-        key, Scalar.integer(from.at(name), from.count(name, Long.MAX_VALUE).orElse(otherwise)));
+        key, Scalar.integer(from.at(name), from.count(name, Long.MAX_VALUE).orElse(defaultValue)));
   }
 
-  /** Adds a whole number of the file, if there is one, with its place. */
-  BodyBuilder maybeNumber(String key, Fields from, String name) {
+  /** Copies an optional integer from the Compose file, preserving its source position. */
+  BodyBuilder numberIfPresent(String key, Fields from, String name) {
     OptionalLong value = from.count(name, Long.MAX_VALUE);
     return value.isPresent() ? set(key, Scalar.integer(from.at(name), value.getAsLong())) : this;
   }
 
-  /** Adds null. */
-  BodyBuilder none(String key) {
-    return set(key, Scalar.none(at));
+  /** Adds a null value. */
+  BodyBuilder setNull(String key) {
+    return set(key, Scalar.ofNull(at));
   }
 
-  /** Adds texts, if there are any. */
-  BodyBuilder texts(String key, List<String> values) {
-    return values.isEmpty() ? this : set(key, Sequence.ofTexts(at, values));
+  /** Adds a list of strings unless it is empty. */
+  BodyBuilder strings(String key, List<String> values) {
+    return values.isEmpty() ? this : set(key, Sequence.ofStrings(at, values));
   }
 
-  /** Adds a list, if there is something in it. */
+  /** Adds a list unless it is empty. */
   BodyBuilder items(String key, List<? extends Tree> values) {
     return values.isEmpty() ? this : set(key, new Sequence(at, List.copyOf(values)));
   }
 
-  /** Adds texts by key, if there are any. */
-  BodyBuilder pairs(String key, Map<String, String> values) {
-    return values.isEmpty() ? this : set(key, pairs(at, values));
+  /** Adds a string map unless it is empty. */
+  BodyBuilder stringMap(String key, Map<String, String> values) {
+    return values.isEmpty() ? this : set(key, stringMap(at, values));
   }
 
-  /** Texts by key, sorted. */
-  static Mapping pairs(Position at, Map<String, String> values) {
+  /** Converts a string map to a mapping that is sorted by key. */
+  static Mapping stringMap(Position at, Map<String, String> values) {
     BodyBuilder body = at(at);
     new TreeMap<>(values).forEach(body::setText);
     return body.build();
   }
 
-  /** The object. */
   Mapping build() {
     return new Mapping(at, entries);
   }

@@ -6,16 +6,21 @@ import java.util.Locale;
 import java.util.TreeSet;
 
 /**
- * Linux capabilities beyond and below the default, in the kernel's spelling.
+ * The Linux capabilities to add to and drop from the default set, using the kernel's {@code CAP_}
+ * names.
  *
- * @param add sorted
- * @param drop sorted, without those that are added
+ * @param add the capabilities to add, sorted
+ * @param drop the capabilities to drop, sorted and excluding any that are also added
  */
 public record Capabilities(List<String> add, List<String> drop) {
   private static final String ALL = "ALL";
   private static final String PREFIX = "CAP_";
 
-  /** From names in any spelling; {@code ALL} swallows the others, and adding beats dropping. */
+  /**
+   * Normalizes capability names, which are case-insensitive and may omit the {@code CAP_} prefix.
+   * {@code ALL} replaces all other names in its list. A capability that appears in both lists is
+   * added.
+   */
   public static Capabilities of(List<String> add, List<String> drop) {
     Collection<String> added = effective(add);
     Collection<String> dropped = effective(drop);

@@ -14,17 +14,23 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** How many tasks a service has, where, and how they change: the {@code deploy} part. */
+/**
+ * Builds the request fields for the {@code deploy} section of a service, such as its mode,
+ * placement, resources and update policy.
+ */
 final class DeployBody {
   private final Fields service;
   private final Fields deploy;
   private final Position at;
-  private final boolean modern;
+  private final boolean composeSpec;
 
-  /** The part of a service; {@code modern} as in {@link StackRequests#of}. */
-  DeployBody(Fields service, boolean modern) {
+  /**
+   * Creates the builder for a service. See {@link StackRequests#of} for the meaning of {@code
+   * composeSpec}.
+   */
+  DeployBody(Fields service, boolean composeSpec) {
     this.service = service;
-    this.modern = modern;
+    this.composeSpec = composeSpec;
     deploy = service.within("deploy");
     at = deploy.position();
   }
@@ -33,79 +39,84 @@ final class DeployBody {
     String mode = deploy.text("mode");
     return switch (mode) {
       case "", "replicated" ->
-          named("Replicated", BodyBuilder.at(at).maybeNumber("Replicas", deploy, "replicas"));
+          modeObject(
+              "Replicated", BodyBuilder.at(at).numberIfPresent("Replicas", deploy, "replicas"));
       case "replicated-job" ->
-          named(
+          modeObject(
               "ReplicatedJob",
               BodyBuilder.at(at)
-                  .maybeNumber("MaxConcurrent", deploy, "replicas")
-                  .maybeNumber("TotalCompletions", deploy, "replicas"));
+                  .numberIfPresent("MaxConcurrent", deploy, "replicas")
+                  .numberIfPresent("TotalCompletions", deploy, "replicas"));
       case "global" -> withoutReplicas("Global");
       case "global-job" -> withoutReplicas("GlobalJob");
       default -> {
-        deploy.refuse(
+        deploy.reject(
             "mode",
-            "'mode' is one of replicated, global, replicated-job, global-job, not '" + mode + "'");
-        yield named(mode, BodyBuilder.at(at));
+            "'mode' must be one of replicated, global, replicated-job, global-job, not '"
+                + mode
+                + "'");
+        yield modeObject(mode, BodyBuilder.at(at));
       }
     };
   }
 
-  private Mapping named(String mode, BodyBuilder settings) {
+  private Mapping modeObject(String mode, BodyBuilder settings) {
     return BodyBuilder.at(at).set(mode, settings).build();
   }
 
   private Mapping withoutReplicas(String mode) {
     if (deploy.count("replicas", Long.MAX_VALUE).isPresent()) {
-      deploy.refuse(
+      deploy.reject(
           "replicas",
-          "a global service has one task on each node; remove 'replicas', or set mode: replicated");
+          "a global service runs one task on each node; remove 'replicas' or set 'mode:"
+              + " replicated'");
     }
-    return named(mode, BodyBuilder.at(at));
+    return modeObject(mode, BodyBuilder.at(at));
   }
 
-  /** {@code update_config} or {@code rollback_config}. */
+  /** Converts {@code update_config} or {@code rollback_config}. */
   Optional<Mapping> policy(String key) {
     return deploy
         .inner(key)
         .map(policy ->
             BodyBuilder.at(policy.position())
                 .setNumber("Parallelism", policy, "parallelism", 1)
-                .maybe("Delay", Nanos.ofSet(policy, "delay"))
+                .setIfPresent("Delay", NanoDurations.ofNonZero(policy, "delay"))
                 .text("FailureAction", policy, "failure_action")
-                .maybe("Monitor", Nanos.ofSet(policy, "monitor"))
+                .setIfPresent("Monitor", NanoDurations.ofNonZero(policy, "monitor"))
                 .set(
                     "MaxFailureRatio",
-                    given(policy, "max_failure_ratio").orElse(Scalar.integer(policy.position(), 0)))
+                    rawValue(policy, "max_failure_ratio")
+                        .orElse(Scalar.integer(policy.position(), 0)))
                 .set("Order", Scalar.text(policy.at("order"), policy.text("order")))
                 .build());
   }
 
-  /** The older key counts where the newer one is missing. */
+  /** Converts {@code restart_policy}, falling back to the service's older {@code restart} key. */
   Optional<Mapping> restart() {
-    Optional<Fields> written = deploy.inner("restart_policy");
-    if (written.isEmpty()) {
-      return fromServiceKey();
+    Optional<Fields> section = deploy.inner("restart_policy");
+    if (section.isEmpty()) {
+      return fromRestartKey();
     }
-    Fields policy = written.get();
+    Fields policy = section.get();
     return Optional.of(
         BodyBuilder.at(policy.position())
             .text("Condition", policy, "condition")
-            .maybe("Delay", Nanos.of(policy, "delay"))
-            .maybeNumber("MaxAttempts", policy, "max_attempts")
-            .maybe("Window", Nanos.of(policy, "window"))
+            .setIfPresent("Delay", NanoDurations.of(policy, "delay"))
+            .numberIfPresent("MaxAttempts", policy, "max_attempts")
+            .setIfPresent("Window", NanoDurations.of(policy, "window"))
             .build());
   }
 
-  private Optional<Mapping> fromServiceKey() {
+  private Optional<Mapping> fromRestartKey() {
     String restart = service.text("restart");
     int colon = restart.indexOf(':');
     String name = colon < 0 ? restart : restart.substring(0, colon);
     String attempts = colon < 0 ? "" : restart.substring(colon + 1);
     if (colon == 0
-        || modern && attempts.startsWith("-")
+        || composeSpec && attempts.startsWith("-")
         || !attempts.matches("(?:[-+]?[0-9]{1,18})?")) {
-      unknownRestart(restart);
+      rejectRestart(restart);
       return Optional.empty();
     }
     return switch (name) {
@@ -119,22 +130,25 @@ final class DeployBody {
                   .set("MaxAttempts", unsigned(attempts))
                   .build());
       default -> {
-        unknownRestart(restart);
+        rejectRestart(restart);
         yield Optional.empty();
       }
     };
   }
 
-  /** The docker CLI sends a negative number as the huge one with the same bits. */
+  /**
+   * Converts the maximum number of restart attempts. The Docker CLI casts it to an unsigned
+   * integer, so a negative number becomes very large.
+   */
   private Scalar unsigned(String attempts) {
     long number = attempts.isEmpty() ? 0 : Long.parseLong(attempts);
     return new Scalar(service.at("restart"), Scalar.Type.INTEGER, Long.toUnsignedString(number));
   }
 
-  private void unknownRestart(String restart) {
-    service.refuse(
+  private void rejectRestart(String restart) {
+    service.reject(
         "restart",
-        "'restart' is one of always, unless-stopped, on-failure, on-failure:3, not '"
+        "'restart' must be one of always, unless-stopped, on-failure, on-failure:3, not '"
             + restart
             + "'");
   }
@@ -142,9 +156,9 @@ final class DeployBody {
   Mapping placement() {
     Fields placement = deploy.within("placement");
     List<Mapping> preferences =
-        placement.each("preferences").stream().map(DeployBody::preference).toList();
+        placement.mappings("preferences").stream().map(DeployBody::preference).toList();
     return BodyBuilder.at(at)
-        .texts("Constraints", placement.texts("constraints"))
+        .strings("Constraints", placement.texts("constraints"))
         .items("Preferences", preferences)
         .number("MaxReplicas", placement, "max_replicas_per_node")
         .items("Platforms", platforms())
@@ -152,21 +166,28 @@ final class DeployBody {
   }
 
   private static Mapping preference(Fields preference) {
-    Position place = preference.position();
-    return BodyBuilder.at(place)
-        .set("Spread", BodyBuilder.at(place).setText("SpreadDescriptor", preference.text("spread")))
+    Position position = preference.position();
+    return BodyBuilder.at(position)
+        .set(
+            "Spread",
+            BodyBuilder.at(position).setText("SpreadDescriptor", preference.text("spread")))
         .build();
   }
 
-  /** Nodes are told apart by system and architecture; their engines choose the variant. */
+  /**
+   * Converts {@code platform}. Placement uses only the OS and architecture; each node's engine
+   * selects the variant.
+   */
   private List<Mapping> platforms() {
-    String platform = modern ? service.text("platform") : "";
+    String platform = composeSpec ? service.text("platform") : "";
     if (platform.isEmpty()) {
       return List.of();
     }
     String[] parts = platform.split("/", -1);
     if (parts.length < 2 || parts.length > 3 || Arrays.stream(parts).anyMatch(String::isEmpty)) {
-      service.refuse("platform", "'" + platform + "' is not a platform; write it like linux/amd64");
+      service.reject(
+          "platform",
+          "'" + platform + "' is not a valid platform; use a value such as linux/amd64");
       return List.of();
     }
     return List.of(
@@ -179,14 +200,15 @@ final class DeployBody {
   Mapping resources() {
     Fields resources = deploy.within("resources");
     return BodyBuilder.at(at)
-        .part(
+        .section(
             "Limits",
             resources.inner("limits"),
-            (body, limits) -> amount(body, limits).maybe("Pids", given(limits, "pids")))
-        .part(
+            (body, limits) -> amount(body, limits).setIfPresent("Pids", rawValue(limits, "pids")))
+        .section(
             "Reservations",
             resources.inner("reservations"),
-            (body, amount) -> amount(body, amount).items("GenericResources", generic(amount)))
+            (body, amount) ->
+                amount(body, amount).items("GenericResources", genericResources(amount)))
         .build();
   }
 
@@ -195,41 +217,44 @@ final class DeployBody {
         .number("MemoryBytes", amount, "memory", ByteSize::parse);
   }
 
-  /** A value as it is written, if there is one. */
-  private static Optional<Tree> given(Fields fields, String key) {
+  /** Returns the unconverted value of a key, or empty if it is missing or null. */
+  private static Optional<Tree> rawValue(Fields fields, String key) {
     return fields.mapping().get(key).filter(value -> !value.isNull());
   }
 
-  private static List<Mapping> generic(Fields amount) {
-    return amount.each("generic_resources").stream()
+  private static List<Mapping> genericResources(Fields amount) {
+    return amount.mappings("generic_resources").stream()
         .map(resource ->
             BodyBuilder.at(resource.position())
-                .part(
+                .section(
                     "DiscreteResourceSpec",
                     resource.inner("discrete_resource_spec"),
                     (body, spec) ->
-                        body.text("Kind", spec.text("kind")).maybe("Value", nonZero(spec)))
+                        body.text("Kind", spec.text("kind")).setIfPresent("Value", nonZero(spec)))
                 .build())
         .toList();
   }
 
   private static Optional<Tree> nonZero(Fields spec) {
-    return given(spec, "value").filter(_ -> !spec.text("value").equals("0"));
+    return rawValue(spec, "value").filter(_ -> !spec.text("value").equals("0"));
   }
 
   Mapping endpoint() {
     List<Port> ports = new ArrayList<>();
-    service.each("ports").forEach(port -> ports.add(port(port)));
+    service.mappings("ports").forEach(port -> ports.add(port(port)));
     ports.sort(Comparator.comparingLong(Port::published));
     return BodyBuilder.at(at)
-        .maybe("Mode", resolution())
+        .setIfPresent("Mode", endpointMode())
         .items("Ports", ports.stream().map(Port::body).toList())
         .build();
   }
 
   private record Port(long published, Mapping body) {}
 
-  /** It stands where its target does, so that a target that nobody listens on has its place. */
+  /**
+   * Converts a published port. The result uses the source position of {@code target}, so that the
+   * warning about nothing listening on the target port points to that key.
+   */
   private static Port port(Fields port) {
     return new Port(
         port.count("published", Long.MAX_VALUE).orElse(0),
@@ -241,7 +266,7 @@ final class DeployBody {
             .build());
   }
 
-  private Optional<Scalar> resolution() {
+  private Optional<Scalar> endpointMode() {
     String mode = deploy.text("endpoint_mode").toLowerCase(Locale.ROOT);
     return mode.isEmpty()
         ? Optional.empty()

@@ -6,23 +6,23 @@ import dev.skep.api.tree.Scalar;
 import dev.skep.api.tree.Sequence;
 import dev.skep.api.tree.Tree;
 import dev.skep.manifests.tree.Fields;
-import dev.skep.manifests.values.InvalidValue;
+import dev.skep.manifests.values.InvalidValueException;
 import dev.skep.manifests.values.TmpfsSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** What is mounted into the containers of a service. */
-record MountBodies(Namespace namespace, Fields volumes, boolean modern) {
+/** Builds the mounts of a service's containers. */
+record MountBodies(Namespace namespace, Fields volumes, boolean composeSpec) {
   private static final int MAX_MODE = 4095;
-  private static final List<String> OPTIONS = List.of("bind", "volume", "tmpfs", "cluster");
+  private static final List<String> OPTION_SECTIONS = List.of("bind", "volume", "tmpfs", "cluster");
 
   List<Mapping> mounts(Fields service) {
     List<Mapping> mounts = new ArrayList<>();
-    for (Fields mount : service.each("volumes")) {
+    for (Fields mount : service.mappings("volumes")) {
       mounts.add(mount(mount));
     }
-    if (modern) {
+    if (composeSpec) {
       service.items("tmpfs").forEach(text -> mounts.add(tmpfs(service, (Scalar) text)));
     }
     return mounts;
@@ -37,7 +37,7 @@ record MountBodies(Namespace namespace, Fields volumes, boolean modern) {
       case "tmpfs" -> tmpfs(mount);
       case "cluster" -> cluster(mount);
       default -> {
-        mount.refuse("type", "a mount's type is one of volume, bind, tmpfs, npipe, cluster");
+        mount.reject("type", "mount type must be one of volume, bind, tmpfs, npipe, cluster");
         yield base(mount, mount.text("source")).build();
       }
     };
@@ -53,24 +53,24 @@ record MountBodies(Namespace namespace, Fields volumes, boolean modern) {
   }
 
   private Mapping volume(Fields mount) {
-    refuseOtherOptions(mount, List.of("volume"));
+    rejectOtherOptions(mount, List.of("volume"));
     String source = mount.text("source");
     if (source.isEmpty()) {
-      return modern
-          ? base(mount, "").set("VolumeOptions", copying(mount)).build()
+      return composeSpec
+          ? base(mount, "").set("VolumeOptions", volumeOptions(mount)).build()
           : base(mount, "").build();
     }
     Optional<Fields> declared = declared(mount, source);
     Fields volume = declared.orElse(volumes.within(source));
-    BodyBuilder options = copying(mount);
+    BodyBuilder options = volumeOptions(mount);
     if (!volume.isSet("external")) {
-      options.pairs("Labels", namespace.label(volume.pairs("labels")));
+      options.stringMap("Labels", namespace.withNamespaceLabel(volume.pairs("labels")));
       driver(volume, options);
     }
     return base(mount, namespace.nameOf(source, volume)).set("VolumeOptions", options).build();
   }
 
-  private static BodyBuilder copying(Fields mount) {
+  private static BodyBuilder volumeOptions(Fields mount) {
     return BodyBuilder.at(mount.position())
         .flag("NoCopy", mount.within("volume").isSet("nocopy"))
         .text("Subpath", mount.within("volume"), "subpath");
@@ -82,17 +82,17 @@ record MountBodies(Namespace namespace, Fields volumes, boolean modern) {
           "DriverConfig",
           BodyBuilder.at(volume.position())
               .text("Name", volume.text("driver"))
-              .pairs("Options", volume.pairs("driver_opts")));
+              .stringMap("Options", volume.pairs("driver_opts")));
     }
   }
 
-  private static Mapping bind(Fields mount, List<String> own) {
-    refuseOtherOptions(mount, own);
+  private static Mapping bind(Fields mount, List<String> allowed) {
+    rejectOtherOptions(mount, allowed);
     if (mount.text("source").isEmpty()) {
-      mount.refuse("source", "a mount of type " + mount.text("type") + " needs a 'source'");
+      mount.reject("source", "a mount of type " + mount.text("type") + " requires a 'source'");
     }
     return base(mount, mount.text("source"))
-        .part(
+        .section(
             "BindOptions",
             mount.inner("bind"),
             (body, bind) -> body.text("Propagation", bind.text("propagation")))
@@ -100,21 +100,24 @@ record MountBodies(Namespace namespace, Fields volumes, boolean modern) {
   }
 
   private Mapping tmpfs(Fields mount) {
-    refuseOtherOptions(mount, List.of("tmpfs"));
+    rejectOtherOptions(mount, List.of("tmpfs"));
     if (!mount.text("source").isEmpty()) {
-      mount.refuse("source", "a mount of type tmpfs has no source; remove it");
+      mount.reject("source", "a mount of type tmpfs cannot have a 'source'; remove it");
     }
     return base(mount, "")
-        .part(
+        .section(
             "TmpfsOptions",
             mount.inner("tmpfs"),
             (body, tmpfs) ->
                 body.number("SizeBytes", tmpfs, "size")
-                    .number("Mode", modern ? tmpfs.count("mode", MAX_MODE, 0) : 0))
+                    .number("Mode", composeSpec ? tmpfs.count("mode", MAX_MODE, 0) : 0))
         .build();
   }
 
-  /** {@code /run} or {@code /run:size=64m,mode=1777}. */
+  /**
+   * Converts an entry of the service's {@code tmpfs} key, such as {@code /run} or {@code
+   * /run:size=64m,mode=1777}.
+   */
   private static Mapping tmpfs(Fields service, Scalar text) {
     Position at = text.position();
     BodyBuilder mount = BodyBuilder.at(at).setText("Type", "tmpfs");
@@ -126,22 +129,22 @@ record MountBodies(Namespace namespace, Fields volumes, boolean modern) {
           .number("SizeBytes", spec.sizeBytes())
           .number("Mode", spec.mode())
           .items("Options", spec.options().stream().map(option -> option(at, option)).toList());
-    } catch (InvalidValue e) {
+    } catch (InvalidValueException e) {
       service.problems().error(at, e.problem());
     }
     return mount.set("TmpfsOptions", options).build();
   }
 
-  /** As the engine's API has it: a list of the name and, if there is one, the value. */
+  /** Converts a tmpfs option to the Engine API format: a list of the name and an optional value. */
   private static Tree option(Position at, String option) {
-    return Sequence.ofTexts(at, List.of(option.split("=", 2)));
+    return Sequence.ofStrings(at, List.of(option.split("=", 2)));
   }
 
   private Mapping cluster(Fields mount) {
-    refuseOtherOptions(mount, List.of("cluster"));
+    rejectOtherOptions(mount, List.of("cluster"));
     String source = mount.text("source");
     if (source.isEmpty()) {
-      mount.refuse("source", "a mount of type cluster needs a 'source', the volume's name");
+      mount.reject("source", "a mount of type cluster requires the volume name in 'source'");
     }
     boolean group = source.startsWith("group:");
     String name =
@@ -154,17 +157,18 @@ record MountBodies(Namespace namespace, Fields volumes, boolean modern) {
   private Optional<Fields> declared(Fields mount, String source) {
     Optional<Fields> volume = volumes.inner(source);
     if (volume.isEmpty()) {
-      mount.refuse("source", Undeclared.volume(source, volumes.mapping().entries().keySet()));
+      mount.reject(
+          "source", UndeclaredNameErrors.volume(source, volumes.mapping().entries().keySet()));
     }
     return volume;
   }
 
-  private static void refuseOtherOptions(Fields mount, List<String> own) {
-    for (String options : OPTIONS) {
-      if (!own.contains(options) && mount.inner(options).isPresent()) {
-        mount.refuse(
+  private static void rejectOtherOptions(Fields mount, List<String> allowed) {
+    for (String options : OPTION_SECTIONS) {
+      if (!allowed.contains(options) && mount.inner(options).isPresent()) {
+        mount.reject(
             options,
-            "the options '" + options + "' do not belong to a mount of type " + mount.text("type"));
+            "'" + options + "' options cannot be used with a mount of type " + mount.text("type"));
       }
     }
   }

@@ -5,33 +5,36 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A stack's name as the prefix and the label of what belongs to it.
+ * The namespace of a stack, which provides the name prefix and the label for the stack's resources.
  *
- * @param stack the stack's name
+ * @param stack the stack name
  */
 public record Namespace(String stack) {
-  /** Marks what belongs to a stack; the value is the stack's name. */
+  /** Label that marks a resource as part of a stack. Its value is the stack name. */
   public static final String LABEL = "com.docker.stack.namespace";
 
-  /** Keeps the image of a service as the user wrote it. */
+  /** Label that stores a service's image reference as the user wrote it. */
   public static final String IMAGE_LABEL = "com.docker.stack.image";
 
-  /** The name of the network of services that name none. */
+  /** Name of the network for services that do not specify any networks. */
   public static final String DEFAULT_NETWORK = "default";
 
-  /** A name within the cluster for a name within the file. */
+  /** Prefixes a name from the file with the stack name to produce its name in the cluster. */
   public String scope(String name) {
     return stack + "_" + name;
   }
 
-  /** The name within the cluster of something that the file declares. */
+  /**
+   * Returns the name that a declared resource has in the cluster: its explicit {@code name} if set,
+   * otherwise its key prefixed with the stack name.
+   */
   public String nameOf(String key, Fields declared) {
     String name = declared.text("name");
     return name.isEmpty() ? scope(key) : name;
   }
 
-  /** The labels with the namespace's own. */
-  public Map<String, String> label(Map<String, String> labels) {
+  /** Returns a copy of the labels with the namespace label added. */
+  public Map<String, String> withNamespaceLabel(Map<String, String> labels) {
     Map<String, String> result = new TreeMap<>(labels);
     result.put(LABEL, stack);
     return result;

@@ -13,49 +13,56 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Networks, and how services attach to them. */
+/** Builds the create requests for networks and the network attachments of services. */
 final class NetworkBodies {
   private static final String DEFAULT_DRIVER = "overlay";
 
-  /** Networks that every engine has; services have no names on them. */
+  /** Networks that are predefined on every engine. Services have no aliases on these networks. */
   private static final Set<String> PREDEFINED = Set.of("default", "bridge", "host", "none");
 
   private final Namespace namespace;
   private final Fields networks;
-  private final boolean modern;
-  private final Map<String, Declared> used = new TreeMap<>();
+  private final boolean composeSpec;
+  private final Map<String, DeclaredResource> used = new TreeMap<>();
 
-  /** The networks of a file; {@code modern} as in {@link StackRequests#of}. */
-  NetworkBodies(Namespace namespace, Fields networks, boolean modern) {
+  /**
+   * Creates the builder for the networks of a Compose file. See {@link StackRequests#of} for the
+   * meaning of {@code composeSpec}.
+   */
+  NetworkBodies(Namespace namespace, Fields networks, boolean composeSpec) {
     this.namespace = namespace;
     this.networks = networks;
-    this.modern = modern;
+    this.composeSpec = composeSpec;
   }
 
-  /** The networks that services attach to, by name within the file; others are not made. */
-  List<Declared> used() {
+  /**
+   * Returns the networks that services attach to, sorted by their key in the file. Unused networks
+   * are not created.
+   */
+  List<DeclaredResource> used() {
     return List.copyOf(used.values());
   }
 
-  /** The attachments of a service, sorted by network. */
+  /** Returns the network attachments of a service, sorted by network name. */
   List<Mapping> attachments(String serviceName, Fields service) {
-    Map<String, Tree> written = new TreeMap<>(service.within("networks").mapping().fields());
-    if (written.isEmpty()) {
-      written.put(Namespace.DEFAULT_NETWORK, Scalar.none(service.position()));
+    Map<String, Tree> entries = new TreeMap<>(service.within("networks").mapping().fields());
+    if (entries.isEmpty()) {
+      entries.put(Namespace.DEFAULT_NETWORK, Scalar.ofNull(service.position()));
     }
     Map<String, Mapping> attachments = new TreeMap<>();
-    written.forEach((key, settings) -> {
+    entries.forEach((key, settings) -> {
       if (networks.inner(key).isEmpty() && !key.equals(Namespace.DEFAULT_NETWORK)) {
         service
             .problems()
             .error(
                 service.within("networks").mapping().entry(key).orElseThrow().key(),
-                Undeclared.network(key, networks.mapping().entries().keySet()));
+                UndeclaredNameErrors.network(key, networks.mapping().entries().keySet()));
       }
       Fields network = networks.within(key);
       String name = namespace.nameOf(key, network);
       used.computeIfAbsent(key, _ -> declared(name, network));
-      // Two keys may mean one network; the key keeps their attachments apart.
+      // Two keys can refer to the same network, so include the key to keep their attachments
+      // distinct.
       attachments.put(name + "\n" + key, attachment(serviceName, name, settings, service));
     });
     return List.copyOf(attachments.values());
@@ -73,10 +80,10 @@ final class NetworkBodies {
     BodyBuilder attachment =
         BodyBuilder.at(settings.position())
             .text("Target", network)
-            .texts("Aliases", aliases)
-            .pairs("DriverOpts", fields.pairs("driver_opts"));
-    // Managers of swarm know it by this name, its API does not.
-    return (modern ? attachment.text("Address", fields, "ipv4_address") : attachment).build();
+            .strings("Aliases", aliases)
+            .stringMap("DriverOpts", fields.pairs("driver_opts"));
+    // Swarm managers use this field name internally, but the Docker API does not expose it.
+    return (composeSpec ? attachment.text("Address", fields, "ipv4_address") : attachment).build();
   }
 
   private static boolean isUserDefined(String network) {
@@ -85,8 +92,8 @@ final class NetworkBodies {
         && !network.startsWith("container:");
   }
 
-  private Declared declared(String name, Fields network) {
-    return new Declared(
+  private DeclaredResource declared(String name, Fields network) {
+    return new DeclaredResource(
         name,
         network,
         network.isSet("external") ? Optional.empty() : Optional.of(body(name, network)));
@@ -98,33 +105,35 @@ final class NetworkBodies {
     Map<String, String> options = network.pairs("driver_opts");
     return BodyBuilder.at(at)
         .setText("Name", name)
-        .set("Labels", BodyBuilder.pairs(at, namespace.label(network.pairs("labels"))))
+        .set(
+            "Labels",
+            BodyBuilder.stringMap(at, namespace.withNamespaceLabel(network.pairs("labels"))))
         .setText("Driver", driver.isEmpty() ? DEFAULT_DRIVER : driver)
-        .set("Options", options.isEmpty() ? Scalar.none(at) : BodyBuilder.pairs(at, options))
-        .set("IPAM", addresses(network.within("ipam")))
+        .set("Options", options.isEmpty() ? Scalar.ofNull(at) : BodyBuilder.stringMap(at, options))
+        .set("IPAM", ipamConfig(network.within("ipam")))
         .setFlag("Internal", network.isSet("internal"))
         .setFlag("Attachable", network.isSet("attachable"))
         .setFlag("Ingress", false)
         .setFlag("ConfigOnly", false)
-        .none("ConfigFrom")
+        .setNull("ConfigFrom")
         .setText("Scope", "")
         .build();
   }
 
-  private static Tree addresses(Fields ipam) {
+  private static Tree ipamConfig(Fields ipam) {
     Position at = ipam.position();
     List<Mapping> pools =
-        ipam.each("config").stream()
+        ipam.mappings("config").stream()
             .map(
                 pool -> BodyBuilder.at(pool.position()).text("Subnet", pool.text("subnet")).build())
             .toList();
     if (ipam.text("driver").isEmpty() && pools.isEmpty()) {
-      return Scalar.none(at);
+      return Scalar.ofNull(at);
     }
     return BodyBuilder.at(at)
         .setText("Driver", ipam.text("driver"))
-        .none("Options")
-        .set("Config", pools.isEmpty() ? Scalar.none(at) : new Sequence(at, List.copyOf(pools)))
+        .setNull("Options")
+        .set("Config", pools.isEmpty() ? Scalar.ofNull(at) : new Sequence(at, List.copyOf(pools)))
         .build();
   }
 }

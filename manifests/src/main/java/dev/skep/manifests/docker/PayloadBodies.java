@@ -3,9 +3,9 @@ package dev.skep.manifests.docker;
 import dev.skep.api.Bytes;
 import dev.skep.api.tree.Mapping;
 import dev.skep.api.tree.Position;
-import dev.skep.manifests.normalise.FileContext.FileAccess;
+import dev.skep.manifests.normalize.FileContext.FileAccess;
 import dev.skep.manifests.tree.Fields;
-import dev.skep.manifests.values.InvalidValue;
+import dev.skep.manifests.values.InvalidValueException;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
@@ -18,7 +18,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Secrets or configs, and the files that containers have of them. */
+/**
+ * Builds the create requests for a stack's secrets or configs, and the references that mount them
+ * as files in containers.
+ */
 record PayloadBodies(
     Namespace namespace,
     String kind,
@@ -27,12 +30,15 @@ record PayloadBodies(
     Fields declared,
     FileAccess files,
     Set<String> used) {
-  /** Readable by everyone, 0444: swarm's default. */
+  /** Swarm's default file mode, 0444 (world-readable). */
   private static final long DEFAULT_MODE = 292;
 
   private static final String ROOT = "0";
 
-  /** More than a manager takes of any content; it bounds what is read. */
+  /**
+   * Maximum number of bytes to read from a file. This is larger than any secret or config that a
+   * manager accepts.
+   */
   private static final int MAX_BYTES = 1_024_001;
 
   static PayloadBodies secrets(Namespace namespace, Fields declared, FileAccess files) {
@@ -45,27 +51,33 @@ record PayloadBodies(
         namespace, "config", "Config", "CFG-", declared, files, new HashSet<>());
   }
 
-  /** The identifier that stands for the one a manager gives. */
-  String identifier(String name) {
+  /** Returns a placeholder for the secret or config ID, which a manager assigns later. */
+  String placeholderId(String name) {
     return idPrefix + name;
   }
 
-  /** The name in the cluster of a declared one; nothing, and an error, if it is not declared. */
+  /**
+   * Returns the name that a secret or config has in the cluster. If the file does not declare it,
+   * reports an error and returns empty.
+   */
   Optional<String> nameOf(Fields reference, String key) {
     String source = reference.text(key);
     if (declared.inner(source).isEmpty()) {
-      reference.refuse(
-          key, Undeclared.payload(kind, source, declared.mapping().entries().keySet()));
+      reference.reject(
+          key, UndeclaredNameErrors.payload(kind, source, declared.mapping().entries().keySet()));
       return Optional.empty();
     }
     return Optional.of(namespace.nameOf(source, declared.within(source)));
   }
 
-  /** The files that a service has, and what it uses otherwise, sorted by name. */
+  /**
+   * Returns a service's file references together with the given additional references, sorted by
+   * name.
+   */
   List<Mapping> references(Fields service, List<Mapping> others) {
     Map<String, List<Mapping>> references = new TreeMap<>();
     Map<String, Position> targets = new HashMap<>();
-    for (Fields reference : service.each(kind + "s")) {
+    for (Fields reference : service.mappings(kind + "s")) {
       Optional<String> name = nameOf(reference, "source");
       if (name.isPresent()) {
         used.add(reference.text("source"));
@@ -86,47 +98,50 @@ record PayloadBodies(
   private Mapping reference(Fields reference, String name, Map<String, Position> targets) {
     String key = reference.text("target").isEmpty() ? "source" : "target";
     String target = reference.text(key);
-    Position before = targets.putIfAbsent(target, reference.at(key));
-    if (before != null) {
-      reference.refuse(
+    Position previous = targets.putIfAbsent(target, reference.at(key));
+    if (previous != null) {
+      reference.reject(
           key,
-          "another of the %ss has the target '%s' already, in line %s"
-              .formatted(kind, target, before.line()));
+          "duplicate %s target '%s'; it is already used on line %s"
+              .formatted(kind, target, previous.line()));
     }
-    Mapping place =
+    Mapping fileTarget =
         BodyBuilder.at(reference.position())
             .setText("Name", target)
             .setText("UID", orElse(reference.text("uid"), ROOT))
             .setText("GID", orElse(reference.text("gid"), ROOT))
             .setNumber("Mode", reference, "mode", DEFAULT_MODE)
             .build();
-    return named(reference, name).set("File", place).build();
+    return referenceTo(reference, name).set("File", fileTarget).build();
   }
 
-  /** A reference by name. */
-  BodyBuilder named(Fields reference, String name) {
+  /** Starts building a reference to the secret or config with the given name. */
+  BodyBuilder referenceTo(Fields reference, String name) {
     return BodyBuilder.at(reference.position())
-        .setText(title + "ID", identifier(name))
+        .setText(title + "ID", placeholderId(name))
         .setText(title + "Name", name);
   }
 
-  private static String orElse(String text, String otherwise) {
-    return text.isEmpty() ? otherwise : text;
+  private static String orElse(String text, String defaultValue) {
+    return text.isEmpty() ? defaultValue : text;
   }
 
-  /** All that the file declares, and those external ones that services have as files. */
-  List<Declared> needed() {
-    List<Declared> needed = new ArrayList<>();
+  /**
+   * Returns all secrets or configs that the stack creates, plus the external ones that services
+   * mount as files.
+   */
+  List<DeclaredResource> required() {
+    List<DeclaredResource> required = new ArrayList<>();
     for (String key : new TreeSet<>(declared.mapping().entries().keySet())) {
       Fields payload = declared.within(key);
       String name = namespace.nameOf(key, payload);
       if (!payload.isSet("external")) {
-        needed.add(new Declared(name, payload, Optional.of(body(key, name, payload))));
+        required.add(new DeclaredResource(name, payload, Optional.of(body(key, name, payload))));
       } else if (used.contains(key)) {
-        needed.add(new Declared(name, payload, Optional.empty()));
+        required.add(new DeclaredResource(name, payload, Optional.empty()));
       }
     }
-    return needed;
+    return required;
   }
 
   private Mapping body(String key, String name, Fields payload) {
@@ -136,7 +151,8 @@ record PayloadBodies(
             .setText("Name", name)
             .set(
                 "Labels",
-                BodyBuilder.pairs(payload.position(), namespace.label(payload.pairs("labels"))));
+                BodyBuilder.stringMap(
+                    payload.position(), namespace.withNamespaceLabel(payload.pairs("labels"))));
     if (driver.isEmpty()) {
       body.text("Data", Base64.getEncoder().encodeToString(content(key, payload).toArray()));
     } else {
@@ -144,7 +160,7 @@ record PayloadBodies(
           "Driver",
           BodyBuilder.at(payload.at("driver"))
               .text("Name", driver)
-              .pairs("Options", payload.pairs("driver_opts")));
+              .stringMap("Options", payload.pairs("driver_opts")));
     }
     String template = payload.text("template_driver");
     if (!template.isEmpty()) {
@@ -160,15 +176,15 @@ record PayloadBodies(
           .problems()
           .error(
               declared.mapping().entry(key).orElseThrow().key(),
-              ("the %s '%s' has no content; name a 'file', or write external: true if it exists"
-                      + " already")
+              ("%s '%s' has no content; specify a 'file', or set 'external: true' if it already"
+                      + " exists")
                   .formatted(kind, key));
       return Bytes.EMPTY;
     }
     try {
       return files.read("the file", path, MAX_BYTES);
-    } catch (InvalidValue e) {
-      payload.refuse("file", e.problem());
+    } catch (InvalidValueException e) {
+      payload.reject("file", e.problem());
       return Bytes.EMPTY;
     }
   }

@@ -6,7 +6,7 @@ import dev.skep.api.tree.Scalar;
 import dev.skep.api.tree.Tree;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.values.ImageReference;
-import dev.skep.manifests.values.InvalidValue;
+import dev.skep.manifests.values.InvalidValueException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -14,40 +14,40 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/** A service. */
+/** Builds the body of a service create request from a service in a Compose file. */
 record ServiceBody(
     Namespace namespace,
     NetworkBodies networks,
     MountBodies mounts,
     PayloadBodies secrets,
     PayloadBodies configs,
-    boolean modern) {
-  /** An image by its identifier, which is sent as it is. */
-  private static final Pattern IDENTIFIER = Pattern.compile("[a-f0-9]{64}");
+    boolean composeSpec) {
+  /** Matches an image ID, which is sent without normalization. */
+  private static final Pattern IMAGE_ID = Pattern.compile("[a-f0-9]{64}");
 
   Mapping build(String name, Fields service) {
     Position at = service.position();
-    DeployBody deploy = new DeployBody(service, modern);
+    DeployBody deploy = new DeployBody(service, composeSpec);
     Map<String, String> labels =
-        new TreeMap<>(namespace.label(service.within("deploy").pairs("labels")));
+        new TreeMap<>(namespace.withNamespaceLabel(service.within("deploy").pairs("labels")));
     labels.put(Namespace.IMAGE_LABEL, service.text("image"));
     Mapping task =
         BodyBuilder.at(at)
             .set("ContainerSpec", container(name, service))
-            .maybe("LogDriver", service.inner("logging").map(ServiceBody::log))
+            .setIfPresent("LogDriver", service.inner("logging").map(ServiceBody::logDriver))
             .items("Networks", networks.attachments(name, service))
             .set("Placement", deploy.placement())
             .set("Resources", deploy.resources())
-            .maybe("RestartPolicy", deploy.restart())
+            .setIfPresent("RestartPolicy", deploy.restart())
             .setNumber("ForceUpdate", 0)
             .build();
     return BodyBuilder.at(at)
         .setText("Name", namespace.scope(name))
-        .set("Labels", BodyBuilder.pairs(at, labels))
+        .set("Labels", BodyBuilder.stringMap(at, labels))
         .set("TaskTemplate", task)
         .set("Mode", deploy.mode())
-        .maybe("UpdateConfig", deploy.policy("update_config"))
-        .maybe("RollbackConfig", deploy.policy("rollback_config"))
+        .setIfPresent("UpdateConfig", deploy.policy("update_config"))
+        .setIfPresent("RollbackConfig", deploy.policy("rollback_config"))
         .set("EndpointSpec", deploy.endpoint())
         .build();
   }
@@ -58,31 +58,34 @@ record ServiceBody(
         Capabilities.of(service.texts("cap_add"), service.texts("cap_drop"));
     return BodyBuilder.at(at)
         .text("Image", image(name, service))
-        .set("Labels", BodyBuilder.pairs(at, namespace.label(service.pairs("labels"))))
-        .texts("Command", service.texts("entrypoint"))
-        .texts("Args", service.texts("command"))
+        .set(
+            "Labels",
+            BodyBuilder.stringMap(at, namespace.withNamespaceLabel(service.pairs("labels"))))
+        .strings("Command", service.texts("entrypoint"))
+        .strings("Args", service.texts("command"))
         .text("Hostname", service.text("hostname"))
-        .texts("Env", environment(service))
+        .strings("Env", environment(service))
         .text("Dir", service.text("working_dir"))
         .text("User", service.text("user"))
-        .texts("Groups", modern ? service.texts("group_add") : List.of())
+        .strings("Groups", composeSpec ? service.texts("group_add") : List.of())
         .set("Privileges", privileges(service))
-        .maybe("Init", service.flag("init").map(init -> Scalar.flag(service.at("init"), init)))
+        .setIfPresent(
+            "Init", service.flag("init").map(init -> Scalar.bool(service.at("init"), init)))
         .text("StopSignal", service.text("stop_signal"))
         .flag("TTY", service.isSet("tty"))
         .flag("OpenStdin", service.isSet("stdin_open"))
         .flag("ReadOnly", service.isSet("read_only"))
         .items("Mounts", mounts.mounts(service))
-        .maybe("StopGracePeriod", Nanos.of(service, "stop_grace_period"))
-        .maybe("Healthcheck", service.inner("healthcheck").map(ServiceBody::healthCheck))
-        .texts("Hosts", hosts(service))
-        .maybe("DNSConfig", resolver(service))
+        .setIfPresent("StopGracePeriod", NanoDurations.of(service, "stop_grace_period"))
+        .setIfPresent("Healthcheck", service.inner("healthcheck").map(ServiceBody::healthCheck))
+        .strings("Hosts", hosts(service))
+        .setIfPresent("DNSConfig", dnsConfig(service))
         .items("Secrets", secrets.references(service, List.of()))
         .items("Configs", configs.references(service, credentialConfig(service)))
         .text("Isolation", service.text("isolation"))
-        .pairs("Sysctls", service.pairs("sysctls"))
-        .texts("CapabilityAdd", capabilities.add())
-        .texts("CapabilityDrop", capabilities.drop())
+        .stringMap("Sysctls", service.pairs("sysctls"))
+        .strings("CapabilityAdd", capabilities.add())
+        .strings("CapabilityDrop", capabilities.drop())
         .items("Ulimits", limits(service.within("ulimits")))
         .build();
   }
@@ -91,17 +94,18 @@ record ServiceBody(
     String image = service.text("image");
     try {
       if (image.isEmpty()) {
-        throw new InvalidValue(
-            "the service '"
+        throw new InvalidValueException(
+            "service '"
                 + name
                 + "' has no image"
                 + (service.mapping().get("build").isPresent()
-                    ? "; a stack cannot build one: build and push it, then name it under 'image'"
-                    : "; name one under 'image'"));
+                    ? "; stacks cannot build images, so build and push the image, then specify it"
+                        + " in 'image'"
+                    : "; specify one in 'image'"));
       }
-      return IDENTIFIER.matcher(image).matches() ? image : ImageReference.normalise(image);
-    } catch (InvalidValue e) {
-      service.refuse("image", e.problem());
+      return IMAGE_ID.matcher(image).matches() ? image : ImageReference.normalize(image);
+    } catch (InvalidValueException e) {
+      service.reject("image", e.problem());
       return image;
     }
   }
@@ -122,31 +126,36 @@ record ServiceBody(
   private Mapping privileges(Fields service) {
     Position at = service.position();
     Fields spec = service.within("credential_spec");
-    List<String> set =
+    List<String> presentKeys =
         List.of("config", "file", "registry").stream()
             .filter(key -> !spec.text(key).isEmpty())
             .toList();
-    if (set.size() > 1) {
-      spec.refuse(
-          set.get(1),
-          "a credential spec has one of " + String.join(", ", set) + "; remove the others");
+    if (presentKeys.size() > 1) {
+      spec.reject(
+          presentKeys.get(1),
+          "a credential spec can have only one of "
+              + String.join(", ", presentKeys)
+              + "; remove the others");
     }
     BodyBuilder body = BodyBuilder.at(at);
-    if (set.isEmpty()) {
-      body.none("CredentialSpec");
+    if (presentKeys.isEmpty()) {
+      body.setNull("CredentialSpec");
     } else {
       body.set(
           "CredentialSpec",
           BodyBuilder.at(spec.position())
-              .setText("Config", credentialIdentifier(spec))
+              .setText("Config", credentialConfigId(spec))
               .setText("File", spec.text("file"))
               .setText("Registry", spec.text("registry")));
     }
-    return body.none("SELinuxContext").setFlag("NoNewPrivileges", false).build();
+    return body.setNull("SELinuxContext").setFlag("NoNewPrivileges", false).build();
   }
 
-  /** The docker CLI finds the config only by the name that it has without a name of its own. */
-  private String credentialIdentifier(Fields spec) {
+  /**
+   * Returns the ID of the credential spec's config. The Docker CLI finds the config only by its
+   * default name, not by a custom {@code name}.
+   */
+  private String credentialConfigId(Fields spec) {
     String key = spec.text("config");
     if (key.isEmpty()) {
       return "";
@@ -155,11 +164,11 @@ record ServiceBody(
     boolean found =
         name.isEmpty() || name.get().equals(key) || name.get().equals(namespace.scope(key));
     if (!found) {
-      spec.refuse(
+      spec.reject(
           "config",
-          "a config with a 'name' of its own cannot be a credential spec; remove its 'name'");
+          "a config with a custom 'name' cannot be used as a credential spec; remove its 'name'");
     }
-    return name.map(configs::identifier).orElse("");
+    return name.map(configs::placeholderId).orElse("");
   }
 
   private List<Mapping> credentialConfig(Fields service) {
@@ -171,14 +180,17 @@ record ServiceBody(
         .nameOf(spec, "config")
         .map(name ->
             List.of(
-                configs.named(spec, name).set("Runtime", Mapping.empty(spec.position())).build()))
+                configs
+                    .referenceTo(spec, name)
+                    .set("Runtime", Mapping.empty(spec.position()))
+                    .build()))
         .orElse(List.of());
   }
 
-  private static Mapping log(Fields logging) {
+  private static Mapping logDriver(Fields logging) {
     return BodyBuilder.at(logging.position())
         .text("Name", logging.text("driver"))
-        .pairs("Options", logging.pairs("options"))
+        .stringMap("Options", logging.pairs("options"))
         .build();
   }
 
@@ -187,31 +199,33 @@ record ServiceBody(
     List<String> test = check.texts("test");
     if (check.isSet("disable")) {
       if (!test.isEmpty()) {
-        check.refuse("disable", "a health check cannot have 'disable' and 'test'; remove one");
+        check.reject(
+            "disable",
+            "'disable' and 'test' are mutually exclusive in a health check; remove one of them");
       }
-      return BodyBuilder.at(at).texts("Test", List.of("NONE")).build();
+      return BodyBuilder.at(at).strings("Test", List.of("NONE")).build();
     }
     return BodyBuilder.at(at)
-        .texts("Test", test)
-        .maybe("Interval", Nanos.ofSet(check, "interval"))
-        .maybe("Timeout", Nanos.ofSet(check, "timeout"))
-        .maybe("StartPeriod", Nanos.ofSet(check, "start_period"))
-        .maybe("StartInterval", Nanos.ofSet(check, "start_interval"))
+        .strings("Test", test)
+        .setIfPresent("Interval", NanoDurations.ofNonZero(check, "interval"))
+        .setIfPresent("Timeout", NanoDurations.ofNonZero(check, "timeout"))
+        .setIfPresent("StartPeriod", NanoDurations.ofNonZero(check, "start_period"))
+        .setIfPresent("StartInterval", NanoDurations.ofNonZero(check, "start_interval"))
         .number("Retries", check, "retries")
         .build();
   }
 
-  private Optional<Mapping> resolver(Fields service) {
+  private Optional<Mapping> dnsConfig(Fields service) {
     List<String> servers = service.texts("dns");
     List<String> search = service.texts("dns_search");
-    List<String> options = modern ? service.texts("dns_opt") : List.of();
+    List<String> options = composeSpec ? service.texts("dns_opt") : List.of();
     return servers.isEmpty() && search.isEmpty() && options.isEmpty()
         ? Optional.empty()
         : Optional.of(
             BodyBuilder.at(service.position())
-                .texts("Nameservers", servers)
-                .texts("Search", search)
-                .texts("Options", options)
+                .strings("Nameservers", servers)
+                .strings("Search", search)
+                .strings("Options", options)
                 .build());
   }
 
@@ -232,9 +246,9 @@ record ServiceBody(
         .forEach((name, value) -> {
           BodyBuilder body = BodyBuilder.at(value.position()).setText("Name", name);
           Tree zero = Scalar.integer(value.position(), 0);
-          if (value instanceof Mapping both) {
-            body.set("Hard", both.get("hard").orElse(zero));
-            body.set("Soft", both.get("soft").orElse(zero));
+          if (value instanceof Mapping softAndHard) {
+            body.set("Hard", softAndHard.get("hard").orElse(zero));
+            body.set("Soft", softAndHard.get("soft").orElse(zero));
           } else {
             body.set("Hard", value).set("Soft", value);
           }

@@ -3,7 +3,7 @@ package dev.skep.manifests.docker;
 import dev.skep.api.tree.Mapping;
 import dev.skep.api.tree.Position;
 import dev.skep.api.tree.Sequence;
-import dev.skep.manifests.normalise.FileContext.FileAccess;
+import dev.skep.manifests.normalize.FileContext.FileAccess;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.tree.Problems;
 import java.util.List;
@@ -12,53 +12,57 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What {@code docker stack deploy} asks a manager to create: networks, secrets, configs and
- * services.
+ * The requests that {@code docker stack deploy} sends to a manager to create networks, secrets,
+ * configs and services.
  *
- * <p>Secrets and configs are known to a service by identifiers that only a manager gives; in their
- * place stands {@code SEC-} or {@code CFG-} before the name.
+ * <p>A service references secrets and configs by ID, but only a manager can assign IDs. These
+ * requests therefore use placeholders: the name prefixed with {@code SEC-} or {@code CFG-}.
  *
- * @param at where the file starts
- * @param networks that services attach to, in the order of the file's keys
- * @param secrets in the order of the file's keys
- * @param configs in the order of the file's keys
- * @param services by name within the file
+ * @param at the position of the start of the file
+ * @param networks the networks that services attach to, sorted by their key in the file
+ * @param secrets the secrets, sorted by their key in the file
+ * @param configs the configs, sorted by their key in the file
+ * @param services the service requests, keyed by the service's name in the file
  */
 public record StackRequests(
     Position at,
-    List<Declared> networks,
-    List<Declared> secrets,
-    List<Declared> configs,
+    List<DeclaredResource> networks,
+    List<DeclaredResource> secrets,
+    List<DeclaredResource> configs,
     SortedMap<String, Mapping> services) {
 
   /**
-   * The requests for a stack.
+   * Builds the requests for a stack.
    *
-   * @param namespace the stack's
-   * @param file all files as one, in the long form
+   * @param namespace the stack's namespace
+   * @param file the merged file in long syntax
    * @param files reads the contents of secrets and configs
-   * @param modern whether to ask also for what the API can say and the docker CLI does not know or
-   *     heed: the keys of today's Compose Specification
-   * @param problems receives errors; if there are any, the result is not to be used
+   * @param composeSpec whether to also convert the Compose Specification keys that the API supports
+   *     but the Docker CLI ignores or does not recognize
+   * @param problems collects errors; the result must not be used if there are any
    */
   public static StackRequests of(
-      Namespace namespace, Mapping file, FileAccess files, boolean modern, Problems problems) {
+      Namespace namespace, Mapping file, FileAccess files, boolean composeSpec, Problems problems) {
     Fields all = new Fields(file, problems);
-    NetworkBodies networks = new NetworkBodies(namespace, all.within("networks"), modern);
+    NetworkBodies networks = new NetworkBodies(namespace, all.within("networks"), composeSpec);
     PayloadBodies secrets = PayloadBodies.secrets(namespace, all.within("secrets"), files);
     PayloadBodies configs = PayloadBodies.configs(namespace, all.within("configs"), files);
-    MountBodies mounts = new MountBodies(namespace, all.within("volumes"), modern);
-    ServiceBody service = new ServiceBody(namespace, networks, mounts, secrets, configs, modern);
-    Fields written = all.within("services");
+    MountBodies mounts = new MountBodies(namespace, all.within("volumes"), composeSpec);
+    ServiceBody service =
+        new ServiceBody(namespace, networks, mounts, secrets, configs, composeSpec);
+    Fields definitions = all.within("services");
     SortedMap<String, Mapping> services = new TreeMap<>();
-    for (String name : new TreeSet<>(written.mapping().entries().keySet())) {
-      services.put(name, service.build(name, written.within(name)));
+    for (String name : new TreeSet<>(definitions.mapping().entries().keySet())) {
+      services.put(name, service.build(name, definitions.within(name)));
     }
     return new StackRequests(
-        file.position(), networks.used(), secrets.needed(), configs.needed(), services);
+        file.position(), networks.used(), secrets.required(), configs.required(), services);
   }
 
-  /** A mapping with {@code networks}, {@code secrets}, {@code configs} and {@code services}. */
+  /**
+   * Returns the requests as a mapping with the keys {@code networks}, {@code secrets}, {@code
+   * configs} and {@code services}.
+   */
   public Mapping asMapping() {
     return BodyBuilder.at(at)
         .set("networks", byName(networks))
@@ -68,7 +72,7 @@ public record StackRequests(
         .build();
   }
 
-  private Mapping byName(List<Declared> all) {
+  private Mapping byName(List<DeclaredResource> all) {
     SortedMap<String, Mapping> requests = new TreeMap<>();
     all.forEach(each -> each.request().ifPresent(request -> requests.put(each.name(), request)));
     BodyBuilder result = BodyBuilder.at(at);

@@ -1,13 +1,14 @@
 /**
- * A stack as the requests of the Docker Engine API that {@code docker stack deploy} would send, by
- * the rules of the docker CLI 28.2. This is the one place where a file's values become a cluster's:
- * {@code convert} reads what is applied off these requests. For it they may also say what the API
- * knows and the docker CLI does not, such as groups or platforms.
+ * Builds the Docker Engine API requests that {@code docker stack deploy} would send for a stack,
+ * following the behavior of Docker CLI 28.2. This is the only place where Compose values are mapped
+ * to cluster values: the {@code convert} package derives the desired state from these requests. For
+ * that purpose, the requests can also contain fields that the API supports but the Docker CLI does
+ * not set, such as groups and platforms.
  *
- * <p>What always holds: a request says what the file says and no more. What the file leaves out is
- * left out, so that the manager's defaults apply, and words that a manager would refuse are passed
- * on. What the docker CLI itself refuses is a problem with its place. What a request takes from the
- * file keeps its place there, so that who reads the request can say what is wrong with it.
+ * <p>A request contains only what the file specifies. Omitted values stay omitted so that the
+ * manager's defaults apply, and values that a manager would reject are passed through. Values that
+ * the Docker CLI itself rejects are reported as problems with their position. Each value keeps its
+ * source position so that later stages can report errors against the file.
  */
 @NullMarked
 package dev.skep.manifests.docker;

@@ -10,7 +10,7 @@ import dev.skep.api.model.ContainerSpecBuilder;
 import dev.skep.manifests.docker.Capabilities;
 import dev.skep.manifests.values.CommandLine;
 import dev.skep.manifests.values.ImageReference;
-import dev.skep.manifests.values.InvalidValue;
+import dev.skep.manifests.values.InvalidValueException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -20,132 +20,150 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What the flags make of a service's container. */
-record ContainerFlags(Given given) {
-  ContainerSpec on(ContainerSpec present) throws RefusedFlag {
-    ContainerSpecBuilder container = present.toBuilder();
-    command(container, present);
-    surroundings(container, present);
-    files(container, present);
-    kernel(container, present);
-    container.healthCheck(new HealthFlags(given).on(present.healthCheck()));
-    container.log(log(present.log()));
+/** Applies service flags to a container spec. */
+record ContainerFlags(FlagValues flags) {
+  ContainerSpec applyTo(ContainerSpec current) throws InvalidFlagException {
+    ContainerSpecBuilder container = current.toBuilder();
+    applyProcessSettings(container, current);
+    applyHostSettings(container, current);
+    files(container, current);
+    applyKernelSettings(container, current);
+    container.healthCheck(new HealthFlags(flags).applyTo(current.healthCheck()));
+    container.log(logDriver(current.log()));
     return container.build();
   }
 
-  private void command(ContainerSpecBuilder container, ContainerSpec present) throws RefusedFlag {
+  private void applyProcessSettings(ContainerSpecBuilder container, ContainerSpec current)
+      throws InvalidFlagException {
     container
-        .image(given.has("image") ? image(given.text("image", "")) : present.image())
-        .command(given.value("entrypoint", CommandLine::split, present::command))
-        .args(given.value("args", CommandLine::split, present::args))
-        .env(given.edited(present.env(), "env", ContainerFlags::variable, Given::nameOf, k -> k))
-        .user(given.text("user", present.user()))
-        .workingDir(given.text("workdir", present.workingDir()))
-        .init(given.has("init") ? given.flag("init") : present.init())
-        .tty(given.flag("tty", present.tty()))
-        .readOnly(given.flag("read-only", present.readOnly()))
-        .stopSignal(given.text("stop-signal", present.stopSignal()));
-    if (given.has("stop-grace-period")) {
+        .image(flags.has("image") ? image(flags.text("image", "")) : current.image())
+        .command(flags.value("entrypoint", CommandLine::split, current::command))
+        .args(flags.value("args", CommandLine::split, current::args))
+        .env(
+            flags.applyEdits(
+                current.env(), "env", ContainerFlags::variable, FlagValues::nameOf, k -> k))
+        .user(flags.text("user", current.user()))
+        .workingDir(flags.text("workdir", current.workingDir()))
+        .init(flags.has("init") ? flags.flag("init") : current.init())
+        .tty(flags.flag("tty", current.tty()))
+        .readOnly(flags.flag("read-only", current.readOnly()))
+        .stopSignal(flags.text("stop-signal", current.stopSignal()));
+    if (flags.has("stop-grace-period")) {
       container.stopGracePeriod(
-          given.duration("stop-grace-period", present.effectiveStopGracePeriod()));
+          flags.duration("stop-grace-period", current.effectiveStopGracePeriod()));
     }
   }
 
-  /** The image as it is stored. */
-  static String image(String text) throws RefusedFlag {
+  /** Normalizes an image reference to the form in which it is stored. */
+  static String image(String text) throws InvalidFlagException {
     try {
-      return ImageReference.normalise(text);
-    } catch (InvalidValue e) {
-      throw RefusedFlag.wrong("ContainerSpec: \"" + text + "\" is not a valid repository/tag");
+      return ImageReference.normalize(text);
+    } catch (InvalidValueException e) {
+      throw InvalidFlagException.invalid(
+          "ContainerSpec: \"" + text + "\" is not a valid repository/tag");
     }
   }
 
-  private static String variable(String text) throws InvalidValue {
-    Given.pair(text);
+  private static String variable(String text) throws InvalidValueException {
+    FlagValues.pair(text);
     return text;
   }
 
-  private void surroundings(ContainerSpecBuilder container, ContainerSpec present)
-      throws RefusedFlag {
-    Dns dns = present.dns();
+  private void applyHostSettings(ContainerSpecBuilder container, ContainerSpec current)
+      throws InvalidFlagException {
+    Dns dns = current.dns();
     container
-        .hostname(given.text("hostname", present.hostname()))
-        .labels(given.edited(present.labels(), "container-label"))
-        .groups(given.edited(present.groups(), "group"))
-        .extraHosts(hosts(present.extraHosts()))
+        .hostname(flags.text("hostname", current.hostname()))
+        .labels(flags.applyEdits(current.labels(), "container-label"))
+        .groups(flags.applyEdits(current.groups(), "group"))
+        .extraHosts(hosts(current.extraHosts()))
         .dns(
             new Dns(
-                given.edited(dns.nameservers(), "dns"),
-                given.edited(dns.search(), "dns-search"),
-                given.edited(dns.options(), "dns-option")));
-  }
-
-  /** The model has them as a hosts file has: the address first. */
-  private List<String> hosts(List<String> present) throws RefusedFlag {
-    List<String> kept = new ArrayList<>(present);
-    for (Host removed : given.values("host-rm", text -> Host.parse(text, false))) {
-      kept.removeIf(removed::fits);
-    }
-    for (String flag : List.of("host", "host-add")) {
-      for (Host added : given.values(flag, text -> Host.parse(text, true))) {
-        String line = added.address + " " + added.name;
-        if (!kept.contains(line)) {
-          kept.add(line);
-        }
-      }
-    }
-    return kept;
+                flags.applyEdits(dns.nameservers(), "dns"),
+                flags.applyEdits(dns.search(), "dns-search"),
+                flags.applyEdits(dns.options(), "dns-option")));
   }
 
   /**
-   * @param address empty is any
+   * Applies the flags that add or remove {@code /etc/hosts} entries. The model stores entries in
+   * hosts file format, with the address first.
    */
-  private record Host(String name, String address) {
-    static Host parse(String text, boolean whole) throws InvalidValue {
+  private List<String> hosts(List<String> current) throws InvalidFlagException {
+    List<String> entries = new ArrayList<>(current);
+    for (HostEntry removed : flags.values("host-rm", text -> HostEntry.parse(text, false))) {
+      entries.removeIf(removed::matches);
+    }
+    for (String flag : List.of("host", "host-add")) {
+      for (HostEntry added : flags.values(flag, text -> HostEntry.parse(text, true))) {
+        String line = added.address + " " + added.name;
+        if (!entries.contains(line)) {
+          entries.add(line);
+        }
+      }
+    }
+    return entries;
+  }
+
+  /**
+   * A host entry from a flag.
+   *
+   * @param address the IP address; an empty string matches any address
+   */
+  private record HostEntry(String name, String address) {
+    static HostEntry parse(String text, boolean requireAddress) throws InvalidValueException {
       int equals = text.indexOf('=');
       int end = equals < 0 ? text.indexOf(':') : equals;
-      if (whole && (end <= 0 || end == text.length() - 1)) {
-        throw new InvalidValue("bad format for add-host: \"" + text + "\"; write NAME:ADDRESS");
+      if (requireAddress && (end <= 0 || end == text.length() - 1)) {
+        throw new InvalidValueException(
+            "bad format for add-host: \"" + text + "\"; use the format NAME:ADDRESS");
       }
       return end < 0
-          ? new Host(text, "")
-          : new Host(text.substring(0, end), text.substring(end + 1));
+          ? new HostEntry(text, "")
+          : new HostEntry(text.substring(0, end), text.substring(end + 1));
     }
 
-    boolean fits(String line) {
-      int blank = line.indexOf(' ');
-      return List.of(line.substring(blank + 1).split(" ")).contains(name)
-          && (address.isEmpty() || line.substring(0, blank).equals(address));
+    boolean matches(String line) {
+      int space = line.indexOf(' ');
+      return List.of(line.substring(space + 1).split(" ")).contains(name)
+          && (address.isEmpty() || line.substring(0, space).equals(address));
     }
   }
 
-  private void files(ContainerSpecBuilder container, ContainerSpec present) throws RefusedFlag {
+  private void files(ContainerSpecBuilder container, ContainerSpec current)
+      throws InvalidFlagException {
     container
-        .mounts(mounts(present.mounts()))
-        .secrets(files("secret", present.secrets()))
-        .configs(files("config", present.configs()));
+        .mounts(mounts(current.mounts()))
+        .secrets(files("secret", current.secrets()))
+        .configs(files("config", current.configs()));
   }
 
-  /** What is added takes the place of what is there; two that are added do not, as in swarm. */
-  private List<Mount> mounts(List<Mount> present) throws RefusedFlag {
-    List<Mount> added = new ArrayList<>(given.values("mount", MountFlag::parse));
-    added.addAll(given.values("mount-add", MountFlag::parse));
-    Set<String> gone = new HashSet<>(given.values("mount-rm", text -> text));
-    added.forEach(mount -> gone.add(mount.target()));
-    List<Mount> mounts = new ArrayList<>(present);
-    mounts.removeIf(mount -> gone.contains(mount.target()));
+  /**
+   * Applies the mount flags. An added mount replaces an existing mount with the same target. As in
+   * Swarm, two added mounts do not replace each other.
+   */
+  private List<Mount> mounts(List<Mount> current) throws InvalidFlagException {
+    List<Mount> added = new ArrayList<>(flags.values("mount", MountFlag::parse));
+    added.addAll(flags.values("mount-add", MountFlag::parse));
+    Set<String> removedTargets = new HashSet<>(flags.values("mount-rm", text -> text));
+    added.forEach(mount -> removedTargets.add(mount.target()));
+    List<Mount> mounts = new ArrayList<>(current);
+    mounts.removeIf(mount -> removedTargets.contains(mount.target()));
     mounts.addAll(added);
     return mounts;
   }
 
-  /** The same secret may be several files; taking it away takes all of them. */
-  private List<FileReference> files(String kind, List<FileReference> present) throws RefusedFlag {
-    List<FileReference> files = new ArrayList<>(present);
-    for (String name : given.values(kind + "-rm", text -> text)) {
+  /**
+   * Applies the secret or config flags. A secret can be mounted at several targets, and removing it
+   * removes all of them.
+   */
+  private List<FileReference> files(String kind, List<FileReference> current)
+      throws InvalidFlagException {
+    List<FileReference> files = new ArrayList<>(current);
+    for (String name : flags.values(kind + "-rm", text -> text)) {
       files.removeIf(file -> file.name().equals(name));
     }
     for (String flag : List.of(kind, kind + "-add")) {
-      for (FileReference added : given.values(flag, FileFlag::parse)) {
+      for (FileReference added : flags.values(flag, FileFlag::parse)) {
         files.removeIf(file -> isSameFile(file, added));
         files.add(added);
       }
@@ -153,81 +171,91 @@ record ContainerFlags(Given given) {
     return files;
   }
 
-  /** Adding what is there takes the secret's present content; another target is another file. */
+  /**
+   * Returns whether two references have the same name and target. Adding such a reference again
+   * picks up the secret's current content.
+   */
   private static boolean isSameFile(FileReference file, FileReference added) {
     return file.name().equals(added.name()) && file.target().equals(added.target());
   }
 
-  private void kernel(ContainerSpecBuilder container, ContainerSpec present) throws RefusedFlag {
-    capabilities(container, present);
+  private void applyKernelSettings(ContainerSpecBuilder container, ContainerSpec current)
+      throws InvalidFlagException {
+    applyCapabilities(container, current);
     container
-        .sysctls(given.edited(present.sysctls(), "sysctl"))
+        .sysctls(flags.applyEdits(current.sysctls(), "sysctl"))
         .ulimits(
-            given.edited(
-                present.ulimits(), "ulimit", ContainerFlags::ulimit, Ulimit::name, name -> name));
-    if (given.has("oom-score-adj")) {
-      int score = given.value("oom-score-adj", ContainerFlags::score, () -> 0);
-      container.engine(present.engine().withOomScoreAdj(score));
+            flags.applyEdits(
+                current.ulimits(), "ulimit", ContainerFlags::ulimit, Ulimit::name, name -> name));
+    if (flags.has("oom-score-adj")) {
+      int score = flags.value("oom-score-adj", ContainerFlags::score, () -> 0);
+      container.engine(current.engine().withOomScoreAdj(score));
     }
   }
 
-  private static int score(String text) throws InvalidValue {
+  private static int score(String text) throws InvalidValueException {
     boolean negative = text.startsWith("-");
-    int score = (int) Given.wholeNumber(negative ? text.substring(1) : text, Integer.MAX_VALUE);
+    int score =
+        (int) FlagValues.parseUnsigned(negative ? text.substring(1) : text, Integer.MAX_VALUE);
     return negative ? -score : score;
   }
 
-  /** As in swarm, what is added is no longer dropped, and the other way round. */
-  private void capabilities(ContainerSpecBuilder container, ContainerSpec present)
-      throws RefusedFlag {
-    Capabilities wanted =
+  /**
+   * Applies the capability flags. As in Swarm, adding a capability removes it from the drop list,
+   * and vice versa.
+   */
+  private void applyCapabilities(ContainerSpecBuilder container, ContainerSpec current)
+      throws InvalidFlagException {
+    Capabilities desired =
         Capabilities.of(
-            given.values("cap-add", text -> text), given.values("cap-drop", text -> text));
-    List<String> add = new ArrayList<>(present.capabilitiesAdd());
-    add.removeAll(wanted.drop());
-    add.addAll(wanted.add());
-    List<String> drop = new ArrayList<>(present.capabilitiesDrop());
-    drop.removeAll(wanted.add());
-    drop.addAll(wanted.drop());
-    Capabilities together = Capabilities.of(add, drop);
-    container.capabilitiesAdd(together.add()).capabilitiesDrop(together.drop());
+            flags.values("cap-add", text -> text), flags.values("cap-drop", text -> text));
+    List<String> add = new ArrayList<>(current.capabilitiesAdd());
+    add.removeAll(desired.drop());
+    add.addAll(desired.add());
+    List<String> drop = new ArrayList<>(current.capabilitiesDrop());
+    drop.removeAll(desired.add());
+    drop.addAll(desired.drop());
+    Capabilities merged = Capabilities.of(add, drop);
+    container.capabilitiesAdd(merged.add()).capabilitiesDrop(merged.drop());
   }
 
-  /** {@code NAME=SOFT[:HARD]}; −1 is unlimited. */
-  private static Ulimit ulimit(String text) throws InvalidValue {
-    String[] pair = Given.pair(text);
+  /** Parses {@code NAME=SOFT[:HARD]}. A limit of -1 means unlimited. */
+  private static Ulimit ulimit(String text) throws InvalidValueException {
+    String[] pair = FlagValues.pair(text);
     String[] limits = pair[1].split(":", 2);
     long soft = limit(text, limits[0]);
     long hard = limits.length == 1 ? soft : limit(text, limits[1]);
     if (hard != -1 && (soft > hard || soft == -1)) {
-      throw new InvalidValue("ulimit soft limit must be less than or equal to hard limit: " + text);
+      throw new InvalidValueException(
+          "ulimit soft limit must be less than or equal to hard limit: " + text);
     }
     return new Ulimit(pair[0], soft, hard);
   }
 
-  private static long limit(String whole, String text) throws InvalidValue {
+  private static long limit(String argument, String text) throws InvalidValueException {
     try {
-      return text.equals("-1") ? -1 : Given.wholeNumber(text, Long.MAX_VALUE);
-    } catch (InvalidValue e) {
-      throw new InvalidValue("invalid ulimit argument: " + whole + "; write it like nofile=1024");
+      return text.equals("-1") ? -1 : FlagValues.parseUnsigned(text, Long.MAX_VALUE);
+    } catch (InvalidValueException e) {
+      throw new InvalidValueException(
+          "invalid ulimit argument: " + argument + "; use a value such as nofile=1024");
     }
   }
 
-  private @Nullable LogDriver log(@Nullable LogDriver present) throws RefusedFlag {
-    Optional<String> driver = given.text("log-driver");
-    if (driver.isEmpty() && !given.has("log-opt")) {
-      return present;
+  private @Nullable LogDriver logDriver(@Nullable LogDriver current) throws InvalidFlagException {
+    Optional<String> driver = flags.text("log-driver");
+    if (driver.isEmpty() && !flags.has("log-opt")) {
+      return current;
     }
-    String name = driver.orElse(present == null ? "" : present.name());
+    String name = driver.orElse(current == null ? "" : current.name());
     Map<String, String> options = new LinkedHashMap<>();
-    if (driver.isEmpty() && present != null) {
-      options.putAll(present.options());
+    if (driver.isEmpty() && current != null) {
+      options.putAll(current.options());
     }
-    for (String[] option : given.values("log-opt", Given::pair)) {
+    for (String[] option : flags.values("log-opt", FlagValues::pair)) {
       options.put(option[0], option[1]);
     }
     if (name.isEmpty() && !options.isEmpty()) {
-      throw RefusedFlag.wrong("--log-opt: say whose option it is with --log-driver");
+      throw InvalidFlagException.invalid("--log-opt requires --log-driver");
     }
     return name.isEmpty() ? null : new LogDriver(name, options);
   }

@@ -2,15 +2,15 @@ package dev.skep.manifests.flags;
 
 import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.manifests.values.GoDuration;
-import dev.skep.manifests.values.InvalidValue;
+import dev.skep.manifests.values.InvalidValueException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** What the flags make of a health check. */
-record HealthFlags(Given given) {
-  private static final Duration SHORTEST = Duration.ofMillis(1);
+/** Applies the health check flags to a service's health check. */
+record HealthFlags(FlagValues flags) {
+  private static final Duration MIN_DURATION = Duration.ofMillis(1);
   private static final List<String> NAMES =
       List.of(
           "health-cmd",
@@ -22,20 +22,20 @@ record HealthFlags(Given given) {
   private static final HealthCheck INHERITED =
       new HealthCheck(List.of(), null, null, null, null, 0);
 
-  @Nullable HealthCheck on(@Nullable HealthCheck present) throws RefusedFlag {
-    boolean own = given.firstOf(NAMES).isPresent();
-    if (given.flag("no-healthcheck", false)) {
-      if (own) {
-        throw RefusedFlag.wrong("--no-healthcheck conflicts with --health-* options");
+  @Nullable HealthCheck applyTo(@Nullable HealthCheck current) throws InvalidFlagException {
+    boolean hasHealthFlags = flags.firstOf(NAMES).isPresent();
+    if (flags.flag("no-healthcheck", false)) {
+      if (hasHealthFlags) {
+        throw InvalidFlagException.invalid("--no-healthcheck conflicts with --health-* options");
       }
       return new HealthCheck(List.of("NONE"), null, null, null, null, 0);
     }
-    if (!own) {
-      return present;
+    if (!hasHealthFlags) {
+      return current;
     }
     HealthCheck base =
-        present == null || present.test().equals(List.of("NONE")) ? INHERITED : present;
-    Optional<String> command = given.text("health-cmd");
+        current == null || current.test().equals(List.of("NONE")) ? INHERITED : current;
+    Optional<String> command = flags.text("health-cmd");
     List<String> test =
         command
             .map(text -> text.isEmpty() ? List.<String>of() : List.of("CMD-SHELL", text))
@@ -46,22 +46,26 @@ record HealthFlags(Given given) {
         duration("health-timeout", base.timeout()),
         duration("health-start-period", base.startPeriod()),
         duration("health-start-interval", base.startInterval()),
-        given.number("health-retries", base.retries()));
+        flags.number("health-retries", base.retries()));
   }
 
-  /** Zero is the image's own. */
-  private @Nullable Duration duration(String name, @Nullable Duration present) throws RefusedFlag {
-    if (!given.has(name)) {
-      return present;
+  /**
+   * Parses a duration flag. A value of zero returns null, which means that the image's setting
+   * applies.
+   */
+  private @Nullable Duration duration(String name, @Nullable Duration current)
+      throws InvalidFlagException {
+    if (!flags.has(name)) {
+      return current;
     }
-    Duration duration = given.value(name, HealthFlags::atLeastShortest, () -> Duration.ZERO);
+    Duration duration = flags.value(name, HealthFlags::parseDuration, () -> Duration.ZERO);
     return duration.isZero() ? null : duration;
   }
 
-  private static Duration atLeastShortest(String text) throws InvalidValue {
+  private static Duration parseDuration(String text) throws InvalidValueException {
     Duration duration = GoDuration.parse(text);
-    if (!duration.isZero() && duration.compareTo(SHORTEST) < 0) {
-      throw new InvalidValue("'" + text + "' is shorter than 1ms");
+    if (!duration.isZero() && duration.compareTo(MIN_DURATION) < 0) {
+      throw new InvalidValueException("'" + text + "' is less than the minimum of 1ms");
     }
     return duration;
   }

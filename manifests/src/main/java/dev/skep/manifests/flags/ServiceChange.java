@@ -1,222 +1,226 @@
 package dev.skep.manifests.flags;
 
 import dev.skep.api.model.ContainerSpec;
-import dev.skep.api.model.Isolation;
+import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Endpoint;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.TaskSpec;
-import dev.skep.manifests.flags.ServiceFlag.Verb;
-import dev.skep.manifests.values.InvalidValue;
+import dev.skep.manifests.flags.ServiceFlag.Scope;
+import dev.skep.manifests.values.InvalidValueException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
 /**
- * What the flags of {@code service create} or {@code service update} make of a service. Pure: the
- * same flags on the same service give the same service, so a manager can apply them again to a
- * service that changed meanwhile.
+ * Applies the flags of {@code service create} or {@code service update} to a service spec. The
+ * result depends only on the flags and the spec, so a manager can reapply the flags if the service
+ * was modified concurrently.
  */
 public final class ServiceChange {
-  private static final List<String> POLICY =
+  private static final List<String> POLICY_FLAG_SUFFIXES =
       List.of("parallelism", "delay", "failure-action", "monitor", "max-failure-ratio", "order");
 
-  private final Given given;
+  private final FlagValues values;
 
   private ServiceChange(Map<String, List<String>> flags) {
-    this.given = new Given(flags);
+    this.values = new FlagValues(flags);
   }
 
   /**
-   * A new service.
+   * Creates the spec of a new service.
    *
-   * @param image as the user wrote it
-   * @param args replaces the image's command; empty keeps that
-   * @param flags by name without dashes, each with its values in order
-   * @return the service, without a name if no flag gives one
-   * @throws RefusedFlag if a flag cannot be honoured
+   * @param image the image reference as the user wrote it
+   * @param args the arguments that replace the image's command, or an empty list to keep that
+   *     command
+   * @param flags the flag values in order, keyed by flag name without dashes
+   * @return the service spec; its name is empty if {@code --name} was not specified
+   * @throws InvalidFlagException if a flag is invalid or unsupported
    */
   public static ServiceSpec create(String image, List<String> args, Map<String, List<String>> flags)
-      throws RefusedFlag {
-    ServiceFlags.require(Verb.CREATE, flags.keySet());
+      throws InvalidFlagException {
+    ServiceFlags.requireKnown(Scope.CREATE, flags.keySet());
     ServiceChange change = new ServiceChange(flags);
     ServiceSpec empty =
         new ServiceSpec(
-            change.given.text("name", ""),
+            change.values.text("name", ""),
             Map.of(),
             new TaskSpec(
                 ContainerSpec.of(ContainerFlags.image(image)).args(args).build(),
                 TaskSpec.Resources.none(),
                 TaskSpec.RestartPolicy.defaults(),
-                TaskSpec.Placement.anywhere(),
+                TaskSpec.Placement.unconstrained(),
                 List.of(),
                 0,
-                Isolation.keep()),
+                IsolationPolicy.keep()),
             change.newMode(),
             UpdatePolicy.defaults(),
             UpdatePolicy.defaults(),
             Endpoint.none(),
             List.of());
-    return change.on(empty);
+    return change.applyTo(empty);
   }
 
   /**
-   * A changed service.
+   * Returns the spec of an existing service with the flags applied.
    *
-   * @param present the service as it is
-   * @param flags by name without dashes, each with its values in order
-   * @throws RefusedFlag if a flag cannot be honoured
+   * @param current the current spec of the service
+   * @param flags the flag values in order, keyed by flag name without dashes
+   * @throws InvalidFlagException if a flag is invalid or unsupported
    */
-  public static ServiceSpec update(ServiceSpec present, Map<String, List<String>> flags)
-      throws RefusedFlag {
-    ServiceFlags.require(Verb.UPDATE, flags.keySet());
+  public static ServiceSpec update(ServiceSpec current, Map<String, List<String>> flags)
+      throws InvalidFlagException {
+    ServiceFlags.requireKnown(Scope.UPDATE, flags.keySet());
     ServiceChange change = new ServiceChange(flags);
-    return change.on(present.withMode(change.changedMode(present.mode())));
+    return change.applyTo(current.withMode(change.updatedMode(current.mode())));
   }
 
   /**
-   * The image whose tag is to be looked up before the flags are applied: the new one, unless a flag
-   * says that the tag is to be taken as it is.
+   * Returns the image whose tag must be resolved to a digest before the flags are applied. Returns
+   * empty if there is no new image or if {@code --no-resolve-image} is set.
    *
-   * @param image of a new service as the user wrote it; empty for a change
+   * @param image the image of a new service as the user wrote it, or an empty string for an update
    */
   public static Optional<String> imageToResolve(String image, Map<String, List<String>> flags) {
-    Given given = new Given(flags);
+    FlagValues values = new FlagValues(flags);
     try {
-      String named = given.text("image", image);
-      return named.isEmpty() || given.flag("no-resolve-image", false)
+      String reference = values.text("image", image);
+      return reference.isEmpty() || values.flag("no-resolve-image", false)
           ? Optional.empty()
-          : Optional.of(ContainerFlags.image(named));
-    } catch (RefusedFlag e) {
-      // Applying the flags refuses it, too, and is there to say so.
+          : Optional.of(ContainerFlags.image(reference));
+    } catch (InvalidFlagException e) {
+      // The error is reported later, when the flags are applied.
       return Optional.empty();
     }
   }
 
-  private ServiceSpec on(ServiceSpec spec) throws RefusedFlag {
+  private ServiceSpec applyTo(ServiceSpec spec) throws InvalidFlagException {
     requireSupported();
-    requireRollable(spec.mode());
-    return spec.withLabels(given.edited(spec.labels(), "label"))
-        .withTask(new TaskFlags(given).on(spec.task()))
+    rejectUpdateConfigForJobs(spec.mode());
+    return spec.withLabels(values.applyEdits(spec.labels(), "label"))
+        .withTask(new TaskFlags(values).applyTo(spec.task()))
         .withUpdate(policy("update", spec.update()))
         .withRollback(policy("rollback", spec.rollback()))
         .withEndpoint(endpoint(spec.endpoint()));
   }
 
-  private void requireSupported() throws RefusedFlag {
-    if (given.flag("with-registry-auth", false)) {
-      throw RefusedFlag.unsupported(
-          "--with-registry-auth: it is no setting of a service; send the login itself");
+  private void requireSupported() throws InvalidFlagException {
+    if (values.flag("with-registry-auth", false)) {
+      throw InvalidFlagException.unsupported(
+          "--with-registry-auth is not a service setting; send the registry credentials with the"
+              + " request instead");
     }
-    if (!given.text("isolation", "default").equals("default") || given.has("credential-spec")) {
-      String flag = given.has("credential-spec") ? "credential-spec" : "isolation";
-      throw RefusedFlag.unsupported(
-          "--" + flag + ": it is for Windows containers, which are not supported");
+    if (!values.text("isolation", "default").equals("default") || values.has("credential-spec")) {
+      String flag = values.has("credential-spec") ? "credential-spec" : "isolation";
+      throw InvalidFlagException.unsupported(
+          "--" + flag + " applies only to Windows containers, which are not supported");
     }
   }
 
-  private void requireRollable(Mode mode) throws RefusedFlag {
+  private void rejectUpdateConfigForJobs(Mode mode) throws InvalidFlagException {
     if (!(mode instanceof Mode.ReplicatedJob || mode instanceof Mode.GlobalJob)) {
       return;
     }
     for (String policy : List.of("update-", "rollback-")) {
-      if (given.firstOf(POLICY.stream().map(policy::concat).toList()).isPresent()) {
-        throw RefusedFlag.wrong("update and rollback configuration is not supported for jobs");
+      if (values.firstOf(POLICY_FLAG_SUFFIXES.stream().map(policy::concat).toList()).isPresent()) {
+        throw InvalidFlagException.invalid(
+            "update and rollback configuration is not supported for jobs");
       }
     }
   }
 
-  private Mode newMode() throws RefusedFlag {
-    String mode = given.text("mode", "replicated");
-    long replicas = given.number("replicas", Long.MAX_VALUE, 1);
+  private Mode newMode() throws InvalidFlagException {
+    String mode = values.text("mode", "replicated");
+    long replicas = values.number("replicas", Long.MAX_VALUE, 1);
     if (!mode.equals("replicated") && !mode.equals("replicated-job")) {
-      refuseReplicas();
+      rejectReplicaFlags();
     }
-    if (given.has("max-concurrent") && !mode.equals("replicated-job")) {
-      throw onlyForJobs();
+    if (values.has("max-concurrent") && !mode.equals("replicated-job")) {
+      throw maxConcurrentError();
     }
     return switch (mode) {
       case "replicated" -> new Mode.Replicated(replicas);
       case "global" -> new Mode.Global();
       case "replicated-job" ->
-          Mode.ReplicatedJob.requested(given.number("max-concurrent", Long.MAX_VALUE, 0), replicas);
+          Mode.ReplicatedJob.fromRequest(
+              values.number("max-concurrent", Long.MAX_VALUE, 0), replicas);
       case "global-job" -> new Mode.GlobalJob();
       default ->
-          throw RefusedFlag.wrong(
+          throw InvalidFlagException.invalid(
               "Unknown mode: " + mode + ", only replicated and global supported");
     };
   }
 
-  private void refuseReplicas() throws RefusedFlag {
-    Optional<String> counted = given.firstOf(List.of("replicas", "replicas-max-per-node"));
-    if (counted.isPresent()) {
-      throw RefusedFlag.wrong(
-          counted.get() + " can only be used with replicated or replicated-job mode");
+  private void rejectReplicaFlags() throws InvalidFlagException {
+    Optional<String> replicaFlag = values.firstOf(List.of("replicas", "replicas-max-per-node"));
+    if (replicaFlag.isPresent()) {
+      throw InvalidFlagException.invalid(
+          replicaFlag.get() + " can only be used with replicated or replicated-job mode");
     }
   }
 
-  private static RefusedFlag onlyForJobs() {
-    return RefusedFlag.wrong("max-concurrent can only be used with replicated-job mode");
+  private static InvalidFlagException maxConcurrentError() {
+    return InvalidFlagException.invalid("max-concurrent can only be used with replicated-job mode");
   }
 
-  private Mode changedMode(Mode present) throws RefusedFlag {
-    if (given.has("max-concurrent") && !(present instanceof Mode.ReplicatedJob)) {
-      throw onlyForJobs();
+  private Mode updatedMode(Mode current) throws InvalidFlagException {
+    if (values.has("max-concurrent") && !(current instanceof Mode.ReplicatedJob)) {
+      throw maxConcurrentError();
     }
-    return switch (present) {
+    return switch (current) {
       case Mode.Replicated replicated ->
-          new Mode.Replicated(given.number("replicas", Long.MAX_VALUE, replicated.replicas()));
+          new Mode.Replicated(values.number("replicas", Long.MAX_VALUE, replicated.replicas()));
       case Mode.ReplicatedJob job ->
-          Mode.ReplicatedJob.requested(
-              given.number("max-concurrent", Long.MAX_VALUE, job.maxConcurrent()),
-              given.number("replicas", Long.MAX_VALUE, job.totalCompletions()));
+          Mode.ReplicatedJob.fromRequest(
+              values.number("max-concurrent", Long.MAX_VALUE, job.maxConcurrent()),
+              values.number("replicas", Long.MAX_VALUE, job.totalCompletions()));
       case Mode.Global _, Mode.GlobalJob _ -> {
-        refuseReplicas();
-        yield present;
+        rejectReplicaFlags();
+        yield current;
       }
     };
   }
 
-  private UpdatePolicy policy(String name, UpdatePolicy present) throws RefusedFlag {
+  private UpdatePolicy policy(String name, UpdatePolicy current) throws InvalidFlagException {
     return new UpdatePolicy(
-        given.number(name + "-parallelism", present.parallelism()),
-        given.duration(name + "-delay", present.delay()),
-        given.word(
+        values.number(name + "-parallelism", current.parallelism()),
+        values.duration(name + "-delay", current.delay()),
+        values.enumValue(
             name + "-failure-action",
             UpdatePolicy.FailureAction.class,
-            present.onFailure(),
+            current.onFailure(),
             "unrecognized update failure action %s"),
-        given.duration(name + "-monitor", present.monitor()),
-        given.value(
-            name + "-max-failure-ratio", ServiceChange::ratio, () -> present.maxFailureRatio()),
-        given.word(
+        values.duration(name + "-monitor", current.monitor()),
+        values.value(
+            name + "-max-failure-ratio", ServiceChange::ratio, () -> current.maxFailureRatio()),
+        values.enumValue(
             name + "-order",
             UpdatePolicy.Order.class,
-            present.order(),
+            current.order(),
             "unrecognized update order %s"));
   }
 
-  /** What is out of bounds is told by admission, in swarm's words. */
-  private static double ratio(String text) throws InvalidValue {
+  /** Parses a ratio. Admission control checks the range later and reports Swarm's error message. */
+  private static double ratio(String text) throws InvalidValueException {
     try {
       double ratio = Double.parseDouble(text);
       if (!Double.isNaN(ratio)) {
         return ratio;
       }
     } catch (NumberFormatException e) {
-      // Told below.
+      // The error is reported below.
     }
-    throw new InvalidValue("'" + text + "' is not a number from 0 to 1");
+    throw new InvalidValueException("'" + text + "' is not a number between 0 and 1");
   }
 
-  private Endpoint endpoint(Endpoint present) throws RefusedFlag {
+  private Endpoint endpoint(Endpoint current) throws InvalidFlagException {
     return new Endpoint(
-        given.word(
+        values.enumValue(
             "endpoint-mode",
-            Endpoint.Resolution.class,
-            present.mode(),
-            "invalid endpoint mode: %s; it is vip or dnsrr"),
-        PortFlag.edited(present.ports(), given));
+            Endpoint.ResolutionMode.class,
+            current.mode(),
+            "invalid endpoint mode: %s; use vip or dnsrr"),
+        PortFlag.applyEdits(current.ports(), values));
   }
 }

@@ -1,41 +1,50 @@
 package dev.skep.manifests.flags;
 
 /**
- * A flag of {@code service create} or {@code service update}.
+ * The definition of a flag of {@code service create} or {@code service update}.
  *
- * @param name without dashes
- * @param letter the short form without its dash; empty where there is none
- * @param form how it is given
- * @param verb which of the two takes it
- * @param value what stands for the value in a usage text
- * @param description one line for a usage text
+ * @param name the flag name without dashes
+ * @param shorthand the single-letter shorthand without its dash, or an empty string if there is
+ *     none
+ * @param arity whether the flag takes no value, one value or multiple values
+ * @param scope the commands that accept the flag
+ * @param placeholder the placeholder for the value in help output
+ * @param description the one-line description in help output
  */
 public record ServiceFlag(
-    String name, String letter, Form form, Verb verb, String value, String description) {
-  /** How a flag is given. */
-  public enum Form {
-    /** Without a value, or as {@code --flag=false}. */
+    String name,
+    String shorthand,
+    Arity arity,
+    Scope scope,
+    String placeholder,
+    String description) {
+  /** The number of values that a flag takes. */
+  public enum Arity {
+    /** A boolean flag, specified without a value or as {@code --flag=false}. */
     SWITCH,
-    /** With one value; the last one counts. */
+    /** A flag with a single value. If the flag is repeated, the last value wins. */
     VALUE,
-    /** Any number of times, each adding to the others. */
+    /** A repeatable flag whose values accumulate. */
     LIST
   }
 
-  /** Who takes a flag. */
-  public enum Verb {
+  /** The commands that accept a flag. */
+  public enum Scope {
     CREATE,
     UPDATE,
     BOTH;
 
-    /** Whether a flag of this verb belongs to a command, which is not {@link #BOTH}. */
-    public boolean isOf(Verb command) {
+    /**
+     * Returns whether a flag with this scope is accepted by the given command, which must not be
+     * {@link #BOTH}.
+     */
+    public boolean appliesTo(Scope command) {
       return this == BOTH || this == command;
     }
   }
 
-  /** The flag as users write it. */
-  public String written() {
+  /** Returns the flag name with its leading dashes. */
+  public String longName() {
     return "--" + name;
   }
 }

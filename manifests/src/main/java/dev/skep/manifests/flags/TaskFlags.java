@@ -6,89 +6,92 @@ import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.model.TaskSpec.Placement;
 import dev.skep.api.model.TaskSpec.Resources;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
-import dev.skep.manifests.flags.CommaFields.Field;
+import dev.skep.manifests.flags.CsvFields.Field;
 import dev.skep.manifests.values.ByteSize;
 import dev.skep.manifests.values.Cpus;
-import dev.skep.manifests.values.InvalidValue;
+import dev.skep.manifests.values.InvalidValueException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What the flags make of a service's tasks beyond their container. */
-record TaskFlags(Given given) {
+/**
+ * Applies service flags to a task spec. Container settings are delegated to {@link ContainerFlags}.
+ */
+record TaskFlags(FlagValues flags) {
   private static final String SPREAD = "spread";
 
-  TaskSpec on(TaskSpec present) throws RefusedFlag {
-    return present
-        .withContainer(new ContainerFlags(given).on(present.container()))
-        .withResources(resources(present.resources()))
-        .withRestart(restart(present.restart()))
-        .withPlacement(placement(present.placement()))
-        .withNetworks(networks(present.networks()))
-        .withForceUpdate(present.forceUpdate() + (given.flag("force", false) ? 1 : 0));
+  TaskSpec applyTo(TaskSpec current) throws InvalidFlagException {
+    return current
+        .withContainer(new ContainerFlags(flags).applyTo(current.container()))
+        .withResources(resources(current.resources()))
+        .withRestart(restart(current.restart()))
+        .withPlacement(placement(current.placement()))
+        .withNetworks(networks(current.networks()))
+        .withForceUpdate(current.forceUpdate() + (flags.flag("force", false) ? 1 : 0));
   }
 
-  private Resources resources(Resources present) throws RefusedFlag {
-    Amount limits = present.limits();
-    Amount reserved = present.reservations();
+  private Resources resources(Resources current) throws InvalidFlagException {
+    Amount limits = current.limits();
+    Amount reserved = current.reservations();
     return new Resources(
         new Amount(
-            given.value("limit-cpu", Cpus::parseNanos, limits::nanoCpus),
-            given.value("limit-memory", ByteSize::parse, limits::memoryBytes),
-            given.number("limit-pids", Long.MAX_VALUE, limits.pids()),
+            flags.value("limit-cpu", Cpus::parseNanos, limits::nanoCpus),
+            flags.value("limit-memory", ByteSize::parse, limits::memoryBytes),
+            flags.number("limit-pids", Long.MAX_VALUE, limits.pids()),
             limits.generic()),
         new Amount(
-            given.value("reserve-cpu", Cpus::parseNanos, reserved::nanoCpus),
-            given.value("reserve-memory", ByteSize::parse, reserved::memoryBytes),
+            flags.value("reserve-cpu", Cpus::parseNanos, reserved::nanoCpus),
+            flags.value("reserve-memory", ByteSize::parse, reserved::memoryBytes),
             reserved.pids(),
-            generic(reserved.generic())));
+            genericResources(reserved.generic())));
   }
 
-  private Map<String, Long> generic(Map<String, Long> present) throws RefusedFlag {
-    Map<String, Long> amounts = new TreeMap<>(present);
-    given.values("generic-resource-rm", text -> text).forEach(amounts::remove);
+  private Map<String, Long> genericResources(Map<String, Long> current)
+      throws InvalidFlagException {
+    Map<String, Long> amounts = new TreeMap<>(current);
+    flags.values("generic-resource-rm", text -> text).forEach(amounts::remove);
     for (String flag : List.of("generic-resource", "generic-resource-add")) {
-      for (String[] pair : given.values(flag, TaskFlags::resource)) {
+      for (String[] pair : flags.values(flag, TaskFlags::resource)) {
         amounts.put(pair[0], Long.parseLong(pair[1]));
       }
     }
     return amounts;
   }
 
-  private static String[] resource(String text) throws InvalidValue {
-    String[] pair = Given.pair(text);
+  private static String[] resource(String text) throws InvalidValueException {
+    String[] pair = FlagValues.pair(text);
     try {
-      Given.wholeNumber(pair[1], Long.MAX_VALUE);
-    } catch (InvalidValue e) {
-      throw new InvalidValue(
+      FlagValues.parseUnsigned(pair[1], Long.MAX_VALUE);
+    } catch (InvalidValueException e) {
+      throw new InvalidValueException(
           ("invalid generic-resource request `%s`, Named Generic Resources is not supported for"
-                  + " service create or update; write KIND=AMOUNT")
+                  + " service create or update; use KIND=AMOUNT")
               .formatted(text));
     }
     return pair;
   }
 
-  private RestartPolicy restart(RestartPolicy present) throws RefusedFlag {
+  private RestartPolicy restart(RestartPolicy current) throws InvalidFlagException {
     return new RestartPolicy(
-        given.word(
+        flags.enumValue(
             "restart-condition",
             RestartPolicy.Condition.class,
-            present.condition(),
+            current.condition(),
             "invalid RestartCondition: \"%s\""),
-        given.duration("restart-delay", present.delay()),
-        given.number("restart-max-attempts", present.maxAttempts()),
-        given.duration("restart-window", present.window()));
+        flags.duration("restart-delay", current.delay()),
+        flags.number("restart-max-attempts", current.maxAttempts()),
+        flags.duration("restart-window", current.window()));
   }
 
-  private Placement placement(Placement present) throws RefusedFlag {
+  private Placement placement(Placement current) throws InvalidFlagException {
     return new Placement(
-        given.edited(present.constraints(), "constraint"),
-        given.edited(
-            present.spread(), "placement-pref", TaskFlags::spread, label -> label, this::label),
-        given.number("replicas-max-per-node", present.maxReplicasPerNode()),
-        // Found out from the image, so no longer true of another one.
-        given.has("image") ? List.of() : present.platforms());
+        flags.applyEdits(current.constraints(), "constraint"),
+        flags.applyEdits(
+            current.spread(), "placement-pref", TaskFlags::spread, label -> label, this::label),
+        flags.number("replicas-max-per-node", current.maxReplicasPerNode()),
+        // The platforms were derived from the old image, so they do not apply to a new one.
+        flags.has("image") ? List.of() : current.platforms());
   }
 
   private String label(String preference) {
@@ -97,41 +100,44 @@ record TaskFlags(Given given) {
         : preference;
   }
 
-  private static String spread(String text) throws InvalidValue {
+  private static String spread(String text) throws InvalidValueException {
     String[] pair = text.split("=", 2);
     if (pair.length != 2 || pair[1].isBlank()) {
-      throw new InvalidValue(
+      throw new InvalidValueException(
           "invalid placement preference: \""
               + text
               + "\" (must be of format \"<strategy>=<arg>\")");
     }
     if (!pair[0].equals(SPREAD)) {
-      throw new InvalidValue(
+      throw new InvalidValueException(
           "unsupported placement preference " + pair[0] + " (only spread is supported)");
     }
     return pair[1];
   }
 
-  private List<NetworkAttachment> networks(List<NetworkAttachment> present) throws RefusedFlag {
-    return given.edited(
-        present, "network", TaskFlags::network, NetworkAttachment::network, name -> name);
+  private List<NetworkAttachment> networks(List<NetworkAttachment> current)
+      throws InvalidFlagException {
+    return flags.applyEdits(
+        current, "network", TaskFlags::network, NetworkAttachment::network, name -> name);
   }
 
-  private static NetworkAttachment network(String text) throws InvalidValue {
+  private static NetworkAttachment network(String text) throws InvalidValueException {
     if (!text.contains("=")) {
       return new NetworkAttachment(text, List.of());
     }
     String name = "";
     List<String> aliases = new ArrayList<>();
-    for (Field field : CommaFields.of(text)) {
+    for (Field field : CsvFields.of(text)) {
       switch (field.key()) {
         case "name" -> name = field.value();
         case "alias" -> aliases.add(field.value());
-        default -> throw new InvalidValue("'" + field.key() + "' of a network is not supported");
+        default ->
+            throw new InvalidValueException(
+                "network option '" + field.key() + "' is not supported");
       }
     }
     if (name.isEmpty()) {
-      throw new InvalidValue("'" + text + "': write the network as name=NAME");
+      throw new InvalidValueException("'" + text + "': specify the network as name=NAME");
     }
     return new NetworkAttachment(name, aliases);
   }

@@ -1,10 +1,10 @@
 /**
- * The flags of {@code service create} and {@code service update}: which there are, and what they
- * make of a service. Names, short forms and the syntax of values are those of the docker CLI.
+ * Defines the flags of {@code service create} and {@code service update} and applies them to a
+ * service spec. Flag names, shorthands and value syntax match the Docker CLI.
  *
- * <p>What always holds: a flag is honoured, or refused by its name; none is dropped. An update is a
- * change of the service that there is, never a new one: what no flag speaks of stays. Everything is
- * pure, so the command line and the manager read the same flags to the same effect.
+ * <p>Every flag is either applied or rejected by name; none is silently ignored. An update modifies
+ * the existing service, so settings that no flag mentions stay unchanged. The code has no side
+ * effects, so the CLI and the manager get the same result from the same flags.
  */
 @NullMarked
 package dev.skep.manifests.flags;

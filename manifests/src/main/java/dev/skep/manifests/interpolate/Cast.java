@@ -7,7 +7,9 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
-/** What an interpolated text becomes where Compose wants something else than text. */
+/**
+ * The type to which an interpolated string is converted where Compose expects a non-string value.
+ */
 enum Cast {
   INTEGER {
     @Override
@@ -19,7 +21,10 @@ enum Cast {
       }
     }
   },
-  /** To the docker CLI a whole number like any other; otherwise text, which is octal. */
+  /**
+   * A file mode. The Docker CLI parses it as a plain integer. In the default mode it remains a
+   * string and is parsed as octal.
+   */
   FILE_MODE {
     @Override
     Optional<Scalar> of(Position at, String text) {
@@ -30,7 +35,7 @@ enum Cast {
     @Override
     Optional<Scalar> of(Position at, String text) {
       if (text.isEmpty() || Character.isLetter(text.charAt(text.length() - 1))) {
-        return Optional.empty(); // Java takes 1d and NaN for numbers
+        return Optional.empty(); // Java would accept "1d" and "NaN" as numbers.
       }
       try {
         String digits = text.replaceAll("(?<=[0-9])_(?=[0-9])", "");
@@ -46,23 +51,23 @@ enum Cast {
   BOOLEAN {
     @Override
     Optional<Scalar> of(Position at, String text) {
-      String word = text.toLowerCase(Locale.ROOT);
-      return TRUES.contains(word) || FALSES.contains(word)
-          ? Optional.of(Scalar.flag(at, TRUES.contains(word)))
+      String lowerCase = text.toLowerCase(Locale.ROOT);
+      return TRUE_VALUES.contains(lowerCase) || FALSE_VALUES.contains(lowerCase)
+          ? Optional.of(Scalar.bool(at, TRUE_VALUES.contains(lowerCase)))
           : Optional.empty();
     }
   };
 
-  private static final Set<String> TRUES = Set.of("y", "yes", "true", "on");
-  private static final Set<String> FALSES = Set.of("n", "no", "false", "off");
+  private static final Set<String> TRUE_VALUES = Set.of("y", "yes", "true", "on");
+  private static final Set<String> FALSE_VALUES = Set.of("n", "no", "false", "off");
 
-  /** The value, or nothing if the text is none. */
+  /** Converts the string, or returns empty if it is not a valid value of this type. */
   abstract Optional<Scalar> of(Position at, String text);
 
-  /** How messages name it. */
-  String words() {
+  /** Returns a description of the type for error messages. */
+  String description() {
     return switch (this) {
-      case INTEGER, FILE_MODE -> "a whole number";
+      case INTEGER, FILE_MODE -> "an integer";
       case FLOAT -> "a number";
       case BOOLEAN -> "true or false";
     };

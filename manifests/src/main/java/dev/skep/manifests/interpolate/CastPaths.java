@@ -6,8 +6,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where in a file an interpolated text becomes a number or a boolean. The list is the docker CLI's;
- * it has gaps ({@code init}, {@code tmpfs.size}, {@code limits.pids}), which are kept.
+ * A tree of the paths in a Compose file at which an interpolated string is converted to a number or
+ * a boolean. The paths match the Docker CLI's, including its omissions ({@code init}, {@code
+ * tmpfs.size}, {@code limits.pids}).
  */
 final class CastPaths {
   private static final String ANY = "*";
@@ -27,7 +28,7 @@ final class CastPaths {
               "services.*.ulimits.*.soft",
               "services.*.ulimits.*.hard",
               "services.*.oom_score_adj")
-          .all(Cast.FILE_MODE, "services.*.configs.*.mode", "services.*.secrets.*.mode")
+          .register(Cast.FILE_MODE, "services.*.configs.*.mode", "services.*.secrets.*.mode")
           .floats(
               "services.*.deploy.update_config.max_failure_ratio",
               "services.*.deploy.rollback_config.max_failure_ratio")
@@ -46,65 +47,69 @@ final class CastPaths {
               "secrets.*.external",
               "configs.*.external");
 
-  private final Map<String, CastPaths> below = new HashMap<>();
+  private final Map<String, CastPaths> children = new HashMap<>();
   private @Nullable Cast cast;
 
   private CastPaths() {}
 
-  /** The top of a file. */
+  /** Returns the node for the top level of a file. */
   static CastPaths root() {
     return ROOT;
   }
 
-  /** One level down, by key or, in a list, by any name. */
-  Optional<CastPaths> down(String key) {
-    if (below.isEmpty()) {
+  /**
+   * Returns the child node for a mapping key. List items match a wildcard node, so any key works
+   * for them.
+   */
+  Optional<CastPaths> descend(String key) {
+    if (children.isEmpty()) {
       return Optional.empty();
     }
     if (key.indexOf('.') < 0) {
-      return Optional.ofNullable(below(key));
+      return Optional.ofNullable(child(key));
     }
-    CastPaths here = this;
-    // To the docker CLI a key with dots is several levels, so below "a.b" nothing is cast.
+    CastPaths node = this;
+    // The Docker CLI treats a key with dots as several levels, so nothing under a key such as "a.b"
+    // is converted.
     for (String part : key.split("\\.", -1)) {
-      CastPaths next = here.below(part);
+      CastPaths next = node.child(part);
       if (next == null) {
         return Optional.empty();
       }
-      here = next;
+      node = next;
     }
-    return Optional.of(here);
+    return Optional.of(node);
   }
 
-  private @Nullable CastPaths below(String part) {
-    CastPaths named = below.get(part);
-    return named != null ? named : below.get(ANY);
+  private @Nullable CastPaths child(String part) {
+    CastPaths exact = children.get(part);
+    return exact != null ? exact : children.get(ANY);
   }
 
-  /** What text becomes here. */
+  /** Returns the conversion that applies at this path, if any. */
   Optional<Cast> cast() {
     return Optional.ofNullable(cast);
   }
 
   private CastPaths integers(String... paths) {
-    return all(Cast.INTEGER, paths);
+    return register(Cast.INTEGER, paths);
   }
 
   private CastPaths floats(String... paths) {
-    return all(Cast.FLOAT, paths);
+    return register(Cast.FLOAT, paths);
   }
 
   private CastPaths booleans(String... paths) {
-    return all(Cast.BOOLEAN, paths);
+    return register(Cast.BOOLEAN, paths);
   }
 
-  private CastPaths all(Cast to, String... paths) {
+  private CastPaths register(Cast target, String... paths) {
     for (String path : paths) {
-      CastPaths here = this;
+      CastPaths node = this;
       for (String key : path.split("\\.")) {
-        here = here.below.computeIfAbsent(key, _ -> new CastPaths());
+        node = node.children.computeIfAbsent(key, _ -> new CastPaths());
       }
-      here.cast = to;
+      node.cast = target;
     }
     return this;
   }

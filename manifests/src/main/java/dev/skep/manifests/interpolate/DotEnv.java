@@ -1,7 +1,7 @@
 package dev.skep.manifests.interpolate;
 
-import dev.skep.manifests.tree.Mode;
-import dev.skep.manifests.values.InvalidValue;
+import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.values.InvalidValueException;
 import java.util.LinkedHashMap;
 import java.util.Optional;
 import java.util.SequencedMap;
@@ -11,72 +11,81 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A file of variables as {@code docker compose} reads it: {@code NAME=value}, {@code export
- * NAME=value} or {@code NAME: value}; a name alone takes the value that the variable has where the
- * file is read. Quotes around a value are no part of it, and it may have several lines within them;
- * {@code #} behind a blank starts a comment. Variables are put into values, except for those in
- * single quotes.
+ * Parses an env file the same way as {@code docker compose}. Each line has the form {@code
+ * NAME=value}, {@code export NAME=value} or {@code NAME: value}. A name without a value takes its
+ * value from the surrounding environment.
  *
- * @see <a href="https://docs.docker.com/reference/compose-file/services/#env_file-format">the
+ * <p>Quotes around a value are removed, and a quoted value can span multiple lines. A {@code #}
+ * that follows whitespace starts a comment. Variables are interpolated into all values except
+ * single-quoted ones.
+ *
+ * @see <a href="https://docs.docker.com/reference/compose-file/services/#env_file-format">Env file
  *     format</a>
  */
 public final class DotEnv {
-  /** Characters that all values together may have; a value can name another one many times. */
+  /**
+   * Maximum total length of all values, in characters. The limit is needed because a value can
+   * reference another value many times.
+   */
   private static final long MAX_CHARACTERS = 1_000_000;
 
-  /** Where a line sets something; a name alone ends with its line. */
+  /** Matches the start of an assignment, or a line that contains only a name. */
   private static final Pattern NAME =
       Pattern.compile(
           "(?:export[ \\t]+)?([A-Za-z0-9_][A-Za-z0-9_./-]*)[ \\t]*(?:([=:])|(?=\\n)|$)");
 
   private static final Pattern COMMENT = Pattern.compile("[ \\t]#.*", Pattern.DOTALL);
 
-  /** What may follow a value in quotes. */
-  private static final Pattern REST = Pattern.compile("[ \\t]*(?:#[^\\n]*)?(?:\\n|$)");
+  /** Matches the text that is allowed after a quoted value. */
+  private static final Pattern AFTER_QUOTE = Pattern.compile("[ \\t]*(?:#[^\\n]*)?(?:\\n|$)");
 
   private final String text;
-  private final Function<String, Optional<String>> others;
-  private final Consumer<String> remarks;
+  private final Function<String, Optional<String>> environment;
+  private final Consumer<String> warnings;
   private final SequencedMap<String, String> variables = new LinkedHashMap<>();
   private long characters = 0;
-  private int at = 0;
+  private int offset = 0;
   private int line = 1;
 
-  private DotEnv(String text, Function<String, Optional<String>> others, Consumer<String> remarks) {
+  private DotEnv(
+      String text, Function<String, Optional<String>> environment, Consumer<String> warnings) {
     this.text = text;
-    this.others = others;
-    this.remarks = remarks;
+    this.environment = environment;
+    this.warnings = warnings;
   }
 
   /**
-   * The variables; of several of one name the last counts.
+   * Parses an env file. If a variable is assigned more than once, the last value wins.
    *
-   * @param text of the file
-   * @param others variables that values may refer to besides those before them in the file
-   * @param remarks is told with the line's number what may not be meant
-   * @throws InvalidValue with the line's number if a line cannot be read; the message never holds a
-   *     value
+   * @param text the file content
+   * @param environment looks up variables that are not defined earlier in the file
+   * @param warnings receives warnings, each of which includes the line number
+   * @throws InvalidValueException if a line is invalid; the message includes the line number but
+   *     never a value
    */
   public static SequencedMap<String, String> parse(
-      String text, Function<String, Optional<String>> others, Consumer<String> remarks)
-      throws InvalidValue {
+      String text, Function<String, Optional<String>> environment, Consumer<String> warnings)
+      throws InvalidValueException {
     String lines = text.startsWith("\uFEFF") ? text.substring(1) : text;
-    DotEnv file = new DotEnv(lines.replace("\r\n", "\n"), others, remarks);
+    DotEnv file = new DotEnv(lines.replace("\r\n", "\n"), environment, warnings);
     while (file.findStatement()) {
-      file.statement();
+      file.parseStatement();
     }
     return file.variables;
   }
 
-  /** Goes on to the next line that is neither empty nor a comment; false at the end. */
+  /**
+   * Advances to the next line that is neither empty nor a comment. Returns false at the end of the
+   * file.
+   */
   private boolean findStatement() {
-    while (at < text.length()) {
-      char next = text.charAt(at);
+    while (offset < text.length()) {
+      char next = text.charAt(offset);
       if (next == '#') {
-        at = endOfLine();
+        offset = endOfLine();
       } else if (Character.isWhitespace(next)) {
         line += next == '\n' ? 1 : 0;
-        at++;
+        offset++;
       } else {
         return true;
       }
@@ -85,18 +94,19 @@ public final class DotEnv {
   }
 
   private int endOfLine() {
-    int end = text.indexOf('\n', at);
+    int end = text.indexOf('\n', offset);
     return end < 0 ? text.length() : end;
   }
 
-  private void statement() throws InvalidValue {
-    Matcher name = NAME.matcher(text).region(at, text.length());
+  private void parseStatement() throws InvalidValueException {
+    Matcher name = NAME.matcher(text).region(offset, text.length());
     if (!name.lookingAt()) {
-      throw new InvalidValue("line " + line + " is no variable; write it like NAME=value");
+      throw new InvalidValueException(
+          "line " + line + " is not a valid variable assignment; use the format NAME=value");
     }
-    at = name.end();
+    offset = name.end();
     if (name.group(2) == null) {
-      others.apply(name.group(1)).ifPresent(value -> variables.put(name.group(1), value));
+      environment.apply(name.group(1)).ifPresent(value -> variables.put(name.group(1), value));
     } else {
       String value = value();
       characters += value.length();
@@ -104,37 +114,41 @@ public final class DotEnv {
     }
   }
 
-  private String value() throws InvalidValue {
-    int behindSign = at;
-    while (at < text.length() && (text.charAt(at) == ' ' || text.charAt(at) == '\t')) {
-      at++;
+  private String value() throws InvalidValueException {
+    int valueStart = offset;
+    while (offset < text.length() && (text.charAt(offset) == ' ' || text.charAt(offset) == '\t')) {
+      offset++;
     }
-    char first = at < text.length() ? text.charAt(at) : '\n';
+    char first = offset < text.length() ? text.charAt(offset) : '\n';
     if (first == '\'' || first == '"') {
       int startLine = line;
       String quoted = quoted(first);
-      return first == '"' ? substituted(unescaped(quoted), startLine) : quoted;
+      return first == '"' ? interpolate(unescape(quoted), startLine) : quoted;
     }
-    // With the blanks before it, since a comment starts behind a blank.
-    String rest = text.substring(behindSign, endOfLine());
-    at = endOfLine();
-    return substituted(COMMENT.matcher(rest).replaceFirst("").strip(), line);
+    // Keep the leading whitespace, because a comment starts only after whitespace.
+    String rest = text.substring(valueStart, endOfLine());
+    offset = endOfLine();
+    return interpolate(COMMENT.matcher(rest).replaceFirst("").strip(), line);
   }
 
-  /** What stands between quotes; of the escapes only those of the quotes themselves are gone. */
-  private String quoted(char quote) throws InvalidValue {
+  /**
+   * Reads a quoted value. Only escaped single quotes are unescaped here; other escape sequences are
+   * preserved.
+   */
+  private String quoted(char quote) throws InvalidValueException {
     StringBuilder value = new StringBuilder();
     int startLine = line;
-    for (int i = at + 1; i < text.length(); i++) {
+    for (int i = offset + 1; i < text.length(); i++) {
       char next = text.charAt(i);
       if (next == quote) {
-        Matcher rest = REST.matcher(text).region(i + 1, text.length());
+        Matcher rest = AFTER_QUOTE.matcher(text).region(i + 1, text.length());
         if (!rest.lookingAt()) {
-          throw new InvalidValue(
-              "line %s: something follows the closing quote; put all of the value into the quotes"
+          throw new InvalidValueException(
+              ("line %s: unexpected text after the closing quote; enclose the whole value in"
+                      + " quotes")
                   .formatted(line));
         }
-        at = i + 1 + rest.group().stripTrailing().length();
+        offset = i + 1 + rest.group().stripTrailing().length();
         return value.toString();
       }
       line += next == '\n' ? 1 : 0;
@@ -146,11 +160,14 @@ public final class DotEnv {
         value.append(next);
       }
     }
-    throw new InvalidValue("line " + startLine + ": the closing quote is missing");
+    throw new InvalidValueException("line " + startLine + ": missing closing quote");
   }
 
-  /** Without escapes, but for a dollar sign in the form that stands for itself. */
-  private static String unescaped(String text) {
+  /**
+   * Resolves escape sequences. An escaped dollar sign becomes {@code $$} so that interpolation
+   * treats it as a literal.
+   */
+  private static String unescape(String text) {
     StringBuilder result = new StringBuilder();
     for (int i = 0; i < text.length(); i++) {
       char next = text.charAt(i);
@@ -171,20 +188,20 @@ public final class DotEnv {
     return result.toString();
   }
 
-  private String substituted(String value, int inLine) throws InvalidValue {
+  private String interpolate(String value, int lineNumber) throws InvalidValueException {
     try {
       return Template.substitute(
           value,
-          name -> Optional.ofNullable(variables.get(name)).or(() -> others.apply(name)),
-          Mode.DEFAULT,
+          name -> Optional.ofNullable(variables.get(name)).or(() -> environment.apply(name)),
+          ParseMode.DEFAULT,
           MAX_CHARACTERS - characters,
           name ->
-              remarks.accept(
-                  ("line %s: the variable %s is not set; empty text stands in its place. A dollar sign"
-                          + " that starts no variable is written $$, or within single quotes")
-                      .formatted(inLine, name)));
-    } catch (Template.Invalid e) {
-      throw new InvalidValue("line " + inLine + ": " + e.problem);
+              warnings.accept(
+                  ("line %s: variable %s is not set; defaulting to an empty string. For a literal"
+                          + " dollar sign, use $$ or single quotes")
+                      .formatted(lineNumber, name)));
+    } catch (Template.InterpolationException e) {
+      throw new InvalidValueException("line " + lineNumber + ": " + e.problem);
     }
   }
 }

@@ -7,93 +7,112 @@ import dev.skep.api.tree.Scalar;
 import dev.skep.api.tree.Scalar.Type;
 import dev.skep.api.tree.Sequence;
 import dev.skep.api.tree.Tree;
-import dev.skep.manifests.tree.Mode;
+import dev.skep.manifests.tree.ParseMode;
 import dev.skep.manifests.tree.Problems;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/** Replaces the variables in the values of a file. */
+/** Interpolates variables into the values of a Compose file. */
 public final class Interpolation {
-  /** Characters that all values together may have; a long variable can be used many times. */
+  /**
+   * Maximum total length of all interpolated values, in characters. The limit is needed because a
+   * long variable can be referenced many times.
+   */
   static final long MAX_CHARACTERS = 8_000_000;
 
-  /** The parts of a file in which variables are replaced; strictly it is all of it. */
+  /**
+   * The top-level sections in which variables are interpolated. Strict mode interpolates the whole
+   * file.
+   */
   private static final Set<String> SECTIONS =
       Set.of("services", "networks", "volumes", "secrets", "configs", "name", "include");
 
   private final Function<String, Optional<String>> variables;
-  private final Mode mode;
+  private final ParseMode mode;
   private final Problems problems;
-  private final Spent spent;
+  private final CharacterCounter counter;
 
-  /** How much has been put in; files with different variables share it. */
-  private static final class Spent {
+  /**
+   * Tracks the total length of the interpolated values. The counter is shared across files, even if
+   * they use different variables.
+   */
+  private static final class CharacterCounter {
     private long characters = 0;
   }
 
   /**
-   * Interpolates the files of one stack.
+   * Creates an interpolator for the files of one stack.
    *
-   * @param variables value by name, where it is set
-   * @param mode strictly, extensions are interpolated as well
-   * @param problems receives what is wrong, and warnings about variables that are not set
+   * @param variables returns the value of a variable, or empty if it is not set
+   * @param mode the parse mode; strict mode also interpolates extension fields
+   * @param problems collects errors, and warnings about unset variables
    */
-  public Interpolation(Function<String, Optional<String>> variables, Mode mode, Problems problems) {
-    this(variables, mode, problems, new Spent());
+  public Interpolation(
+      Function<String, Optional<String>> variables, ParseMode mode, Problems problems) {
+    this(variables, mode, problems, new CharacterCounter());
   }
 
   private Interpolation(
-      Function<String, Optional<String>> variables, Mode mode, Problems problems, Spent spent) {
+      Function<String, Optional<String>> variables,
+      ParseMode mode,
+      Problems problems,
+      CharacterCounter counter) {
     this.variables = variables;
     this.mode = mode;
     this.problems = problems;
-    this.spent = spent;
+    this.counter = counter;
   }
 
-  /** A copy for files that have other variables. */
-  public Interpolation with(Function<String, Optional<String>> others) {
-    return new Interpolation(others, mode, problems, spent);
+  /** Returns a copy that uses different variables but shares the size limit. */
+  public Interpolation withVariables(Function<String, Optional<String>> newVariables) {
+    return new Interpolation(newVariables, mode, problems, counter);
   }
 
-  /** The file with its variables replaced. A value that cannot be interpolated stays as it is. */
+  /**
+   * Returns the file with its variables interpolated. A value that cannot be interpolated is left
+   * unchanged.
+   */
   public Mapping apply(Mapping file) {
-    if (mode == Mode.STRICT) {
-      return inSections(file, true, (text, path) -> apply(text, path, Set.of()));
+    if (mode == ParseMode.STRICT) {
+      return transformSections(file, true, (text, path) -> apply(text, path, Set.of()));
     }
-    Set<Position> builds = ofBuilds(file);
-    return inSections(file, false, (text, path) -> apply(text, path, builds));
+    Set<Position> builds = buildPositions(file);
+    return transformSections(file, false, (text, path) -> apply(text, path, builds));
   }
 
-  /** Where the texts of builds stand: a cluster builds nothing, so it misses nothing of them. */
-  private static Set<Position> ofBuilds(Mapping file) {
+  /**
+   * Returns the positions of all scalars under {@code build}. The cluster does not build images, so
+   * interpolation errors in these values are only warnings.
+   */
+  private static Set<Position> buildPositions(Mapping file) {
     Set<Position> found = new HashSet<>();
     if (file.at("services") instanceof Mapping services) {
       for (Entry service : services.entries().values()) {
         if (service.value() instanceof Mapping keys) {
-          keys.get("build").ifPresent(build -> addTexts(build, found));
+          keys.get("build").ifPresent(build -> addScalarPositions(build, found));
         }
       }
     }
     return found;
   }
 
-  private static void addTexts(Tree tree, Set<Position> found) {
+  private static void addScalarPositions(Tree tree, Set<Position> found) {
     switch (tree) {
       case Mapping mapping ->
-          mapping.entries().values().forEach(entry -> addTexts(entry.value(), found));
-      case Sequence sequence -> sequence.items().forEach(item -> addTexts(item, found));
+          mapping.entries().values().forEach(entry -> addScalarPositions(entry.value(), found));
+      case Sequence sequence -> sequence.items().forEach(item -> addScalarPositions(item, found));
       case Scalar scalar -> found.add(scalar.position());
     }
   }
 
   /**
-   * The file with its dollar signs doubled wherever variables are replaced, so that {@link #apply}
-   * gives it back whatever the variables are.
+   * Returns a copy of the file with dollar signs escaped in every interpolated section. Passing the
+   * copy to {@link #apply} yields the original file, whichever variables are set.
    */
   public static Mapping escaped(Mapping file) {
-    return inSections(
+    return transformSections(
         file,
         false,
         (scalar, _) ->
@@ -102,32 +121,37 @@ public final class Interpolation {
                 : Scalar.text(scalar.position(), scalar.text().replace("$", "$$")));
   }
 
-  /** What becomes of a text at a place. */
-  private interface Change {
-    Scalar of(Scalar text, Optional<CastPaths> path);
+  /** Transforms a string scalar at a given path. */
+  private interface ScalarTransformer {
+    Scalar transform(Scalar text, Optional<CastPaths> path);
   }
 
-  private static Mapping inSections(Mapping file, boolean all, Change change) {
+  private static Mapping transformSections(
+      Mapping file, boolean all, ScalarTransformer transformer) {
     Mapping result = file;
     for (String section : file.entries().keySet()) {
       if (all || SECTIONS.contains(section)) {
         Tree value = file.get(section).orElseThrow();
-        result = result.with(section, each(value, CastPaths.root().down(section), change));
+        result =
+            result.with(
+                section, transformTree(value, CastPaths.root().descend(section), transformer));
       }
     }
     return result;
   }
 
-  private static Tree each(Tree tree, Optional<CastPaths> path, Change change) {
+  private static Tree transformTree(
+      Tree tree, Optional<CastPaths> path, ScalarTransformer transformer) {
     return switch (tree) {
       case Mapping mapping ->
-          mapping.withEach(
-              (key, value) -> each(value, path.flatMap(here -> here.down(key)), change));
+          mapping.mapValues((key, value) ->
+              transformTree(value, path.flatMap(node -> node.descend(key)), transformer));
       case Sequence sequence -> {
-        Optional<CastPaths> below = path.flatMap(here -> here.down(""));
-        yield sequence.withEach(item -> each(item, below, change));
+        Optional<CastPaths> itemPath = path.flatMap(node -> node.descend(""));
+        yield sequence.mapItems(item -> transformTree(item, itemPath, transformer));
       }
-      case Scalar scalar -> scalar.type() == Type.TEXT ? change.of(scalar, path) : scalar;
+      case Scalar scalar ->
+          scalar.type() == Type.STRING ? transformer.transform(scalar, path) : scalar;
     };
   }
 
@@ -140,11 +164,11 @@ public final class Interpolation {
               before,
               variables,
               mode,
-              MAX_CHARACTERS - spent.characters,
+              MAX_CHARACTERS - counter.characters,
               name -> warnUnset(scalar, name));
-    } catch (Template.Invalid e) {
+    } catch (Template.InterpolationException e) {
       if (builds.contains(scalar.position())) {
-        problems.warning(scalar.position(), e.problem + " (only 'build' uses it)");
+        problems.warning(scalar.position(), e.problem + " (used only by 'build')");
       } else {
         problems.error(scalar.position(), e.problem);
       }
@@ -153,9 +177,9 @@ public final class Interpolation {
     if (after.equals(before)) {
       return scalar;
     }
-    spent.characters += after.length();
+    counter.characters += after.length();
     return path.flatMap(CastPaths::cast)
-        .filter(cast -> mode == Mode.STRICT || cast != Cast.FILE_MODE)
+        .filter(cast -> mode == ParseMode.STRICT || cast != Cast.FILE_MODE)
         .map(cast -> cast(scalar, after, cast))
         .orElse(Scalar.text(scalar.position(), after));
   }
@@ -164,7 +188,12 @@ public final class Interpolation {
     Optional<Scalar> value = cast.of(scalar.position(), text);
     if (value.isEmpty()) {
       problems.error(
-          scalar.position(), scalar.text() + " gives '" + text + "', not " + cast.words());
+          scalar.position(),
+          scalar.text()
+              + " evaluates to '"
+              + text
+              + "', but the value must be "
+              + cast.description());
     }
     return value.orElse(scalar);
   }
@@ -172,9 +201,9 @@ public final class Interpolation {
   private void warnUnset(Scalar scalar, String name) {
     problems.warning(
         scalar.position(),
-        ("the variable %s is not set; empty text stands in its place. Name a file that sets it"
-                + " with --env-file (no .env is read by itself), or write ${%s:-default}, or $$ if a"
-                + " dollar sign is meant")
+        ("variable %s is not set; defaulting to an empty string. Set it with --env-file (.env is"
+                + " not loaded automatically), provide a default with ${%s:-default}, or use $$ for a"
+                + " literal dollar sign")
             .formatted(name, name));
   }
 }

@@ -1,132 +1,138 @@
 package dev.skep.manifests.interpolate;
 
-import dev.skep.manifests.tree.Mode;
+import dev.skep.manifests.tree.ParseMode;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Replaces the variables in one text. */
+/** Interpolates the variables in a single string. */
 public final class Template {
-  /** Variables in the arguments of variables; more is unreadable. */
+  /** Maximum nesting depth of variables inside the arguments of other variables. */
   private static final int MAX_DEPTH = 10;
 
   private final String text;
   private final Function<String, Optional<String>> variables;
-  private final Mode mode;
+  private final ParseMode mode;
   private final long maxLength;
-  private final Consumer<String> unset;
+  private final Consumer<String> onUnset;
   private final int depth;
   private final StringBuilder result = new StringBuilder();
-  private int at = 0;
-  private @Nullable Invalid mistake;
+  private int offset = 0;
+  private @Nullable InterpolationException pendingError;
 
   private Template(
       String text,
       Function<String, Optional<String>> variables,
-      Mode mode,
+      ParseMode mode,
       long maxLength,
-      Consumer<String> unset,
+      Consumer<String> onUnset,
       int depth) {
     this.depth = depth;
     this.text = text;
     this.variables = variables;
     this.mode = mode;
     this.maxLength = maxLength;
-    this.unset = unset;
+    this.onUnset = onUnset;
   }
 
   /**
-   * The text with its variables replaced.
+   * Returns the string with its variables interpolated.
    *
-   * @param mode strictly, a mistake is forgiven where a good variable follows in the same text, and
-   *     nothing stands in its place
-   * @param maxLength of the result
-   * @param unset is told the names of variables that have neither a value nor a default
-   * @throws Invalid if braces behind a dollar sign hold no expression, a required variable is
-   *     missing or the result is too long; strictly also if a dollar sign starts nothing
+   * @param mode the parse mode. In strict mode, an invalid expression is replaced with an empty
+   *     string if a valid variable follows it in the same string.
+   * @param maxLength the maximum length of the result
+   * @param onUnset receives the names of variables that have neither a value nor a default
+   * @throws InterpolationException if a braced expression is malformed, a required variable is
+   *     missing, or the result is too long; in strict mode, also if a dollar sign does not start a
+   *     variable
    */
   static String substitute(
       String text,
       Function<String, Optional<String>> variables,
-      Mode mode,
+      ParseMode mode,
       long maxLength,
-      Consumer<String> unset)
-      throws Invalid {
+      Consumer<String> onUnset)
+      throws InterpolationException {
     return text.indexOf('$') < 0
         ? text
-        : new Template(text, variables, mode, maxLength, unset, 0).run();
+        : new Template(text, variables, mode, maxLength, onUnset, 0).run();
   }
 
-  private String run() throws Invalid {
-    while (at < text.length()) {
-      char next = text.charAt(at++);
+  private String run() throws InterpolationException {
+    while (offset < text.length()) {
+      char next = text.charAt(offset++);
       if (next != '$') {
         result.append(next);
-      } else if (at < text.length() && text.charAt(at) == '$') {
+      } else if (offset < text.length() && text.charAt(offset) == '$') {
         result.append('$');
-        at++;
+        offset++;
       } else {
-        result.append(variableOrMistake());
+        result.append(variableOrDeferError());
       }
       if (result.length() > maxLength) {
-        throw new Invalid("the values become too long once variables are put in");
+        throw new InterpolationException("values are too long after variable interpolation");
       }
     }
-    if (mistake != null) {
-      throw mistake;
+    if (pendingError != null) {
+      throw pendingError;
     }
     return result.toString();
   }
 
-  private String variableOrMistake() throws Invalid {
+  private String variableOrDeferError() throws InterpolationException {
     try {
       String value = variable();
-      mistake = null;
+      pendingError = null;
       return value;
-    } catch (Invalid e) {
-      if (mode != Mode.STRICT) {
+    } catch (InterpolationException e) {
+      if (mode != ParseMode.STRICT) {
         throw e;
       }
-      mistake = e;
+      pendingError = e;
       return "";
     }
   }
 
-  private String variable() throws Invalid {
-    boolean braced = at < text.length() && text.charAt(at) == '{';
-    int start = braced ? at + 1 : at;
-    Optional<Nested> nested =
-        braced && mode == Mode.DEFAULT ? Nested.at(text, start) : Optional.empty();
+  private String variable() throws InterpolationException {
+    boolean braced = offset < text.length() && text.charAt(offset) == '{';
+    int start = braced ? offset + 1 : offset;
+    Optional<NestedExpression> nested =
+        braced && mode == ParseMode.DEFAULT
+            ? NestedExpression.parseAt(text, start)
+            : Optional.empty();
     if (nested.isPresent()) {
-      at = nested.get().end();
+      offset = nested.get().end();
       return value(nested.get());
     }
     int end = endOfExpression(start);
-    if (end == start && !braced && mode == Mode.DEFAULT) {
-      return "$"; // Today's Compose Specification leaves it as it is.
+    if (end == start && !braced && mode == ParseMode.DEFAULT) {
+      return "$"; // The Compose Specification treats this dollar sign as a literal.
     }
     if (end == start || braced && (end == text.length() || text.charAt(end) != '}')) {
-      throw new Invalid(
-          "a '$' that starts no variable; write '$$' for a dollar sign, or one of $NAME, ${NAME},"
-              + " ${NAME:-default}, ${NAME:?message}");
+      throw new InterpolationException(
+          "invalid interpolation format; use '$$' for a literal dollar sign, or one of $NAME,"
+              + " ${NAME}, ${NAME:-default}, ${NAME:?message}");
     }
-    at = braced ? end + 1 : end;
+    offset = braced ? end + 1 : end;
     return value(text.substring(start, end));
   }
 
-  /** What docker stack has not: alternatives, and variables in arguments. */
-  private String value(Nested nested) throws Invalid {
+  /**
+   * Evaluates the syntax that {@code docker stack} does not support: alternative values and nested
+   * variables.
+   */
+  private String value(NestedExpression nested) throws InterpolationException {
     Optional<String> value = variables.apply(nested.name());
-    boolean given =
+    boolean isSet =
         nested.operator().startsWith(":")
             ? value.isPresent() && !value.get().isEmpty()
             : value.isPresent();
     return switch (nested.operator()) {
-      case "+", ":+" -> given ? argument(nested) : "";
-      case "-", ":-" -> given ? value.get() : argument(nested);
+      case "+", ":+" -> isSet ? argument(nested) : "";
+      case "-", ":-" -> isSet ? value.get() : argument(nested);
       default -> {
-        if (!given) {
+        if (!isSet) {
           throw missing(nested.name(), argument(nested));
         }
         yield value.get();
@@ -134,15 +140,17 @@ public final class Template {
     };
   }
 
-  private String argument(Nested nested) throws Invalid {
+  private String argument(NestedExpression nested) throws InterpolationException {
     if (depth == MAX_DEPTH) {
-      throw new Invalid("variables are nested deeper than " + MAX_DEPTH + " levels");
+      throw new InterpolationException(
+          "variables are nested more than " + MAX_DEPTH + " levels deep");
     }
-    Template inner = new Template(nested.argument(), variables, mode, maxLength, unset, depth + 1);
+    Template inner =
+        new Template(nested.argument(), variables, mode, maxLength, onUnset, depth + 1);
     return inner.run();
   }
 
-  /** Where the name and, if one follows, the operator with its argument end. */
+  /** Returns the index after the variable name and its optional operator and argument. */
   private int endOfExpression(int start) {
     int end = start;
     while (end < text.length() && isNamePart(text.charAt(end), end == start)) {
@@ -168,31 +176,32 @@ public final class Template {
   }
 
   /**
-   * The docker CLI looks for its operators in this order anywhere in the expression, so a '-' in
-   * the message of '?' makes it a default. That is kept: a file means the same here and there.
+   * Evaluates an expression. The Docker CLI searches the whole expression for each operator in this
+   * order, so a '-' in the message of a '?' operator is treated as a default. This quirk is
+   * preserved so that a file has the same meaning in Docker and skep.
    */
-  private String value(String expression) throws Invalid {
-    int at = expression.indexOf(":-");
-    if (at >= 0) {
-      String fallback = expression.substring(at + 2);
-      return lookup(expression, at).filter(value -> !value.isEmpty()).orElse(fallback);
+  private String value(String expression) throws InterpolationException {
+    int offset = expression.indexOf(":-");
+    if (offset >= 0) {
+      String fallback = expression.substring(offset + 2);
+      return lookup(expression, offset).filter(value -> !value.isEmpty()).orElse(fallback);
     }
-    at = expression.indexOf('-');
-    if (at >= 0) {
-      return lookup(expression, at).orElse(expression.substring(at + 1));
+    offset = expression.indexOf('-');
+    if (offset >= 0) {
+      return lookup(expression, offset).orElse(expression.substring(offset + 1));
     }
-    at = expression.indexOf(":?");
-    if (at >= 0) {
-      Optional<String> value = lookup(expression, at).filter(text -> !text.isEmpty());
-      return required(value, expression, at, at + 2);
+    offset = expression.indexOf(":?");
+    if (offset >= 0) {
+      Optional<String> value = lookup(expression, offset).filter(text -> !text.isEmpty());
+      return required(value, expression, offset, offset + 2);
     }
-    at = expression.indexOf('?');
-    if (at >= 0) {
-      return required(lookup(expression, at), expression, at, at + 1);
+    offset = expression.indexOf('?');
+    if (offset >= 0) {
+      return required(lookup(expression, offset), expression, offset, offset + 1);
     }
     Optional<String> value = variables.apply(expression);
     if (value.isEmpty()) {
-      unset.accept(expression);
+      onUnset.accept(expression);
     }
     return value.orElse("");
   }
@@ -202,22 +211,24 @@ public final class Template {
   }
 
   private static String required(
-      Optional<String> value, String expression, int endOfName, int message) throws Invalid {
+      Optional<String> value, String expression, int endOfName, int message)
+      throws InterpolationException {
     if (value.isPresent()) {
       return value.get();
     }
     throw missing(expression.substring(0, endOfName), expression.substring(message));
   }
 
-  private static Invalid missing(String name, String why) {
-    return new Invalid("the variable " + name + " must be set" + (why.isEmpty() ? "" : ": " + why));
+  private static InterpolationException missing(String name, String reason) {
+    return new InterpolationException(
+        "variable " + name + " must be set" + (reason.isEmpty() ? "" : ": " + reason));
   }
 
-  /** The text cannot be interpolated; the message says why. */
-  static final class Invalid extends Exception {
+  /** Thrown when a string cannot be interpolated. The message gives the reason. */
+  static final class InterpolationException extends Exception {
     final String problem;
 
-    Invalid(String problem) {
+    InterpolationException(String problem) {
       super(problem, null, false, false);
       this.problem = problem;
     }

@@ -1,13 +1,16 @@
 /**
- * Puts variables into a manifest, and reads files of variables, whose values refer to each other.
+ * Interpolates variables into manifests and parses env files, whose values can reference other
+ * variables.
  *
- * <p>What always holds: the syntax and its corners are those of the docker CLI 28.2, measured on
- * it: {@code $NAME}, {@code ${NAME}}, {@code :-} and {@code -} with a default, {@code :?} and
- * {@code ?} with a message, {@code $$} for a dollar sign. Unless files are read strictly, what
- * today's Compose Specification has besides is understood, too: alternatives, variables in
- * arguments, and a dollar sign that starts nothing. Keys, the version and extensions stay as they
- * are. A value that a variable changed counts as a number or a boolean where Compose wants one,
- * although it was written as text.
+ * <p>The syntax, including its edge cases, matches the observed behavior of Docker CLI 28.2: {@code
+ * $NAME}, {@code ${NAME}}, {@code :-} and {@code -} for a default value, {@code :?} and {@code ?}
+ * for a required variable with an error message, and {@code $$} for a literal dollar sign. Except
+ * in strict mode, the additions of the Compose Specification are also supported: alternative
+ * values, nested variables, and a dollar sign that does not start a variable.
+ *
+ * <p>Keys, the version and extension fields are not interpolated. An interpolated value is
+ * converted to a number or a boolean where Compose expects one, even though it was written as a
+ * string.
  */
 @NullMarked
 package dev.skep.manifests.interpolate;

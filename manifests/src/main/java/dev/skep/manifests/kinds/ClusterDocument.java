@@ -7,21 +7,27 @@ import dev.skep.manifests.tree.Fields;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the cluster's settings. */
+/** Reads the cluster settings from a Cluster document. */
 final class ClusterDocument {
-  /** A shorter period costs every manager and finds nothing sooner than the network allows. */
+  /**
+   * Minimum heartbeat period. A shorter period would add load on the managers without detecting
+   * failures any sooner, because of network latency.
+   */
   private static final Duration MIN_HEARTBEAT = Duration.ofMillis(100);
 
-  /** Longer, and nobody would call it a heartbeat. */
+  /** Maximum heartbeat period. A longer period would be useless for failure detection. */
   private static final Duration MAX_HEARTBEAT = Duration.ofMinutes(10);
 
-  /** Swarm's bound: a certificate must live long enough to be renewed. */
+  /**
+   * Minimum certificate lifetime, as in Swarm. A certificate must be valid long enough to be
+   * renewed.
+   */
   private static final Duration MIN_EXPIRY = Duration.ofHours(1);
 
-  /** Swarm's authority itself lives for twenty years. */
+  /** Maximum certificate lifetime. Swarm's root CA is itself valid for 20 years. */
   private static final Duration MAX_EXPIRY = Duration.ofDays(20 * 365);
 
-  private static final int MAX_MISSED = 1_000;
+  private static final int MAX_MISSED_HEARTBEATS = 1_000;
   private static final int MAX_HISTORY = 1_000;
 
   private ClusterDocument() {}
@@ -29,8 +35,8 @@ final class ClusterDocument {
   static DesiredCluster read(Document document) {
     Fields spec = document.spec();
     if (!document.name().equals(Cluster.NAME)) {
-      document.refuse(
-          "the cluster is called '" + Cluster.NAME + "', not '" + document.name() + "'");
+      document.reject(
+          "the cluster must be named '" + Cluster.NAME + "', not '" + document.name() + "'");
     }
     String pool = spec.text("addressPool");
     Integer subnetSize = number(spec, "subnetSize", 1, Integer.SIZE);
@@ -38,49 +44,51 @@ final class ClusterDocument {
     return new DesiredCluster(
         document.labels(),
         duration(spec, "heartbeatPeriod", MIN_HEARTBEAT, MAX_HEARTBEAT),
-        number(spec, "missedHeartbeats", 1, MAX_MISSED),
+        number(spec, "missedHeartbeats", 1, MAX_MISSED_HEARTBEATS),
         number(spec, "taskHistoryLimit", -1, MAX_HISTORY),
         pool.isEmpty() ? null : pool,
         subnetSize,
         duration(spec, "certificateExpiry", MIN_EXPIRY, MAX_EXPIRY));
   }
 
-  private static @Nullable Duration duration(
-      Fields spec, String key, Duration least, Duration most) {
+  private static @Nullable Duration duration(Fields spec, String key, Duration min, Duration max) {
     Duration duration = spec.duration(key).orElse(null);
-    if (duration != null && (duration.compareTo(least) < 0 || duration.compareTo(most) > 0)) {
-      spec.refuse(key, "'" + key + "' must be from " + words(least) + " to " + words(most));
+    if (duration != null && (duration.compareTo(min) < 0 || duration.compareTo(max) > 0)) {
+      spec.reject(key, "'" + key + "' must be between " + format(min) + " and " + format(max));
     }
     return duration;
   }
 
-  private static String words(Duration duration) {
+  private static String format(Duration duration) {
     return duration.toString().substring("PT".length()).toLowerCase(java.util.Locale.ROOT);
   }
 
-  private static @Nullable Integer number(Fields spec, String key, int least, int most) {
+  private static @Nullable Integer number(Fields spec, String key, int min, int max) {
     if (spec.text(key).isEmpty()) {
       return null;
     }
     try {
       int number = Integer.parseInt(spec.text(key));
-      if (number >= least && number <= most) {
+      if (number >= min && number <= max) {
         return number;
       }
     } catch (NumberFormatException e) {
-      // A whole number of more than 32 bits, reported below.
+      // The integer does not fit in 32 bits. The error is reported below.
     }
-    spec.refuse(
-        key, "'" + key + "' must be from " + least + " to " + most + ", not " + spec.text(key));
+    spec.reject(
+        key, "'" + key + "' must be between " + min + " and " + max + ", not " + spec.text(key));
     return null;
   }
 
-  /** Either may be left out; then what the cluster has stays. */
+  /**
+   * Validates the address pool and subnet size. If either is omitted, the cluster keeps its current
+   * value.
+   */
   private static void checkPool(Fields spec, String pool, @Nullable Integer subnetSize) {
     Cluster.Spec defaults = Cluster.Spec.defaults();
     NetworkRules.checkPool(
             pool.isEmpty() ? defaults.addressPool() : pool,
-            subnetSize == null ? NetworkRules.LONGEST_PREFIX : subnetSize)
-        .forEach(wrong -> spec.refuse(wrong.path(), wrong.inFiles()));
+            subnetSize == null ? NetworkRules.MAX_PREFIX_LENGTH : subnetSize)
+        .forEach(violation -> spec.reject(violation.path(), violation.manifestMessage()));
   }
 }

@@ -2,32 +2,32 @@ package dev.skep.manifests.kinds;
 
 import dev.skep.api.tree.Mapping;
 import dev.skep.api.tree.Position;
-import dev.skep.manifests.normalise.FileContext;
+import dev.skep.manifests.normalize.FileContext;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.NativeKind;
 import java.util.Map;
 
 /**
- * A valid document of one of skep's kinds.
+ * A validated native skep document.
  *
- * @param kind its kind
- * @param fields the document
- * @param context what it may refer to
+ * @param kind the kind of the document
+ * @param fields the content of the document
+ * @param context the variables and files that the document can reference
  */
 record Document(NativeKind kind, Fields fields, FileContext context) {
   String name() {
     return metadata().text("name");
   }
 
-  /** Where the name stands. */
-  Position at() {
+  /** Returns the source position of the document's name. */
+  Position namePosition() {
     return metadata().at("name");
   }
 
-  /** Adds an error at the name. */
-  void refuse(String problem) {
-    metadata().refuse("name", problem);
+  /** Reports an error at the position of the document's name. */
+  void reject(String problem) {
+    metadata().reject("name", problem);
   }
 
   Map<String, String> labels() {

@@ -3,23 +3,25 @@ package dev.skep.manifests.kinds;
 import dev.skep.manifests.Source;
 
 /**
- * A file of a set.
+ * A file in an apply set.
  *
- * @param name as the user named it or the folder in which it was found; {@code -} for standard
- *     input. Problems carry it.
- * @param text the content
- * @param path absolute, on the machine of the user; relative paths in the file start in its folder
- * @param named whether the user named the file itself; Compose files that are named are one stack,
- *     those that are found in folders are one stack each
+ * @param name the name used in error messages: the path as the user specified it, its path within a
+ *     specified directory, or {@code -} for standard input
+ * @param text the file content
+ * @param path the absolute path on the user's machine; relative paths in the file are resolved
+ *     against its directory
+ * @param explicit whether the user specified the file explicitly. Explicitly specified Compose
+ *     files are merged into one stack, whereas each Compose file found in a directory is a separate
+ *     stack.
  */
-public record ManifestFile(String name, String text, String path, boolean named) {
-  /** The folder of the file. */
+public record ManifestFile(String name, String text, String path, boolean explicit) {
+  /** Returns the directory that contains the file. */
   String directory() {
     int end = path.lastIndexOf('/');
     return end <= 0 ? "/" : path.substring(0, end);
   }
 
-  /** Name and text. */
+  /** Returns the name and content of the file as a {@link Source}. */
   public Source source() {
     return new Source(name, text);
   }

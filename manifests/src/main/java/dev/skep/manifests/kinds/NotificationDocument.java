@@ -6,9 +6,9 @@ import dev.skep.api.model.Event;
 import dev.skep.api.model.Notification;
 import dev.skep.api.tree.JsonWriter;
 import dev.skep.api.tree.Tree;
-import dev.skep.api.value.Blanks;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
+import dev.skep.api.value.WebhookTemplate;
 import dev.skep.api.value.WebhookUrl;
 import dev.skep.manifests.tree.Fields;
 import java.io.ByteArrayInputStream;
@@ -24,30 +24,38 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Reads notifications. Whether the secrets that they name are there shows when one is sent. */
+/**
+ * Reads Notification documents. Referenced secrets are not checked until a notification is sent.
+ */
 final class NotificationDocument {
-  /** What an event says, by the names that it has in the texts. */
-  private static final Set<String> SAID =
-      new TreeSet<>(Event.of("", Kind.SET, new Id(0, 0), "", "", "").texts().keySet());
+  /** Names of the event fields that templates can use as placeholders. */
+  private static final Set<String> EVENT_FIELDS =
+      new TreeSet<>(Event.of("", Kind.SET, new Id(0, 0), "", "", "").templateFields().keySet());
 
-  private static final Tree EVERYTHING =
+  private static final Tree DEFAULT_BODY =
       Tree.of(
-          SAID.stream()
+          EVENT_FIELDS.stream()
               .collect(Collectors.toMap(Function.identity(), name -> Tree.of("{{" + name + "}}"))));
 
-  /** Far more than chats and pagers take. */
-  private static final int MAX_BODY = 16 * 1024;
+  /** Maximum length of the body in characters, well above what chat and paging services accept. */
+  private static final int MAX_BODY_LENGTH = 16 * 1024;
 
-  /** A company has one authority, or a few; everybody's are some 200,000 characters. */
-  private static final int MAX_CA = 64 * 1024;
+  /**
+   * Maximum length of the CA bundle in characters. This is enough for an organization's own CAs.
+   * For comparison, a bundle of all public CAs has about 200,000 characters.
+   */
+  private static final int MAX_CA_LENGTH = 64 * 1024;
 
   private static final Pattern URL = Pattern.compile("(https?://[^\\s/]|\\{\\{secret:)\\S*");
 
-  /** A header's name is a token, its value one line (RFC 9110, 5.1 and 5.5). */
+  /**
+   * Matches a valid HTTP header: the name is a token and the value is a single line (RFC 9110,
+   * sections 5.1 and 5.5).
+   */
   private static final Pattern HEADER = Pattern.compile("[A-Za-z0-9!#$%&'*+.^_`|~-]+: \\P{Cntrl}*");
 
-  /** They follow from the message, or say who it is from. */
-  private static final Pattern OWN_HEADER =
+  /** Matches reserved headers, which are derived from the request or identify the sender. */
+  private static final Pattern RESERVED_HEADER =
       Pattern.compile(
           "(?i)host|content-length|transfer-encoding|connection|upgrade|expect|te|trailer|skep-.*");
 
@@ -58,7 +66,7 @@ final class NotificationDocument {
   }
 
   static DesiredNotification read(Document document) {
-    ObjectDocuments.checkName(document, NameRules.problemOfObjectName(document.name()));
+    ObjectDocuments.checkName(document, NameRules.validateObjectName(document.name()));
     return new DesiredNotification(
         document.name(), document.labels(), new NotificationDocument(document.spec()).read());
   }
@@ -66,23 +74,25 @@ final class NotificationDocument {
   private Notification.Spec read() {
     String url = spec.text("url");
     if (!URL.matcher(url).matches()) {
-      spec.refuse("url", "'url' begins with https:// or http://, or is a {{secret:NAME}}");
-    } else if (Blanks.of(url).findAny().isEmpty() && !WebhookUrl.problem(url).isEmpty()) {
-      spec.refuse("url", "'url' " + WebhookUrl.problem(url));
+      spec.reject(
+          "url", "'url' must start with https:// or http://, or be a {{secret:NAME}} reference");
+    } else if (WebhookTemplate.placeholders(url).findAny().isEmpty()
+        && !WebhookUrl.validate(url).isEmpty()) {
+      spec.reject("url", "'url' " + WebhookUrl.validate(url));
     }
     String body =
         JsonWriter.compact(
-            spec.mapping().get("body").isPresent() ? spec.mapping().at("body") : EVERYTHING);
-    if (body.length() > MAX_BODY) {
-      spec.refuse("body", "'body' is longer than " + MAX_BODY + " characters of JSON");
+            spec.mapping().get("body").isPresent() ? spec.mapping().at("body") : DEFAULT_BODY);
+    if (body.length() > MAX_BODY_LENGTH) {
+      spec.reject("body", "'body' is longer than " + MAX_BODY_LENGTH + " characters of JSON");
     }
     spec.pairs("headers").forEach(this::checkHeader);
-    checkBlanks("url", url, Set.of());
-    checkBlanks("body", body, SAID);
+    checkPlaceholders("url", url, Set.of());
+    checkPlaceholders("body", body, EVENT_FIELDS);
     return new Notification.Spec(
         url,
         spec.texts("kinds").stream()
-            .map(word -> Kind.valueOf(word.toUpperCase(Locale.ROOT)))
+            .map(kindName -> Kind.valueOf(kindName.toUpperCase(Locale.ROOT)))
             .toList(),
         spec.texts("names"),
         spec.texts("reasons"),
@@ -95,51 +105,57 @@ final class NotificationDocument {
   private String ca(String url) {
     String ca = spec.text("ca");
     if (!ca.isEmpty() && url.startsWith("http://")) {
-      spec.refuse("ca", "'ca' vouches for nobody without HTTPS; let 'url' begin with https://");
+      spec.reject("ca", "'ca' requires HTTPS; use a 'url' that starts with https://");
     }
-    String problem = ca.isEmpty() ? "" : problemOfCertificates(ca);
+    String problem = ca.isEmpty() ? "" : validateCertificates(ca);
     if (!problem.isEmpty()) {
-      spec.refuse("ca", "'ca' " + problem);
+      spec.reject("ca", "'ca' " + problem);
     }
     return ca;
   }
 
-  /** Why a text is not what authorities are known by; empty if it is. */
-  private static String problemOfCertificates(String text) {
-    if (text.length() > MAX_CA) {
-      return "is longer than " + MAX_CA + " characters";
+  /**
+   * Checks that a string is a valid PEM certificate bundle. Returns the error, or an empty string
+   * if it is valid.
+   */
+  private static String validateCertificates(String text) {
+    if (text.length() > MAX_CA_LENGTH) {
+      return "is longer than " + MAX_CA_LENGTH + " characters";
     } else if (text.contains("PRIVATE KEY-----")) {
-      return "has a private key, which is nobody else's business; give the certificate alone";
+      return "contains a private key; remove the key and provide only the certificate";
     } else if (!text.contains("-----BEGIN CERTIFICATE-----")) {
-      return "has no certificate; it is the text that begins with -----BEGIN CERTIFICATE-----";
+      return "does not contain a certificate; provide PEM text that starts with -----BEGIN"
+          + " CERTIFICATE-----";
     }
     try {
       InputStream bytes = new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
       int ignored = CertificateFactory.getInstance("X.509").generateCertificates(bytes).size();
       return "";
     } catch (CertificateException e) {
-      return "has a certificate that cannot be read; perhaps a part of it is missing";
+      return "contains a certificate that cannot be parsed; check that it is complete";
     }
   }
 
   private void checkHeader(String name, String value) {
     if (!HEADER.matcher(name + ": " + value).matches()) {
-      spec.refuse("headers", "'" + name + "' and its value make no header of HTTP");
-    } else if (OWN_HEADER.matcher(name).matches()) {
-      spec.refuse("headers", "the header '" + name + "' is skep's own; remove it");
+      spec.reject("headers", "header '" + name + "' has an invalid name or value");
+    } else if (RESERVED_HEADER.matcher(name).matches()) {
+      spec.reject("headers", "header '" + name + "' is reserved by skep; remove it");
     }
-    checkBlanks("headers", value, Set.of());
+    checkPlaceholders("headers", value, Set.of());
   }
 
-  private void checkBlanks(String key, String text, Set<String> known) {
+  private void checkPlaceholders(String key, String text, Set<String> known) {
     List<String> unknown =
-        Blanks.of(text)
-            .filter(blank -> !blank.startsWith(Blanks.SECRET) && !known.contains(blank))
+        WebhookTemplate.placeholders(text)
+            .filter(placeholder ->
+                !placeholder.startsWith(WebhookTemplate.SECRET_PREFIX)
+                    && !known.contains(placeholder))
             .toList();
     if (!unknown.isEmpty()) {
-      spec.refuse(
+      spec.reject(
           key,
-          "'%s': nothing is known of {{%s}} here; there is %s"
+          "'%s': unknown placeholder {{%s}}; available placeholders: %s"
               .formatted(
                   key,
                   unknown.getFirst(),

@@ -11,41 +11,45 @@ import dev.skep.api.rules.NetworkRules;
 import dev.skep.api.rules.PayloadRules;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
-import dev.skep.manifests.support.ModelPlaces;
+import dev.skep.manifests.support.SourceLocator;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.validate.NativeKind;
-import dev.skep.manifests.values.InvalidValue;
+import dev.skep.manifests.values.InvalidValueException;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Reads nodes, networks, secrets and configs. */
-record ObjectDocuments(Extent extent) {
-  private static final List<String> WAYS = List.of("file", "content", "base64", "environment");
+/** Reads Node, Network, Secret and Config documents. */
+record ObjectDocuments(ReadScope scope) {
+  private static final List<String> CONTENT_KEYS =
+      List.of("file", "content", "base64", "environment");
 
   DesiredNode node(Document document) {
     if (document.name().isBlank()) {
-      document.refuse("name the node by its host name or its id");
+      document.reject("a node name is required; use the node's hostname or ID");
     }
     return new DesiredNode(
         document.name(),
         document.labels(),
-        word(Node.Availability.class, document.spec().text("availability")),
-        word(Node.Role.class, document.spec().text("role")));
+        parseEnum(Node.Availability.class, document.spec().text("availability")),
+        parseEnum(Node.Role.class, document.spec().text("role")));
   }
 
-  /** Validation has let nothing but the words of the type pass. */
-  private static <E extends Enum<E>> @Nullable E word(Class<E> type, String word) {
-    return word.isEmpty() ? null : Enum.valueOf(type, word.toUpperCase(Locale.ROOT));
+  /**
+   * Parses an enum value, or returns null for an empty string. Schema validation has already
+   * rejected unknown values.
+   */
+  private static <E extends Enum<E>> @Nullable E parseEnum(Class<E> type, String value) {
+    return value.isEmpty() ? null : Enum.valueOf(type, value.toUpperCase(Locale.ROOT));
   }
 
   DesiredNetwork network(Document document) {
-    checkName(document, NameRules.problemOfObjectName(document.name()));
+    checkName(document, NameRules.validateObjectName(document.name()));
     Fields spec = document.spec();
     if (spec.isSet("ipv6")) {
-      spec.refuse("ipv6", "networks of the cluster carry IPv4 alone; remove 'ipv6'");
+      spec.reject("ipv6", "cluster networks support only IPv4; remove 'ipv6'");
     }
     Network.Spec network =
         new Network.Spec(
@@ -55,30 +59,35 @@ record ObjectDocuments(Extent extent) {
             spec.isSet("ipv6"),
             spec.pairs("options"),
             spec.texts("subnets"));
-    new ModelPlaces(document.at(), spec.mapping())
-        .refuse(NetworkRules.check(network), document.problems());
+    new SourceLocator(document.namePosition(), spec.mapping())
+        .report(NetworkRules.check(network), document.problems());
     return new DesiredNetwork(document.name(), document.labels(), false, network);
   }
 
   DesiredPayload payload(Document document) {
-    checkName(document, NameRules.problemOfFileName(document.name()));
-    if (extent == Extent.NAMES) {
+    checkName(document, NameRules.validateFileName(document.name()));
+    if (scope == ReadScope.NAMES) {
       return new DesiredPayload(document.name(), document.labels(), true, Bytes.EMPTY);
     }
     Fields spec = document.spec();
-    List<String> ways = WAYS.stream().filter(way -> spec.mapping().get(way).isPresent()).toList();
-    if (ways.size() > 1) {
+    List<String> contentKeys =
+        CONTENT_KEYS.stream()
+            .filter(contentKey -> spec.mapping().get(contentKey).isPresent())
+            .toList();
+    if (contentKeys.size() > 1) {
       document
           .problems()
           .error(
-              spec.mapping().entry(ways.getLast()).orElseThrow().key(),
-              "'" + ways.getFirst() + "' says the content already; remove one of the two");
+              spec.mapping().entry(contentKeys.getLast()).orElseThrow().key(),
+              "'"
+                  + contentKeys.getFirst()
+                  + "' already specifies the content; use only one content source");
       return new DesiredPayload(document.name(), document.labels(), true, Bytes.EMPTY);
     }
-    Bytes content = ways.isEmpty() ? null : content(document, ways.getFirst());
+    Bytes content = contentKeys.isEmpty() ? null : content(document, contentKeys.getFirst());
     if (content != null) {
-      PayloadRules.checkInFile(kind(document), content.length())
-          .forEach(wrong -> spec.refuse(ways.getFirst(), wrong.inFiles()));
+      PayloadRules.checkInManifest(kind(document), content.length())
+          .forEach(violation -> spec.reject(contentKeys.getFirst(), violation.manifestMessage()));
     }
     return new DesiredPayload(
         document.name(),
@@ -91,27 +100,27 @@ record ObjectDocuments(Extent extent) {
     return isSecret(document) ? Kind.SECRET : Kind.CONFIG;
   }
 
-  private static String word(Document document) {
-    return document.kind().word().toLowerCase(Locale.ROOT);
+  private static String kindName(Document document) {
+    return document.kind().kindName().toLowerCase(Locale.ROOT);
   }
 
-  private static @Nullable Bytes content(Document document, String way) {
+  private static @Nullable Bytes content(Document document, String contentKey) {
     Fields spec = document.spec();
-    String text = spec.text(way);
-    if (!way.equals("file") && !way.equals("environment") && isSecret(document)) {
+    String text = spec.text(contentKey);
+    if (!contentKey.equals("file") && !contentKey.equals("environment") && isSecret(document)) {
       document
           .problems()
           .warning(
-              spec.at(way),
-              "whoever may read this manifest may read the secret; name a 'file' or an"
-                  + " 'environment' variable instead");
+              spec.at(contentKey),
+              "anyone who can read this manifest can read the secret; use 'file' or 'environment'"
+                  + " instead");
     }
-    return switch (way) {
+    return switch (contentKey) {
       case "file" -> file(document, text);
       case "environment" -> {
         Optional<String> value = document.context().variables().apply(text);
         if (value.isEmpty()) {
-          spec.refuse(way, "the environment variable " + text + " is not set");
+          spec.reject(contentKey, "environment variable " + text + " is not set");
         }
         yield Bytes.utf8(value.orElse(""));
       }
@@ -119,7 +128,7 @@ record ObjectDocuments(Extent extent) {
         try {
           yield Bytes.of(Base64.getMimeDecoder().decode(text));
         } catch (IllegalArgumentException e) {
-          spec.refuse(way, "this is not base64");
+          spec.reject(contentKey, "the content is not valid base64");
           yield null;
         }
       }
@@ -131,29 +140,30 @@ record ObjectDocuments(Extent extent) {
     return document.kind() == NativeKind.SECRET;
   }
 
-  private static @Nullable Bytes file(Document document, String written) {
-    String path = document.context().absolute(written);
+  private static @Nullable Bytes file(Document document, String declaredPath) {
+    String path = document.context().absolute(declaredPath);
     try {
       return document
           .context()
           .files()
-          .read("the file", path, DesiredPayload.limit(kind(document)));
-    } catch (InvalidValue e) {
-      document.spec().refuse("file", e.problem());
+          .read("the file", path, DesiredPayload.sizeLimit(kind(document)));
+    } catch (InvalidValueException e) {
+      document.spec().reject("file", e.problem());
       return null;
     }
   }
 
   static void checkName(Document document, Optional<String> problem) {
-    problem.ifPresent(text -> document.refuse("the " + word(document) + "'s " + text));
+    problem.ifPresent(text -> document.reject("invalid " + kindName(document) + ": " + text));
     if (document.labels().containsKey(Stack.NAMESPACE_LABEL)) {
       document
           .metadata()
-          .refuse(
+          .reject(
               "labels",
-              "the label "
+              "label "
                   + Stack.NAMESPACE_LABEL
-                  + " marks what belongs to a stack; describe this object in that stack instead");
+                  + " is reserved for resources that belong to a stack; define this resource in"
+                  + " that stack instead");
     }
   }
 }

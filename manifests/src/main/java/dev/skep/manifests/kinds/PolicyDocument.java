@@ -8,31 +8,42 @@ import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.validate.PolicyKeys;
 import java.util.Locale;
 
-/** Reads policies. Whether a schema is one in itself the cluster says, which applies it. */
+/**
+ * Reads Policy documents. The cluster validates a policy's JSON Schema later, when the policy is
+ * applied.
+ */
 final class PolicyDocument {
-  /** Far more than a rule on one service takes; every check of a service reads all of it. */
-  private static final int MAX_SCHEMA = 64 * 1024;
+  /**
+   * Maximum length of a policy's JSON Schema in characters. The limit is ample for a rule about one
+   * service and keeps evaluation cheap, since the whole schema is read for each service.
+   */
+  private static final int MAX_SCHEMA_LENGTH = 64 * 1024;
 
-  /** A few lines on a terminal. */
-  private static final int MAX_MESSAGE = 1_000;
+  /**
+   * Maximum length of a policy's message in characters, which amounts to a few lines of terminal
+   * output.
+   */
+  private static final int MAX_MESSAGE_LENGTH = 1_000;
 
   private PolicyDocument() {}
 
   static DesiredPolicy read(Document document) {
-    ObjectDocuments.checkName(document, NameRules.problemOfObjectName(document.name()));
+    ObjectDocuments.checkName(document, NameRules.validateObjectName(document.name()));
     Fields spec = document.spec();
     String message = spec.text("message").strip();
-    if (message.isEmpty() || message.length() > MAX_MESSAGE) {
-      spec.refuse(
+    if (message.isEmpty() || message.length() > MAX_MESSAGE_LENGTH) {
+      spec.reject(
           "message",
-          "'message' tells people why there is the rule and what to do, in 1 to "
-              + MAX_MESSAGE
+          "'message' must explain the rule and how to comply with it, in 1 to "
+              + MAX_MESSAGE_LENGTH
               + " characters");
     }
-    if (JsonWriter.compact(spec.mapping().at("schema")).length() > MAX_SCHEMA) {
-      spec.refuse(
+    if (JsonWriter.compact(spec.mapping().at("schema")).length() > MAX_SCHEMA_LENGTH) {
+      spec.reject(
           "schema",
-          "'schema' is longer than " + MAX_SCHEMA + " characters of JSON; make several policies");
+          "'schema' is longer than "
+              + MAX_SCHEMA_LENGTH
+              + " characters of JSON; split it into several policies");
     }
     PolicyKeys.check(spec.mapping().at("schema"), document.problems());
     return new DesiredPolicy(

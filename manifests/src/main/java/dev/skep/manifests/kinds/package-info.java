@@ -1,11 +1,11 @@
 /**
- * Many manifests as one request: skep's own documents ({@code apiVersion: skep.dev/v1} with a kind)
- * and Compose files beside them, from any number of files and folders. {@link
- * dev.skep.manifests.kinds.SetReader} is the way in; Compose parts go through the same {@link
- * dev.skep.manifests.ManifestReader} as a stack on its own.
+ * Reads many manifests as one apply set: native skep documents ({@code apiVersion: skep.dev/v1}
+ * with a kind) and Compose files, from any number of files and directories. {@link
+ * dev.skep.manifests.kinds.ApplySetReader} is the entry point. Compose content is read by {@link
+ * dev.skep.manifests.ManifestReader}, just like a standalone stack.
  *
- * <p>What always holds: the same files give the same result in whatever order they are found; an
- * object is described once; one mistake anywhere refuses everything.
+ * <p>The result does not depend on the order in which the files are found. Each resource can be
+ * defined only once, and a single error rejects the whole set.
  */
 @NullMarked
 package dev.skep.manifests.kinds;

@@ -11,36 +11,38 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Merges files in their long form, by the docker CLI's rules: services key by key, everything else
- * as a whole. Within a service mappings are united, lists are appended, and lists of things with an
- * identity (ports, mounts, secrets, configs) are united by it.
+ * Merges files in long syntax according to the Docker CLI's rules. Services are merged key by key,
+ * and other resources are replaced as a whole. Within a service, mappings are merged, lists are
+ * concatenated, and list items that have an identity (ports, mounts, secrets and configs) are
+ * merged by that identity.
  *
- * <p>Where the CLI loses what the user says, this does not follow it: a later {@code false}, zero
- * or empty text wins over an earlier value, a later health check test replaces an earlier one
- * instead of being appended to it, and ports without a published port are told apart.
+ * <p>This class deviates from the CLI where the CLI would discard user input. A later {@code
+ * false}, zero or empty string overrides an earlier value, a later health check test replaces the
+ * earlier one instead of being appended to it, and ports without a published port are kept
+ * distinct.
  */
 public final class Merge {
   private static final Set<String> REPLACED_LISTS =
       Set.of("command", "entrypoint", "test", "aliases");
 
-  /** The later value replaces the earlier one. */
-  static final Both LATER = (_, _, later) -> later;
+  /** A conflict resolver that keeps the value from the later file. */
+  static final ConflictResolver LATER_WINS = (_, _, later) -> later;
 
   private Merge() {}
 
-  /** What becomes of a key that both files have. */
-  interface Both {
-    Tree of(String key, Tree earlier, Tree later);
+  /** Resolves the value of a key that is present in both files. */
+  interface ConflictResolver {
+    Tree resolve(String key, Tree earlier, Tree later);
   }
 
-  /** The earlier file with the later one on top. */
+  /** Merges two Compose files. Values in the later file take precedence. */
   public static Mapping merge(Mapping earlier, Mapping later) {
-    return united(earlier, later, Merge::section);
+    return mergeMappings(earlier, later, Merge::section);
   }
 
-  /** A service with another one of the same kind on top. */
-  public static Mapping services(Mapping earlier, Mapping later) {
-    return united(earlier, later, Merge::value);
+  /** Merges two definitions of a service. Values in the later definition take precedence. */
+  public static Mapping mergeServices(Mapping earlier, Mapping later) {
+    return mergeMappings(earlier, later, Merge::value);
   }
 
   private static Tree section(String name, Tree earlier, Tree later) {
@@ -48,10 +50,12 @@ public final class Merge {
     if (extension || !(earlier instanceof Mapping before) || !(later instanceof Mapping after)) {
       return later;
     }
-    return united(
+    return mergeMappings(
         before,
         after,
-        name.equals("services") ? (_, one, other) -> united(one, other, Merge::value) : LATER);
+        name.equals("services")
+            ? (_, base, override) -> mergeMappings(base, override, Merge::value)
+            : LATER_WINS);
   }
 
   private static Tree value(String key, Tree earlier, Tree later) {
@@ -60,26 +64,26 @@ public final class Merge {
       case "volumes" -> byIdentity(earlier, later, mount -> mount.text("target"));
       case "secrets", "configs" -> byIdentity(earlier, later, file -> file.text("source"));
       case "devices" -> byIdentity(earlier, later, Merge::deviceIdentity);
-      case "ulimits" -> united(earlier, later, LATER);
+      case "ulimits" -> mergeMappings(earlier, later, LATER_WINS);
       case "logging" -> logging((Mapping) earlier, (Mapping) later);
-      default -> deep(key, earlier, later);
+      default -> deepMerge(key, earlier, later);
     };
   }
 
-  private static Tree deep(String key, Tree earlier, Tree later) {
+  private static Tree deepMerge(String key, Tree earlier, Tree later) {
     if (REPLACED_LISTS.contains(key) && earlier instanceof Sequence && later instanceof Sequence) {
       return later.items().isEmpty() ? earlier : later;
     }
-    // A network that is only named says nothing about aliases given before.
+    // Listing a network without settings does not clear the aliases from an earlier file.
     return later.isNull() && earlier instanceof Mapping
         ? earlier
-        : joined(earlier, later, Merge::deep);
+        : mergeValues(earlier, later, Merge::deepMerge);
   }
 
-  /** Mappings are united and lists appended; of anything else the later one counts. */
-  static Tree joined(Tree earlier, Tree later, Both both) {
+  /** Merges two mappings or concatenates two lists. For any other values, the later one wins. */
+  static Tree mergeValues(Tree earlier, Tree later, ConflictResolver resolver) {
     if (earlier instanceof Mapping && later instanceof Mapping) {
-      return united(earlier, later, both);
+      return mergeMappings(earlier, later, resolver);
     }
     return earlier instanceof Sequence && later instanceof Sequence
         ? new Sequence(
@@ -88,8 +92,8 @@ public final class Merge {
         : later;
   }
 
-  /** Two mappings as one. */
-  static Mapping united(Tree earlier, Tree later, Both both) {
+  /** Merges two mappings, using the resolver for keys that are present in both. */
+  static Mapping mergeMappings(Tree earlier, Tree later, ConflictResolver resolver) {
     LinkedHashMap<String, Entry> entries = new LinkedHashMap<>(((Mapping) earlier).entries());
     ((Mapping) later)
         .entries()
@@ -99,17 +103,20 @@ public final class Merge {
               key,
               before == null
                   ? added
-                  : new Entry(added.key(), both.of(key, before.value(), added.value())));
+                  : new Entry(added.key(), resolver.resolve(key, before.value(), added.value())));
         });
     return new Mapping(earlier.position(), entries);
   }
 
-  /** Options belong to a driver; another driver has others. */
+  /**
+   * Merges logging settings. Options are specific to a driver, so changing the driver discards the
+   * earlier options.
+   */
   private static Tree logging(Mapping earlier, Mapping later) {
-    return haveOneDriver(earlier, later) ? deep("logging", earlier, later) : later;
+    return haveSameDriver(earlier, later) ? deepMerge("logging", earlier, later) : later;
   }
 
-  static boolean haveOneDriver(Mapping earlier, Mapping later) {
+  static boolean haveSameDriver(Mapping earlier, Mapping later) {
     String before = earlier.text("driver");
     String after = later.text("driver");
     return before.isEmpty() || after.isEmpty() || before.equals(after);

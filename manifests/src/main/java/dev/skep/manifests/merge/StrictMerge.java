@@ -14,18 +14,28 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * Merges files in their normal form exactly as the docker CLI does, with what it loses: in services
- * a later {@code false}, {@code 0s} or empty text changes nothing, commands of health checks are
- * joined, of ports that publish the same one only the last is left, and options of a log driver are
- * lost where the earlier file gives none.
+ * Merges files in canonical form exactly as the Docker CLI does, including the cases in which it
+ * discards input:
+ *
+ * <ul>
+ *   <li>In a service, a later {@code false}, {@code 0s} or empty string does not override the
+ *       earlier value.
+ *   <li>Health check commands are concatenated.
+ *   <li>If several ports have the same published port, only the last one is kept.
+ *   <li>Logging options are dropped if the earlier file has none.
+ * </ul>
  */
 public final class StrictMerge {
-  /** Sections whose declarations replace each other as a whole. */
+  /** Sections in which a later declaration replaces the earlier one as a whole. */
   private static final Set<String> REPLACED_SECTIONS =
       Set.of("networks", "volumes", "secrets", "configs");
 
-  /** Mappings whose values are the user's, so that an empty one is as good as any. */
-  private static final Set<String> PAIRS = Set.of("labels", "sysctls", "driver_opts", "options");
+  /**
+   * Keys of the mappings that hold user-defined values. In these mappings, even an empty value
+   * overrides the earlier one.
+   */
+  private static final Set<String> USER_DEFINED_MAPS =
+      Set.of("labels", "sysctls", "driver_opts", "options");
 
   private static final Set<String> DURATIONS =
       Set.of(
@@ -39,18 +49,23 @@ public final class StrictMerge {
 
   private StrictMerge() {}
 
-  /** The earlier file with the later one on top; extensions of the later one are lost. */
+  /**
+   * Merges two Compose files, giving precedence to the later one. The later file's top-level
+   * extension fields are dropped.
+   */
   public static Mapping merge(Mapping earlier, Mapping later) {
     Mapping result = earlier;
     for (Map.Entry<String, Entry> section : later.entries().entrySet()) {
       String name = section.getKey();
       boolean services = name.equals("services");
       if (services || REPLACED_SECTIONS.contains(name)) {
-        Mapping before = earlier.inner(name).orElse(Mapping.empty(later.position()));
+        Mapping before = earlier.findMapping(name).orElse(Mapping.empty(later.position()));
         Mapping after = (Mapping) section.getValue().value();
         result =
             result.with(
-                name, Merge.united(before, after, services ? StrictMerge::service : Merge.LATER));
+                name,
+                Merge.mergeMappings(
+                    before, after, services ? StrictMerge::service : Merge.LATER_WINS));
       }
     }
     return result;
@@ -59,8 +74,8 @@ public final class StrictMerge {
   private static Mapping service(String name, Tree earlier, Tree later) {
     Mapping before = (Mapping) earlier;
     Mapping after = (Mapping) later;
-    Mapping result = Merge.united(before, after, StrictMerge::value);
-    result = byIdentity(result, "ports", before, after, port -> number(port, "published"));
+    Mapping result = Merge.mergeMappings(before, after, StrictMerge::value);
+    result = byIdentity(result, "ports", before, after, port -> paddedNumber(port, "published"));
     result = byIdentity(result, "volumes", before, after, mount -> mount.text("target"));
     result = byIdentity(result, "secrets", before, after, file -> file.text("source"));
     return byIdentity(result, "configs", before, after, file -> file.text("source"));
@@ -70,32 +85,35 @@ public final class StrictMerge {
     return switch (key) {
       case "command", "entrypoint" -> later;
       case "logging" -> logging((Mapping) earlier, (Mapping) later);
-      case "ulimits" -> Merge.united(earlier, later, Merge.LATER);
-      case "networks" -> Merge.united(earlier, later, StrictMerge::attachment);
-      case "environment" -> Merge.united(earlier, later, StrictMerge::variable);
+      case "ulimits" -> Merge.mergeMappings(earlier, later, Merge.LATER_WINS);
+      case "networks" -> Merge.mergeMappings(earlier, later, StrictMerge::attachment);
+      case "environment" -> Merge.mergeMappings(earlier, later, StrictMerge::variable);
       default -> key.startsWith("x-") ? extension(key, earlier, later) : field(key, earlier, later);
     };
   }
 
   private static Tree field(String key, Tree earlier, Tree later) {
-    Merge.Both both =
-        PAIRS.contains(key)
-            ? Merge.LATER
+    Merge.ConflictResolver resolver =
+        USER_DEFINED_MAPS.contains(key)
+            ? Merge.LATER_WINS
             : key.equals("args") ? StrictMerge::variable : StrictMerge::field;
-    return isNothing(key, later) ? earlier : Merge.joined(earlier, later, both);
+    return isZeroValue(key, later) ? earlier : Merge.mergeValues(earlier, later, resolver);
   }
 
-  private static boolean isNothing(String key, Tree tree) {
+  private static boolean isZeroValue(String key, Tree tree) {
     return tree instanceof Scalar scalar
         && (scalar.type() == Type.BOOLEAN && scalar.text().equals("false")
             || scalar.text().equals("0s") && DURATIONS.contains(key));
   }
 
   private static Tree extension(String key, Tree earlier, Tree later) {
-    return Merge.joined(earlier, later, StrictMerge::extension);
+    return Merge.mergeValues(earlier, later, StrictMerge::extension);
   }
 
-  /** Later aliases replace earlier ones even where there are none. */
+  /**
+   * Merges a network attachment. The later aliases replace the earlier ones, even if the later
+   * attachment has none.
+   */
   private static Tree attachment(String network, Tree earlier, Tree later) {
     if (!(earlier instanceof Mapping before)) {
       return later;
@@ -118,21 +136,25 @@ public final class StrictMerge {
   }
 
   private static Tree logging(Mapping earlier, Mapping later) {
-    if (!Merge.haveOneDriver(earlier, later)) {
+    if (!Merge.haveSameDriver(earlier, later)) {
       return later;
     }
     Mapping result =
         earlier.text("driver").isEmpty() && !later.text("driver").isEmpty()
             ? earlier.with("driver", later.at("driver"))
             : earlier;
-    Optional<Mapping> options = earlier.inner("options");
-    Optional<Mapping> more = later.inner("options");
-    return options.isPresent() && more.isPresent()
-        ? result.with("options", Merge.united(options.get(), more.get(), Merge.LATER))
+    Optional<Mapping> options = earlier.findMapping("options");
+    Optional<Mapping> laterOptions = later.findMapping("options");
+    return options.isPresent() && laterOptions.isPresent()
+        ? result.with(
+            "options", Merge.mergeMappings(options.get(), laterOptions.get(), Merge.LATER_WINS))
         : result;
   }
 
-  /** A list that the earlier file has is united by identity and sorted by it. */
+  /**
+   * Merges two lists, matching and sorting their items by an identifying key. Does nothing if the
+   * earlier file does not have the list.
+   */
   private static Mapping byIdentity(
       Mapping merged,
       String key,
@@ -149,8 +171,8 @@ public final class StrictMerge {
     return merged.with(key, new Sequence(before.position(), List.copyOf(items.values())));
   }
 
-  /** Sorts as a number does: ports have up to ten digits. */
-  private static String number(Mapping mapping, String key) {
+  /** Zero-pads a port number to ten digits so that string order matches numeric order. */
+  private static String paddedNumber(Mapping mapping, String key) {
     String digits = mapping.text(key);
     return "0".repeat(Math.max(0, 10 - digits.length())) + digits;
   }

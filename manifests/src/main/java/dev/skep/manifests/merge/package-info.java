@@ -1,9 +1,9 @@
 /**
- * Several files of one stack become one.
+ * Merges the files of a stack into one.
  *
- * <p>What always holds: files are in their long form; a later file adds to what earlier ones say
- * and wins where both speak of the same thing. {@link dev.skep.manifests.merge.StrictMerge} is the
- * docker CLI's way to the letter, for files in their normal form.
+ * <p>The files must be in long syntax. A later file adds to the earlier ones and overrides them
+ * where both set the same value. {@link dev.skep.manifests.merge.StrictMerge} reproduces the Docker
+ * CLI's behavior exactly and operates on files in canonical form.
  */
 @NullMarked
 package dev.skep.manifests.merge;

@@ -5,24 +5,25 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * An ability of the cluster that a manifest may ask for. Every part of Compose can be read and
- * converted; what the cluster cannot carry out yet is refused by name instead of being dropped.
+ * An optional cluster feature that a manifest can require. All Compose features can be read and
+ * converted, but one that the cluster does not support yet is rejected explicitly instead of being
+ * dropped.
  */
 public enum Feature {
-  /** Driver options of one attachment to a network. */
+  /** Driver options on a network attachment. */
   ATTACHMENT_OPTIONS,
-  /** Address management by another driver than the default. */
+  /** IP address management (IPAM) with a non-default driver. */
   IPAM_DRIVERS,
-  /** Secrets that a driver provides. */
+  /** Secrets that are provided by a secret driver. */
   SECRET_DRIVERS,
-  /** Volumes that the cluster itself attaches to nodes. */
+  /** Cluster volumes, which the cluster attaches to nodes. */
   CLUSTER_VOLUMES,
-  /** Settings that only Windows containers have. */
+  /** Settings that apply only to Windows containers. */
   WINDOWS;
 
-  /** What a cluster of this version can do. */
+  /** The features that this version of skep supports. */
   public static final Set<Feature> AVAILABLE = Set.of();
 
-  /** Everything that Compose can ask for. */
+  /** All features that a Compose file can require. */
   public static final Set<Feature> ALL = Collections.unmodifiableSet(EnumSet.allOf(Feature.class));
 }

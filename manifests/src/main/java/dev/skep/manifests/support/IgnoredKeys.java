@@ -6,63 +6,67 @@ import dev.skep.manifests.tree.Problems;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Keys that Compose files know and docker stack does not honour, for whoever reads strictly. */
+/**
+ * Warns about Compose keys that {@code docker stack} ignores. Most of these warnings apply only in
+ * strict mode.
+ */
 final class IgnoredKeys {
-  private static final String NOT_FOR_STACKS = "it has no meaning for services of a cluster";
+  private static final String NOT_FOR_STACKS = "it does not apply to cluster services";
 
-  private static final Map<String, String> WHY =
+  private static final Map<String, String> REASONS =
       new TreeMap<>(
           Map.ofEntries(
-              Map.entry("build", "a stack runs images that exist; build and push them before"),
+              Map.entry("build", "stacks run only prebuilt images; build and push the image first"),
               Map.entry("cgroup_parent", NOT_FOR_STACKS),
               Map.entry("cgroupns_mode", NOT_FOR_STACKS),
-              Map.entry("container_name", "each task's container has a name of its own"),
+              Map.entry("container_name", "each task's container gets a unique generated name"),
               Map.entry(
                   "depends_on",
-                  "services of a stack start in any order; let them wait for each other, or rely on"
-                      + " the restart policy"),
-              Map.entry("devices", "services get no host devices; use generic_resources"),
-              Map.entry("domainname", "write the domain into 'hostname'"),
-              Map.entry("expose", "services reach each other's ports without it"),
-              Map.entry("external_links", "services find each other by name on a network"),
+                  "stack services start in any order; make them wait for their dependencies, or"
+                      + " rely on the restart policy"),
+              Map.entry("devices", "services cannot access host devices; use generic_resources"),
+              Map.entry("domainname", "include the domain in 'hostname'"),
+              Map.entry("expose", "services can reach each other's ports without it"),
+              Map.entry(
+                  "external_links", "services on the same network can reach each other by name"),
               Map.entry("ipc", NOT_FOR_STACKS),
-              Map.entry("links", "services find each other by name on a network"),
+              Map.entry("links", "services on the same network can reach each other by name"),
               Map.entry("mac_address", NOT_FOR_STACKS),
               Map.entry(
                   "network_mode",
-                  "name the network under 'networks', declared with external: true and name: host"),
+                  "list the network under 'networks' and declare it with 'external: true' and"
+                      + " 'name: host'"),
               Map.entry("pid", NOT_FOR_STACKS),
-              Map.entry("privileged", "name the capabilities that are needed under 'cap_add'"),
+              Map.entry("privileged", "list the required capabilities under 'cap_add'"),
               Map.entry("security_opt", NOT_FOR_STACKS),
               Map.entry("shm_size", "mount a tmpfs of that size at /dev/shm"),
               Map.entry("userns_mode", NOT_FOR_STACKS)));
 
   private IgnoredKeys() {}
 
-  /** Warns of those keys of a service that have no effect. */
+  /** Warns about each key of a service that has no effect. */
   static void warn(String name, Mapping service, Problems problems) {
-    WHY.forEach((key, why) ->
+    REASONS.forEach((key, reason) ->
         service
             .entry(key)
             .ifPresent(entry ->
                 problems.warning(
-                    entry.key(),
-                    "'" + key + "' of the service '" + name + "' is ignored: " + why)));
-    warnOfRestart(service, problems);
+                    entry.key(), "'" + key + "' of service '" + name + "' is ignored: " + reason)));
+    warnAboutRestart(service, problems);
   }
 
-  /** Warns of a restart policy without effect. */
-  static void warnOfRestart(Mapping service, Problems problems) {
-    service.entry("restart").ifPresent(entry -> warnOfRestart(service, entry.key(), problems));
+  /** Warns if the service's {@code restart} key has no effect. */
+  static void warnAboutRestart(Mapping service, Problems problems) {
+    service.entry("restart").ifPresent(entry -> warnAboutRestart(service, entry.key(), problems));
   }
 
-  private static void warnOfRestart(Mapping service, Position at, Problems problems) {
-    if (service.inner("deploy").flatMap(deploy -> deploy.get("restart_policy")).isPresent()) {
-      problems.warning(at, "'restart' is ignored: deploy.restart_policy says it already");
+  private static void warnAboutRestart(Mapping service, Position at, Problems problems) {
+    if (service.findMapping("deploy").flatMap(deploy -> deploy.get("restart_policy")).isPresent()) {
+      problems.warning(at, "'restart' is ignored because deploy.restart_policy is set");
     } else if (service.text("restart").equals("no")) {
       problems.warning(
           at,
-          "restart: \"no\" has no effect in a stack, tasks are restarted; write"
+          "restart: \"no\" has no effect in a stack, so tasks are still restarted; use"
               + " deploy.restart_policy.condition: none");
     }
   }

@@ -16,25 +16,30 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
-/** What must be true of the services of a file together. */
+/**
+ * Checks the stack-wide rules for the networks, volumes, secrets and configs that a file declares.
+ */
 record StackRules(String stack, Mapping file, Problems problems) {
-  private static final Pattern VOLUME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]+");
+  private static final Pattern VOLUME_NAME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]+");
 
   static void check(DesiredStack stack, Mapping file, Problems problems) {
     StackRules rules = new StackRules(stack.name(), file, problems);
-    rules.names("networks", NameRules::problemOfObjectName);
-    rules.names("secrets", NameRules::problemOfFileName);
-    rules.names("configs", NameRules::problemOfFileName);
-    rules.names("volumes", StackRules::problemOfVolume);
-    rules.external("networks");
-    rules.external("secrets");
-    rules.external("configs");
+    rules.checkNames("networks", NameRules::validateObjectName);
+    rules.checkNames("secrets", NameRules::validateFileName);
+    rules.checkNames("configs", NameRules::validateFileName);
+    rules.checkNames("volumes", StackRules::validateVolumeName);
+    rules.checkExternal("networks");
+    rules.checkExternal("secrets");
+    rules.checkExternal("configs");
     rules.networks(stack.networks());
-    rules.unused();
+    rules.checkUnused();
   }
 
-  /** Names of the cluster: given, or of the file behind the stack's. */
-  private void names(String section, Function<String, Optional<String>> rule) {
+  /**
+   * Validates the name that each resource will have in the cluster: its explicit name if set,
+   * otherwise its key prefixed with the stack name.
+   */
+  private void checkNames(String section, Function<String, Optional<String>> rule) {
     section(section)
         .entries()
         .forEach((key, entry) -> {
@@ -42,12 +47,16 @@ record StackRules(String stack, Mapping file, Problems problems) {
           String name = declared.text("name");
           rule.apply(name.isEmpty() ? stack + "_" + key : name)
               .ifPresent(problem ->
-                  problems.error(name.isEmpty() ? entry.key() : declared.placeOf("name"), problem));
+                  problems.error(
+                      name.isEmpty() ? entry.key() : declared.positionOf("name"), problem));
         });
   }
 
-  /** What exists already is as it is; for volumes it is an error earlier. */
-  private void external(String section) {
+  /**
+   * Warns about settings on external resources, which have no effect. For volumes, an earlier stage
+   * reports them as errors.
+   */
+  private void checkExternal(String section) {
     section(section)
         .entries()
         .forEach((name, entry) -> {
@@ -59,7 +68,7 @@ record StackRules(String stack, Mapping file, Problems problems) {
                   if (!key.equals("external") && !key.equals("name") && !key.startsWith("x-")) {
                     problems.warning(
                         setting.key(),
-                        "'%s' of '%s' is ignored: with 'external' it exists already and stays as it is"
+                        ("'%s' of '%s' is ignored because an external resource is not modified")
                             .formatted(key, name));
                   }
                 });
@@ -67,7 +76,7 @@ record StackRules(String stack, Mapping file, Problems problems) {
         });
   }
 
-  /** Of the networks that are made; what exists is as it is. */
+  /** Validates the networks that the stack creates. External networks are not checked. */
   private void networks(List<DesiredNetwork> networks) {
     Namespace namespace = new Namespace(stack);
     section("networks")
@@ -77,22 +86,23 @@ record StackRules(String stack, Mapping file, Problems problems) {
           networks.stream()
               .filter(network -> network.name().equals(name) && !network.external())
               .forEach(network ->
-                  ModelPlaces.ofNetwork(entry)
-                      .refuse(NetworkRules.check(network.spec()), problems));
+                  SourceLocator.ofNetwork(entry)
+                      .report(NetworkRules.check(network.spec()), problems));
         });
   }
 
-  private static Optional<String> problemOfVolume(String name) {
-    // Each placeholder becomes a name or a number on the node.
-    return VOLUME.matcher(Placeholder.replaceAll(name, "x1")).matches()
+  private static Optional<String> validateVolumeName(String name) {
+    // The node replaces each template placeholder with a name or a number.
+    return VOLUME_NAME.matcher(Placeholder.replaceAll(name, "x1")).matches()
         ? Optional.empty()
         : Optional.of(
-            "a volume's name '"
+            "volume name '"
                 + name
-                + "' may hold only letters, digits, '.', '_' and '-', with a letter or digit first");
+                + "' must start with a letter or digit and contain only letters, digits, '.', '_'"
+                + " and '-'");
   }
 
-  private void unused() {
+  private void checkUnused() {
     Set<String> networks = new HashSet<>();
     Set<String> volumes = new HashSet<>();
     section("services")
@@ -100,28 +110,30 @@ record StackRules(String stack, Mapping file, Problems problems) {
         .values()
         .forEach(entry -> {
           Mapping service = (Mapping) entry.value();
-          service.inner("networks").ifPresent(named -> networks.addAll(named.entries().keySet()));
+          service
+              .findMapping("networks")
+              .ifPresent(attached -> networks.addAll(attached.entries().keySet()));
           service.mappings("volumes").forEach(mount -> volumes.add(mount.text("source")));
         });
     networks.add("default");
-    tellUnused("networks", networks);
-    tellUnused("volumes", volumes);
+    warnAboutUnused("networks", networks);
+    warnAboutUnused("volumes", volumes);
   }
 
-  private void tellUnused(String section, Set<String> used) {
+  private void warnAboutUnused(String section, Set<String> used) {
     section(section)
         .entries()
         .forEach((name, entry) -> {
           if (!used.contains(name)) {
             problems.warning(
                 entry.key(),
-                "no service uses '%s' of the top-level '%s'; it has no effect"
+                ("'%s' in the top-level '%s' section has no effect because no service uses it")
                     .formatted(name, section));
           }
         });
   }
 
   private Mapping section(String name) {
-    return file.within(name);
+    return file.mappingOrEmpty(name);
   }
 }

@@ -1,10 +1,10 @@
 /**
- * The last stage: what a manifest asks for, against what the cluster can do.
+ * The last pipeline stage, which checks a manifest against the features that the cluster supports.
  *
- * <p>What always holds: nothing that a user writes is dropped in silence. What the cluster cannot
- * carry out yet is refused with its place and the way out; what no stack can have is warned about,
- * as the docker CLI does. A new ability of the cluster is added to {@link
- * dev.skep.manifests.support.Feature#AVAILABLE} and the refusal is gone; no other stage changes.
+ * <p>No setting is dropped silently. A feature that the cluster does not support yet is rejected
+ * with its position and a workaround. A key that cannot apply to any stack produces a warning, as
+ * in the Docker CLI. To enable a new feature, add it to {@link
+ * dev.skep.manifests.support.Feature#AVAILABLE}; no other stage has to change.
  */
 @NullMarked
 package dev.skep.manifests.support;

@@ -11,91 +11,96 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where a swarm's service may run, in words that hold in another cluster on the same hosts. Nodes
- * have other ids there, and nothing but its task says which host has a service's volume.
+ * Translates the placement constraints of a Swarm service so that they work in a new cluster on the
+ * same hosts. Node IDs must be replaced because they change in the new cluster. The host that holds
+ * a service's volume is inferred from the service's running task.
  */
-record PlacementReader(SwarmAnswers swarm, Report report) {
+record PlacementReader(SwarmSnapshot swarm, ImportReport report) {
   private static final Pattern CONSTRAINT = Pattern.compile("\\s*(\\S+?)\\s*(==|!=)\\s*(.*?)\\s*");
-  private static final String LABEL = "node.labels.";
+  private static final String LABEL_PREFIX = "node.labels.";
 
-  /** Types of the driver {@code local} that are the same on all hosts. */
-  private static final Set<String> SHARED = Set.of("nfs", "nfs4", "cifs");
+  /** Mount types of the {@code local} volume driver whose data is shared between hosts. */
+  private static final Set<String> SHARED_VOLUME_TYPES = Set.of("nfs", "nfs4", "cifs");
 
-  /** The constraints for the cluster. */
+  /** Returns the placement constraints for the new cluster. */
   List<String> constraints(ServiceSpec spec) {
     List<String> constraints = new ArrayList<>();
     for (String constraint : spec.task().placement().constraints()) {
-      translated(spec.name(), constraint).ifPresent(constraints::add);
+      translate(spec.name(), constraint).ifPresent(constraints::add);
     }
-    if (isSingle(spec)
-        && spec.task().container().mounts().stream().anyMatch(PlacementReader::isOfHost)
-        && constraints.stream().noneMatch(this::pins)) {
-      swarm.nodeOf(spec.name()).ifPresent(node -> tie(spec.name(), node, constraints));
+    if (hasOneReplica(spec)
+        && spec.task().container().mounts().stream().anyMatch(PlacementReader::isHostLocalVolume)
+        && constraints.stream().noneMatch(this::selectsOneNode)) {
+      swarm.nodeOf(spec.name()).ifPresent(node -> pinToNode(spec.name(), node, constraints));
     }
     return constraints;
   }
 
-  private Optional<String> translated(String service, String constraint) {
+  private Optional<String> translate(String service, String constraint) {
     Matcher parts = CONSTRAINT.matcher(constraint);
     if (!parts.matches() || !parts.group(1).equals("node.id")) {
       return Optional.of(constraint);
     }
-    Optional<String> hostname = swarm.node(parts.group(3)).flatMap(this::onlyHostname);
+    Optional<String> hostname = swarm.node(parts.group(3)).flatMap(this::uniqueHostname);
     if (hostname.isEmpty()) {
-      report.lost(
+      report.notImported(
           "service " + service,
           "`"
               + constraint
-              + "` names a node that is not there or shares its hostname: give the node a label, and"
-              + " write a constraint for that");
+              + "` refers to a node that does not exist or whose hostname is not unique: add a"
+              + " label to the node and use it in a constraint");
     }
     return hostname.map(name -> "node.hostname" + parts.group(2) + name);
   }
 
-  private void tie(String service, Tree node, List<String> constraints) {
-    String host = SwarmAnswers.hostname(node);
-    if (onlyHostname(node).isEmpty()) {
-      report.lost(
+  private void pinToNode(String service, Tree node, List<String> constraints) {
+    String host = SwarmSnapshot.hostname(node);
+    if (uniqueHostname(node).isEmpty()) {
+      report.notImported(
           "service " + service,
-          "its volume is on one of several nodes called "
+          "its volume is on one of several nodes named "
               + host
-              + ": give that one a label, and write a constraint for it");
+              + ": add a label to that node and use it in a constraint");
       return;
     }
     constraints.add("node.hostname==" + host);
-    report.toDo(
-        "Services that stay on the host that has their volume", service + " stays on " + host);
+    report.manualStep(
+        "Services pinned to the host that holds their volume", service + " is pinned to " + host);
   }
 
-  private Optional<String> onlyHostname(Tree node) {
-    String name = SwarmAnswers.hostname(node);
-    long namesakes =
-        swarm.nodes().stream().filter(it -> SwarmAnswers.hostname(it).equals(name)).count();
-    return namesakes == 1 ? Optional.of(name) : Optional.empty();
+  private Optional<String> uniqueHostname(Tree node) {
+    String name = SwarmSnapshot.hostname(node);
+    long matchingNodes =
+        swarm.nodes().stream().filter(it -> SwarmSnapshot.hostname(it).equals(name)).count();
+    return matchingNodes == 1 ? Optional.of(name) : Optional.empty();
   }
 
-  private static boolean isSingle(ServiceSpec spec) {
+  private static boolean hasOneReplica(ServiceSpec spec) {
     return spec.mode() instanceof ServiceSpec.Mode.Replicated mode && mode.replicas() == 1;
   }
 
-  private static boolean isOfHost(Mount mount) {
+  private static boolean isHostLocalVolume(Mount mount) {
     return mount.type() == Mount.Type.VOLUME
         && !mount.source().isEmpty()
         && (mount.volumeDriver().isEmpty() || mount.volumeDriver().equals("local"))
-        && !SHARED.contains(mount.volumeOptions().getOrDefault("type", ""));
+        && !SHARED_VOLUME_TYPES.contains(mount.volumeOptions().getOrDefault("type", ""));
   }
 
-  /** Whether only one node can satisfy a constraint, here and in the new cluster. */
-  private boolean pins(String constraint) {
+  /**
+   * Returns whether exactly one node satisfies a constraint, both in the swarm and in the new
+   * cluster.
+   */
+  private boolean selectsOneNode(String constraint) {
     Matcher parts = CONSTRAINT.matcher(constraint);
     if (!parts.matches() || !parts.group(2).equals("==")) {
       return false;
     }
     String key = parts.group(1);
     return key.equals("node.hostname")
-        || key.startsWith(LABEL)
+        || key.startsWith(LABEL_PREFIX)
             && swarm.nodes().stream()
-                    .map(node -> node.at("Spec").at("Labels").at(key.substring(LABEL.length())))
+                    .map(node ->
+                        node.at("Spec").at("Labels").at(key.substring(LABEL_PREFIX.length())))
                     .filter(label -> label.text().equals(parts.group(3)))
                     .count()
                 == 1;

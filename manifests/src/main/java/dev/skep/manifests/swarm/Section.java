@@ -1,8 +1,8 @@
 package dev.skep.manifests.swarm;
 
 import dev.skep.api.engine.Placeholder;
+import dev.skep.api.tree.JsonObjectBuilder;
 import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.RecordBuilder;
 import dev.skep.api.tree.Tree;
 import dev.skep.manifests.docker.Namespace;
 import java.util.HashMap;
@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * A top-level section of a stack's file, such as {@code volumes}: an object is declared there when
- * a service first refers to it.
+ * A top-level section of a stack file, such as {@code volumes}. A resource is declared in it when a
+ * service first references the resource.
  */
 final class Section {
   private final Namespace stack;
@@ -25,17 +25,17 @@ final class Section {
   }
 
   /**
-   * The key of something that the stack brings.
+   * Declares a resource that belongs to the stack and returns its key.
    *
-   * @param name in the cluster
-   * @param settings says what else there is to say of it
+   * @param name the resource's name in the cluster
+   * @param settings adds the resource's other settings to the declaration
    */
-  String own(String name, Consumer<RecordBuilder> settings) {
+  String declareOwned(String name, Consumer<JsonObjectBuilder> settings) {
     return keys.computeIfAbsent(
         name,
         _ -> {
-          String key = freeKey(name);
-          RecordBuilder object = new RecordBuilder();
+          String key = unusedKey(name);
+          JsonObjectBuilder object = new JsonObjectBuilder();
           if (!stack.scope(key).equals(name)) {
             object.put("name", Tree.of(name));
           }
@@ -45,13 +45,13 @@ final class Section {
         });
   }
 
-  /** The key of something that is there without the stack. */
-  String external(String name) {
+  /** Declares an external resource and returns its key. */
+  String declareExternal(String name) {
     return keys.computeIfAbsent(
         name,
         _ -> {
-          String key = freeKey(name);
-          RecordBuilder object = new RecordBuilder().put("external", Tree.of(true));
+          String key = unusedKey(name);
+          JsonObjectBuilder object = new JsonObjectBuilder().put("external", Tree.of(true));
           if (!key.equals(name)) {
             object.put("name", Tree.of(name));
           }
@@ -60,19 +60,22 @@ final class Section {
         });
   }
 
-  /** The name without the stack's, as its file had it; placeholders cannot be part of a key. */
-  private String freeKey(String name) {
+  /**
+   * Derives an unused key from a resource name. The stack prefix is removed, as in the original
+   * file, and so are template placeholders, which a key cannot contain.
+   */
+  private String unusedKey(String name) {
     String plain = Placeholder.replaceAll(name, "").replaceAll("^[^a-zA-Z0-9]+|[^a-zA-Z0-9]+$", "");
     String prefix = stack.scope("");
     String key = plain.startsWith(prefix) ? plain.substring(prefix.length()) : plain;
-    String free = key;
-    for (int i = 2; free.isEmpty() || declared.containsKey(free); i++) {
-      free = key + i;
+    String candidate = key;
+    for (int i = 2; candidate.isEmpty() || declared.containsKey(candidate); i++) {
+      candidate = key + i;
     }
-    return free;
+    return candidate;
   }
 
-  /** The section. */
+  /** Returns the section's declarations. */
   Mapping mapping() {
     return Tree.of(declared);
   }

@@ -3,11 +3,11 @@ package dev.skep.manifests.swarm;
 import dev.skep.api.compose.ComposeService;
 import dev.skep.api.compose.ComposeValues;
 import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.swarm.InvalidFields;
+import dev.skep.api.swarm.InvalidFieldListener;
 import dev.skep.api.swarm.ServiceCodec;
+import dev.skep.api.tree.JsonObjectBuilder;
 import dev.skep.api.tree.Mapping;
 import dev.skep.api.tree.Position;
-import dev.skep.api.tree.RecordBuilder;
 import dev.skep.api.tree.Scalar;
 import dev.skep.api.tree.Tree;
 import java.util.ArrayList;
@@ -19,11 +19,12 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
 /**
- * A service as people write it: without what is so anyway, in the short forms, and with the keys
- * that the file has for other objects.
+ * Writes a service in idiomatic Compose form: default values are omitted, short syntax is used
+ * where possible, and other resources are referenced by their keys in the file.
  *
- * @param name of the service in the file
- * @param networks the key of a network by its name in the cluster; so do the others
+ * @param name the service's name in the file
+ * @param networks maps a network's name in the cluster to its key in the file; the remaining
+ *     functions do the same for volumes, secrets and configs
  */
 record ServiceSection(
     String name,
@@ -31,55 +32,56 @@ record ServiceSection(
     UnaryOperator<String> volumes,
     UnaryOperator<String> secrets,
     UnaryOperator<String> configs) {
-  private static final Mapping SILENT =
+  private static final Mapping SERVICE_DEFAULTS =
       (Mapping)
           ComposeService.of(
-              ServiceCodec.read(Mapping.empty(Position.NOWHERE), InvalidFields.REFUSE));
+              ServiceCodec.read(Mapping.empty(Position.NONE), InvalidFieldListener.THROW));
 
-  /** What ports and files are unless somebody says otherwise. */
-  private static final Map<String, String> IN_LISTS =
+  /** Default values of the fields in port, mount, secret and config entries. */
+  private static final Map<String, String> ITEM_DEFAULTS =
       Map.of("protocol", "tcp", "read_only", "false", "uid", "0", "gid", "0");
 
   private static final String DEFAULT_MODE = "0444";
 
-  /** The section of a service. */
+  /** Returns the Compose definition of a service. */
   Mapping of(ServiceSpec spec) {
     Mapping section =
-        less((Mapping) ComposeService.of(spec), SILENT)
+        withoutDefaults((Mapping) ComposeService.of(spec), SERVICE_DEFAULTS)
             .with("image", Tree.of(spec.task().container().image()))
-            .withChanged("ports", ports -> each(ports, ServiceSection::port))
-            .withChanged("volumes", mounts -> each(mounts, this::mount))
-            .withChanged("secrets", files -> each(files, file -> file(file, secrets)))
-            .withChanged("configs", files -> each(files, file -> file(file, configs)))
-            .withChanged("deploy", deploy -> deploy((Mapping) deploy));
+            .mapValue("ports", ports -> each(ports, ServiceSection::port))
+            .mapValue("volumes", mounts -> each(mounts, this::mount))
+            .mapValue("secrets", files -> each(files, file -> file(file, secrets)))
+            .mapValue("configs", files -> each(files, file -> file(file, configs)))
+            .mapValue("deploy", deploy -> deploy((Mapping) deploy));
     Tree attached = attachments(section.at("networks"));
     section =
         attached.isPresent() ? section.with("networks", attached) : section.without("networks");
-    return inOrder(section);
+    return reorder(section);
   }
 
-  /** A mapping without what another says as well. */
-  private static Mapping less(Mapping mapping, Mapping known) {
+  /** Returns a copy of the mapping without the entries that have their default value. */
+  private static Mapping withoutDefaults(Mapping mapping, Mapping defaults) {
     return mapping
-        .withEach((key, value) ->
-            value instanceof Mapping inner && known.at(key) instanceof Mapping other
-                ? less(inner, other)
+        .mapValues((key, value) ->
+            value instanceof Mapping inner && defaults.at(key) instanceof Mapping other
+                ? withoutDefaults(inner, other)
                 : value)
-        .withoutAny((key, value) ->
-            value.equals(known.at(key)) || value instanceof Mapping inner && !inner.isPresent());
+        .withoutMatching((key, value) ->
+            value.equals(defaults.at(key)) || value instanceof Mapping inner && !inner.isPresent());
   }
 
-  private static Tree each(Tree list, UnaryOperator<Tree> change) {
-    return Tree.of(list.items().stream().map(change).toList());
+  private static Tree each(Tree list, UnaryOperator<Tree> transform) {
+    return Tree.of(list.items().stream().map(transform).toList());
   }
 
-  private static Mapping brief(Tree item) {
+  private static Mapping withoutItemDefaults(Tree item) {
     return ((Mapping) item)
-        .withoutAny((key, value) -> value.text().equals(IN_LISTS.getOrDefault(key, "\0")));
+        .withoutMatching(
+            (key, value) -> value.text().equals(ITEM_DEFAULTS.getOrDefault(key, "\0")));
   }
 
-  private static Tree port(Tree written) {
-    Mapping port = brief(written);
+  private static Tree port(Tree original) {
+    Mapping port = withoutItemDefaults(original);
     if (!port.text("mode").equals("ingress")) {
       return port;
     }
@@ -91,35 +93,38 @@ record ServiceSection(
             + (protocol.isEmpty() ? "" : "/" + protocol));
   }
 
-  /** What is so for all mounts of a volume stands where the volume is declared. */
-  private Tree mount(Tree written) {
+  /**
+   * Converts a mount. Settings shared by all mounts of a volume are omitted, because they appear in
+   * the volume's declaration.
+   */
+  private Tree mount(Tree original) {
     Mapping mount =
-        brief(written)
+        withoutItemDefaults(original)
             .without("volume_driver")
             .without("volume_options")
-            .withChanged("volume", options -> ((Mapping) options).without("labels"))
-            .withoutAny((_, value) -> !value.isPresent());
+            .mapValue("volume", options -> ((Mapping) options).without("labels"))
+            .withoutMatching((_, value) -> !value.isPresent());
     if (mount.text("type").equals("volume") && !mount.text("source").isEmpty()) {
       mount = mount.with("source", Tree.of(volumes.apply(mount.text("source"))));
     }
     String source = mount.text("source");
-    boolean plain =
+    boolean fitsShortSyntax =
         Set.of("type", "source", "target", "read_only").containsAll(mount.entries().keySet())
-            // A single letter would be a drive of Windows.
+            // A single letter would be parsed as a Windows drive.
             && source.length() > 1
             && !(source + mount.text("target")).contains(":");
-    return plain
+    return fitsShortSyntax
         ? Tree.of(
             source + ":" + mount.text("target") + (mount.at("read_only").isTrue() ? ":ro" : ""))
         : mount;
   }
 
-  private static Tree file(Tree written, UnaryOperator<String> keys) {
-    String key = keys.apply(written.at("source").text());
+  private static Tree file(Tree original, UnaryOperator<String> keys) {
+    String key = keys.apply(original.at("source").text());
     Mapping file =
-        brief(written)
+        withoutItemDefaults(original)
             .with("source", Tree.of(key))
-            .withoutAny((part, value) ->
+            .withoutMatching((part, value) ->
                 part.equals("target") && value.text().equals(key)
                     || part.equals("mode") && value.text().equals(DEFAULT_MODE));
     return file.entries().size() == 1 ? Tree.of(key) : file;
@@ -129,54 +134,57 @@ record ServiceSection(
     Mapping job =
         deploy
             .get("total_completions")
-            .map(runs -> deploy.with("replicas", runs))
+            .map(completions -> deploy.with("replicas", completions))
             .orElse(deploy)
             .without("total_completions")
             .without("max_concurrent");
-    return job.withEach(
+    return job.mapValues(
         "resources",
         (_, amount) ->
             amount
-                .withChanged(
+                .mapValue(
                     "memory", bytes -> Tree.of(ComposeValues.of("memoryBytes", bytes.number())))
-                .withChanged("generic_resources", ServiceSection::generic));
+                .mapValue("generic_resources", ServiceSection::genericResources));
   }
 
-  private static Tree generic(Tree amounts) {
+  private static Tree genericResources(Tree amounts) {
     return Tree.of(
         amounts.fields().entrySet().stream()
             .map(amount ->
-                new RecordBuilder()
+                new JsonObjectBuilder()
                     .put("discrete_resource_spec.kind", Tree.of(amount.getKey()))
                     .put("discrete_resource_spec.value", amount.getValue())
                     .build())
             .toList());
   }
 
-  /** Each service has its own name as an alias, and is on the default network if on no other. */
-  private Tree attachments(Tree written) {
+  /**
+   * Converts network attachments. Omits the implicit alias (the service's own name), and omits the
+   * default network if it is the only one.
+   */
+  private Tree attachments(Tree original) {
     Map<String, Tree> attachments = new TreeMap<>();
     boolean aliased = false;
-    for (Map.Entry<String, Tree> each : written.fields().entrySet()) {
-      List<String> aliases = new ArrayList<>(each.getValue().at("aliases").texts());
+    for (Map.Entry<String, Tree> each : original.fields().entrySet()) {
+      List<String> aliases = new ArrayList<>(each.getValue().at("aliases").strings());
       aliases.remove(name);
       aliased |= !aliases.isEmpty();
       attachments.put(
           networks.apply(each.getKey()),
           aliases.isEmpty()
-              ? Scalar.NOTHING
+              ? Scalar.NULL_VALUE
               : Tree.of(Map.of("aliases", Tree.of(aliases.stream().map(Tree::of).toList()))));
     }
     if (aliased) {
       return Tree.of(attachments);
     }
     return attachments.keySet().equals(Set.of("default"))
-        ? Scalar.NOTHING
+        ? Scalar.NULL_VALUE
         : Tree.of(attachments.keySet().stream().map(Tree::of).toList());
   }
 
-  /** What runs first, how it is spread last. */
-  private static Mapping inOrder(Mapping section) {
+  /** Reorders the keys so that {@code image} comes first and {@code deploy} last. */
+  private static Mapping reorder(Mapping section) {
     Map<String, Tree> ordered = new LinkedHashMap<>();
     ordered.put("image", section.at("image"));
     ordered.putAll(section.without("deploy").fields());

@@ -4,25 +4,25 @@ import dev.skep.api.Bytes;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.tree.JsonObjectBuilder;
 import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.RecordBuilder;
 import dev.skep.api.tree.Tree;
 import dev.skep.manifests.docker.Namespace;
 import dev.skep.manifests.interpolate.Interpolation;
-import dev.skep.manifests.kinds.FolderName;
+import dev.skep.manifests.kinds.DefaultStackName;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The Compose file of one stack. */
+/** Builds the Compose file of one imported stack. */
 final class StackFile {
-  /** Where contents of configs lie, beside the file. */
-  static final String CONFIGS = "configs/";
+  /** Directory for the contents of configs, relative to the stack file. */
+  static final String CONFIG_DIRECTORY = "configs/";
 
   private final Namespace stack;
-  private final SwarmAnswers swarm;
-  private final Report report;
+  private final SwarmSnapshot swarm;
+  private final ImportReport report;
   private final Section networks;
   private final Section volumes;
   private final Section secrets;
@@ -30,7 +30,7 @@ final class StackFile {
   private final Map<String, Mapping> services = new TreeMap<>();
   private final Map<String, Bytes> contents = new TreeMap<>();
 
-  StackFile(String stack, SwarmAnswers swarm, Report report) {
+  StackFile(String stack, SwarmSnapshot swarm, ImportReport report) {
     this.stack = new Namespace(stack);
     this.swarm = swarm;
     this.report = report;
@@ -43,7 +43,7 @@ final class StackFile {
   /**
    * Adds a service.
    *
-   * @param key its name in the file
+   * @param key the service's name in the file
    */
   void add(String key, ServiceSpec spec) {
     ContainerSpec container = spec.task().container();
@@ -53,75 +53,82 @@ final class StackFile {
         .forEach(mount -> mounted.put(mount.source(), volume(mount)));
     services.put(
         key,
-        new ServiceSection(key, this::network, mounted::get, secrets::external, this::config)
+        new ServiceSection(key, this::network, mounted::get, secrets::declareExternal, this::config)
             .of(spec));
   }
 
   private String volume(Mount mount) {
-    boolean own = stack.stack().equals(mount.volumeLabels().get(Namespace.LABEL));
+    boolean owned = stack.stack().equals(mount.volumeLabels().get(Namespace.LABEL));
     Map<String, String> labels = new TreeMap<>(mount.volumeLabels());
     labels.remove(Namespace.LABEL);
     boolean plain = mount.volumeDriver().isEmpty() && mount.volumeOptions().isEmpty();
-    return !own && plain && labels.isEmpty()
-        ? volumes.external(mount.source())
-        : volumes.own(
+    return !owned && plain && labels.isEmpty()
+        ? volumes.declareExternal(mount.source())
+        : volumes.declareOwned(
             mount.source(),
             volume -> {
-              volume.say("driver", Tree.of(mount.volumeDriver()));
-              volume.say("driver_opts", SwarmAnswers.texts(mount.volumeOptions()));
-              volume.say("labels", SwarmAnswers.texts(labels));
+              volume.putIfNotEmpty("driver", Tree.of(mount.volumeDriver()));
+              volume.putIfNotEmpty(
+                  "driver_opts", SwarmSnapshot.sortedMapping(mount.volumeOptions()));
+              volume.putIfNotEmpty("labels", SwarmSnapshot.sortedMapping(labels));
             });
   }
 
   private String network(String name) {
     Optional<Tree> network =
-        swarm.network(name).filter(it -> SwarmAnswers.stackOf(it).equals(stack.stack()));
+        swarm.network(name).filter(it -> SwarmSnapshot.stackOf(it).equals(stack.stack()));
     return network.isEmpty()
-        ? networks.external(name)
-        : networks.own(name, SwarmNetwork.of(network.get(), swarm.cluster(), report)::inFile);
+        ? networks.declareExternal(name)
+        : networks.declareOwned(
+            name, SwarmNetwork.of(network.get(), swarm.cluster(), report)::writeComposeSettings);
   }
 
   private String config(String name) {
     Optional<Tree> config =
-        swarm.config(name).filter(it -> SwarmAnswers.stackOf(it).equals(stack.stack()));
+        swarm.config(name).filter(it -> SwarmSnapshot.stackOf(it).equals(stack.stack()));
     return config.isEmpty()
-        ? configs.external(name)
-        : configs.own(
+        ? configs.declareExternal(name)
+        : configs.declareOwned(
             name,
             settings -> {
-              String path = CONFIGS + name;
-              contents.put(path, SwarmAnswers.content(config.get()));
+              String path = CONFIG_DIRECTORY + name;
+              contents.put(path, SwarmSnapshot.content(config.get()));
               settings.put("file", Tree.of("./" + path));
-              settings.say(
+              settings.putIfNotEmpty(
                   "template_driver", Tree.of(config.get().at("Templating").at("Name").text()));
-              settings.say("labels", SwarmAnswers.texts(SwarmAnswers.labels(config.get())));
+              settings.putIfNotEmpty(
+                  "labels", SwarmSnapshot.sortedMapping(SwarmSnapshot.labels(config.get())));
             });
   }
 
-  /** What the file refers to, by the paths beside it. */
+  /** Returns the contents of the referenced files, keyed by path relative to the stack file. */
   Map<String, Bytes> contents() {
     return contents;
   }
 
-  /** The file, with dollar signs as files have them. */
+  /** Returns the content of the Compose file, with dollar signs escaped. */
   Mapping mapping() {
     return Interpolation.escaped(
-        new RecordBuilder()
-            .say("name", Tree.of(isFolder(stack.stack()) ? "" : stack.stack()))
+        new JsonObjectBuilder()
+            .putIfNotEmpty(
+                "name", Tree.of(matchesDirectoryName(stack.stack()) ? "" : stack.stack()))
             .put("services", Tree.of(services))
-            .say("networks", networks.mapping().withoutAny(StackFile::isThereAnyway))
-            .say("volumes", volumes.mapping())
-            .say("secrets", secrets.mapping())
-            .say("configs", configs.mapping())
+            .putIfNotEmpty(
+                "networks", networks.mapping().withoutMatching(StackFile::isImplicitDefault))
+            .putIfNotEmpty("volumes", volumes.mapping())
+            .putIfNotEmpty("secrets", secrets.mapping())
+            .putIfNotEmpty("configs", configs.mapping())
             .build());
   }
 
-  private static boolean isThereAnyway(String key, Tree network) {
+  private static boolean isImplicitDefault(String key, Tree network) {
     return key.equals(Namespace.DEFAULT_NETWORK) && !network.isPresent();
   }
 
-  /** Whether a stack whose file lies in a folder of this name is called like it. */
-  private static boolean isFolder(String name) {
-    return FolderName.of(name).equals(name);
+  /**
+   * Returns whether a stack name is unchanged when it is derived from a directory of the same name.
+   */
+  private static boolean matchesDirectoryName(String name) {
+    return DefaultStackName.of(name).equals(name);
   }
 }

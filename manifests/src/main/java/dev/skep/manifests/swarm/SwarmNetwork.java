@@ -1,7 +1,7 @@
 package dev.skep.manifests.swarm;
 
 import dev.skep.api.engine.OverlayOptions;
-import dev.skep.api.tree.RecordBuilder;
+import dev.skep.api.tree.JsonObjectBuilder;
 import dev.skep.api.tree.Tree;
 import dev.skep.api.value.Cidr;
 import java.util.List;
@@ -11,10 +11,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * What users wanted of a network, as far as the cluster can give it.
+ * The user-specified settings of a Swarm network, limited to those that skep supports.
  *
- * @param driver empty for the default
- * @param subnets those that users chose
+ * @param driver the network driver, or an empty string for the default
+ * @param subnets the subnets that the user chose
  */
 record SwarmNetwork(
     String driver,
@@ -25,34 +25,35 @@ record SwarmNetwork(
     Map<String, String> labels) {
   private static final String OVERLAY = "overlay";
 
-  /** Swarm's, where nobody chose others. */
+  /** Swarm's default address pool. */
   private static final String DEFAULT_POOL = "10.0.0.0/8";
 
   /**
-   * Reads an answer.
+   * Reads a network from an API response.
    *
-   * @param cluster tells which subnets are the swarm's own choice
-   * @param report is told what cannot be given
+   * @param cluster the swarm's settings, used to recognize automatically allocated subnets
+   * @param report receives the settings that cannot be imported
    */
-  static SwarmNetwork of(Tree network, Tree cluster, Report report) {
+  static SwarmNetwork of(Tree network, Tree cluster, ImportReport report) {
     String name = "network " + network.at("Name").text();
     String driver = network.at("Driver").text();
-    Map<String, String> options = new TreeMap<>(network.at("Options").pairs());
+    Map<String, String> options = new TreeMap<>(network.at("Options").stringMap());
     options.keySet().removeIf(option -> option.endsWith(".vxlanid_list"));
     if (driver.equals(OVERLAY)) {
       options
           .entrySet()
           .removeIf(option -> {
-            Optional<String> problem = OverlayOptions.problem(option.getKey(), option.getValue());
-            problem.ifPresent(words -> report.lost(name, words));
+            Optional<String> problem =
+                OverlayOptions.validateOption(option.getKey(), option.getValue());
+            problem.ifPresent(message -> report.notImported(name, message));
             return problem.isPresent();
           });
     }
     if (network.at("EnableIPv6").isTrue()) {
-      report.lost(name, "it carries IPv4 alone: networks of skep have no IPv6 yet");
+      report.notImported(name, "IPv6 is disabled because skep networks do not support it yet");
     }
     for (Tree pool : network.at("IPAM").at("Config").items()) {
-      addresses(name, pool, cluster, report);
+      reportAddressChanges(name, pool, cluster, report);
     }
     return new SwarmNetwork(
         driver.equals(OVERLAY) ? "" : driver,
@@ -61,67 +62,75 @@ record SwarmNetwork(
         options,
         network.at("IPAM").at("Config").items().stream()
             .map(pool -> pool.at("Subnet").text())
-            .filter(subnet -> !isChosenBySwarm(subnet, cluster))
+            .filter(subnet -> !isAutoAllocated(subnet, cluster))
             .toList(),
-        SwarmAnswers.labels(network));
+        SwarmSnapshot.labels(network));
   }
 
-  /** The answer does not tell who chose a subnet, and whether somebody counts on it. */
-  private static void addresses(String network, Tree pool, Tree cluster, Report report) {
+  /**
+   * Reports the address settings that will differ after the import. The Swarm API does not indicate
+   * whether the user chose a subnet or whether anything depends on it.
+   */
+  private static void reportAddressChanges(
+      String network, Tree pool, Tree cluster, ImportReport report) {
     String subnet = pool.at("Subnet").text();
-    if (isChosenBySwarm(subnet, cluster)) {
-      report.toDo(
-          "Networks that get another subnet; if you chose this one, write it into the file",
+    if (isAutoAllocated(subnet, cluster)) {
+      report.manualStep(
+          "Networks that will get a new subnet; to keep a subnet that you chose, add it to the"
+              + " file",
           network + " had " + subnet);
     }
     if (pool.at("IPRange").isPresent()) {
-      report.lost(
+      report.notImported(
           network,
-          "the cluster gives addresses from all of the subnet, not only from "
+          "addresses are allocated from the whole subnet, not only from "
               + pool.at("IPRange").text()
-              + "; `skep network create --ip-range` makes a network that keeps to it");
+              + "; use `skep network create --ip-range` to restrict the range");
     }
     if (pool.at("AuxiliaryAddresses").isPresent()) {
-      report.lost(
+      report.notImported(
           network,
-          "no addresses are set aside: "
-              + String.join(", ", pool.at("AuxiliaryAddresses").pairs().values()));
+          "auxiliary addresses are not reserved: "
+              + String.join(", ", pool.at("AuxiliaryAddresses").stringMap().values()));
     }
   }
 
-  /** One from its pool and of the size that it gives is most likely its own choice. */
-  private static boolean isChosenBySwarm(String subnet, Tree cluster) {
-    List<String> pools = cluster.at("DefaultAddrPool").texts();
-    Optional<Cidr> block = Cidr.read(subnet);
+  /**
+   * Returns whether Swarm probably allocated a subnet automatically: it lies within a default
+   * address pool and has the default size.
+   */
+  private static boolean isAutoAllocated(String subnet, Tree cluster) {
+    List<String> pools = cluster.at("DefaultAddrPool").strings();
+    Optional<Cidr> block = Cidr.tryParse(subnet);
     return block.isPresent()
         && block.get().prefix() == cluster.at("SubnetSize").number()
         && (pools.isEmpty() ? Stream.of(DEFAULT_POOL) : pools.stream())
-            .flatMap(pool -> Cidr.read(pool).stream())
+            .flatMap(pool -> Cidr.tryParse(pool).stream())
             .anyMatch(pool -> pool.contains(block.get()));
   }
 
-  /** As a Compose file says it. */
-  void inFile(RecordBuilder network) {
-    common(network);
-    network.say("driver_opts", SwarmAnswers.texts(options));
-    network.say(
+  /** Adds the settings to a network declaration in a Compose file. */
+  void writeComposeSettings(JsonObjectBuilder network) {
+    writeCommonSettings(network);
+    network.putIfNotEmpty("driver_opts", SwarmSnapshot.sortedMapping(options));
+    network.putIfNotEmpty(
         "ipam.config",
         Tree.of(subnets.stream().map(it -> Tree.of(Map.of("subnet", Tree.of(it)))).toList()));
-    network.say("labels", SwarmAnswers.texts(labels));
+    network.putIfNotEmpty("labels", SwarmSnapshot.sortedMapping(labels));
   }
 
-  /** As the {@code spec} of a document of its own says it. */
-  Map<String, Tree> inDocument() {
-    RecordBuilder network = new RecordBuilder();
-    common(network);
-    network.say("options", SwarmAnswers.texts(options));
-    network.say("subnets", Tree.of(subnets.stream().map(Tree::of).toList()));
+  /** Returns the settings as the {@code spec} of a Network document. */
+  Map<String, Tree> toDocumentSpec() {
+    JsonObjectBuilder network = new JsonObjectBuilder();
+    writeCommonSettings(network);
+    network.putIfNotEmpty("options", SwarmSnapshot.sortedMapping(options));
+    network.putIfNotEmpty("subnets", Tree.of(subnets.stream().map(Tree::of).toList()));
     return network.build().fields();
   }
 
-  private void common(RecordBuilder network) {
-    network.say("driver", Tree.of(driver));
-    network.say("internal", Tree.of(internal));
-    network.say("attachable", Tree.of(attachable));
+  private void writeCommonSettings(JsonObjectBuilder network) {
+    network.putIfNotEmpty("driver", Tree.of(driver));
+    network.putIfNotEmpty("internal", Tree.of(internal));
+    network.putIfNotEmpty("attachable", Tree.of(attachable));
   }
 }

@@ -1,11 +1,12 @@
 /**
- * A running swarm as a folder of manifests: what its managers answer becomes stacks as Compose
- * files, documents of skep's own kinds, and a report.
+ * Imports a running Docker Swarm as a directory of manifests. The API responses of its managers are
+ * converted to one Compose file per stack, native skep documents, and a report.
  *
- * <p>What always holds: everything is a pure function of the answers, so the same swarm gives the
- * same folder. What a service says is read by {@link dev.skep.api.swarm.ServiceCodec} and written
- * by {@link dev.skep.api.compose.ComposeService}, and every file is read again by {@link
- * dev.skep.manifests.ManifestReader}: whatever does not come back the same is in the report.
+ * <p>The output is a pure function of the responses, so the same swarm always produces the same
+ * directory. Services are decoded by {@link dev.skep.api.swarm.ServiceCodec} and written by {@link
+ * dev.skep.api.compose.ComposeService}. Each file is then read back with {@link
+ * dev.skep.manifests.ManifestReader}, and any setting that does not survive the round trip is
+ * listed in the report.
  */
 @NullMarked
 package dev.skep.manifests.swarm;

@@ -5,7 +5,7 @@ import dev.skep.api.tree.Position;
 import dev.skep.api.tree.Scalar;
 import dev.skep.api.tree.Tree;
 import dev.skep.manifests.values.GoDuration;
-import dev.skep.manifests.values.InvalidValue;
+import dev.skep.manifests.values.InvalidValueException;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.List;
@@ -14,50 +14,54 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The values of a mapping in Java's types. The structure was validated, so a value of the wrong
- * kind is a fault of ours; a value that is out of bounds is a problem of the manifest.
+ * Provides typed access to the values of a mapping. The structure has already been validated, so a
+ * value of the wrong type indicates a bug in skep, whereas a value that is out of range is an error
+ * in the manifest.
  *
- * @param mapping the values
- * @param problems receives what is out of bounds
+ * @param mapping the underlying mapping
+ * @param problems collects errors for values that are out of range
  */
 public record Fields(Mapping mapping, Problems problems) {
-  /** Where the mapping starts. */
+  /** Returns the position at which the mapping starts. */
   public Position position() {
     return mapping.position();
   }
 
-  /** A value's place, or the mapping's where there is no such value. */
+  /** Returns the position of a value, or of the mapping if the key is missing. */
   public Position at(String key) {
-    return mapping.placeOf(key);
+    return mapping.positionOf(key);
   }
 
-  /** Adds an error at a value's place. */
-  public void refuse(String key, String problem) {
+  /** Reports an error at the position of a value. */
+  public void reject(String key, String problem) {
     problems.error(at(key), problem);
   }
 
-  /** A text; empty where there is none. */
+  /** Returns a string value, or an empty string if the key is missing. */
   public String text(String key) {
     return mapping.text(key);
   }
 
-  /** A boolean. */
+  /** Returns a boolean value, if it is present. */
   public Optional<Boolean> flag(String key) {
     return scalar(key).map(scalar -> Boolean.parseBoolean(scalar.text()));
   }
 
-  /** Whether a boolean is there and true. */
+  /** Returns whether a boolean value is present and true. */
   public boolean isSet(String key) {
     return flag(key).orElse(false);
   }
 
-  /** A whole number from 0 to a bound. */
+  /**
+   * Returns an integer between 0 and {@code max}, if it is present. An invalid value is reported as
+   * an error and yields empty.
+   */
   public OptionalLong count(String key, long max) {
     return count(key, max, key);
   }
 
-  /** The same with the word by which a problem names it. */
-  public OptionalLong count(String key, long max, String word) {
+  /** Like {@link #count(String, long)}, but uses the given name for the key in error messages. */
+  public OptionalLong count(String key, long max, String displayName) {
     Optional<Scalar> scalar = scalar(key);
     if (scalar.isEmpty()) {
       return OptionalLong.empty();
@@ -68,24 +72,30 @@ public record Fields(Mapping mapping, Problems problems) {
         return OptionalLong.of(value);
       }
     } catch (ArithmeticException | NumberFormatException e) {
-      // Reported below: fractions, infinities and what has more than 64 bits.
+      // Fractions, infinities and values that exceed 64 bits are reported below.
     }
     problems.error(
         scalar.get().position(),
-        "'%s' must be a whole number %s, not %s"
+        "'%s' must be an integer %s, not %s"
             .formatted(
-                word,
-                max == Long.MAX_VALUE ? "from 0 up" : "from 0 to " + max,
+                displayName,
+                max == Long.MAX_VALUE ? "greater than or equal to 0" : "between 0 and " + max,
                 scalar.get().text()));
     return OptionalLong.empty();
   }
 
-  /** A whole number from 0 to a bound. */
-  public int count(String key, int max, int otherwise) {
-    return (int) count(key, (long) max).orElse(otherwise);
+  /**
+   * Returns an integer between 0 and {@code max}, or the default if the value is missing or
+   * invalid.
+   */
+  public int count(String key, int max, int defaultValue) {
+    return (int) count(key, (long) max).orElse(defaultValue);
   }
 
-  /** A duration. */
+  /**
+   * Returns a duration, if it is present. An invalid value is reported as an error and yields
+   * empty.
+   */
   public Optional<Duration> duration(String key) {
     Optional<Scalar> scalar = scalar(key);
     if (scalar.isEmpty()) {
@@ -93,40 +103,40 @@ public record Fields(Mapping mapping, Problems problems) {
     }
     try {
       return Optional.of(GoDuration.parse(scalar.get().text()));
-    } catch (InvalidValue e) {
+    } catch (InvalidValueException e) {
       problems.error(scalar.get().position(), "'" + key + "': " + e.problem());
       return Optional.empty();
     }
   }
 
-  /** Texts; none where there is no list. */
+  /** Returns a list of strings, or an empty list if the key is missing. */
   public List<String> texts(String key) {
-    return mapping.at(key).texts();
+    return mapping.at(key).strings();
   }
 
-  /** Items of a list; none where there is no list. */
+  /** Returns the items of a list, or an empty list if the key is missing. */
   public List<Tree> items(String key) {
     return mapping.at(key).items();
   }
 
-  /** Mappings in a list; none where there is no list. */
-  public List<Fields> each(String key) {
+  /** Returns the mappings in a list, or an empty list if the key is missing. */
+  public List<Fields> mappings(String key) {
     return mapping.mappings(key).stream().map(item -> new Fields(item, problems)).toList();
   }
 
-  /** Texts by key; none where there is no mapping. */
+  /** Returns a map of strings, or an empty map if the key is missing. */
   public Map<String, String> pairs(String key) {
-    return mapping.at(key).pairs();
+    return mapping.at(key).stringMap();
   }
 
-  /** A mapping, which is empty where there is none. */
+  /** Returns a nested mapping, or an empty mapping if the key is missing. */
   public Fields within(String key) {
     return inner(key).orElseGet(() -> new Fields(Mapping.empty(mapping.position()), problems));
   }
 
-  /** A mapping, if there is one. */
+  /** Returns a nested mapping, if it is present. */
   public Optional<Fields> inner(String key) {
-    return mapping.inner(key).map(inner -> new Fields(inner, problems));
+    return mapping.findMapping(key).map(inner -> new Fields(inner, problems));
   }
 
   private Optional<Scalar> scalar(String key) {

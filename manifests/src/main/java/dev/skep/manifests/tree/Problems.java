@@ -10,38 +10,41 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Collects what the stages find. At one place the first error counts: what follows from a mistake
- * is not reported beside the mistake.
+ * Collects the errors and warnings from all stages. Only the first error at each position is kept,
+ * so that follow-on errors are not reported.
  */
 public final class Problems {
-  /** More than anyone reads at once; a hostile file shall not make a list as long as itself. */
+  /**
+   * Maximum number of problems to keep. The limit keeps the output readable and prevents a
+   * malicious file from producing a huge list.
+   */
   static final int MAX_PROBLEMS = 100;
 
-  private final List<Problem> found = new ArrayList<>();
-  private final Set<Position> failedAt = new HashSet<>();
-  private final Set<String> told = new HashSet<>();
+  private final List<Problem> collected = new ArrayList<>();
+  private final Set<Position> errorPositions = new HashSet<>();
+  private final Set<String> reportedWarnings = new HashSet<>();
   private boolean overflowed = false;
 
-  /** Adds an error: the manifest is refused. */
+  /** Adds an error, which causes the manifest to be rejected. */
   public void error(Position at, String message) {
-    if (failedAt.add(at)) {
+    if (errorPositions.add(at)) {
       add(Severity.ERROR, at, message);
     }
   }
 
-  /** Adds a warning: the manifest is good, but perhaps not what the user means. */
+  /** Adds a warning: the manifest is valid, but it may not do what the user intends. */
   public void warning(Position at, String message) {
     add(Severity.WARNING, at, message);
   }
 
-  /** Adds a warning that many places may give rise to, at the first of them alone. */
+  /** Adds a warning unless this method has already added one with the same message. */
   public void warningOnce(Position at, String message) {
-    if (told.add(message)) {
+    if (reportedWarnings.add(message)) {
       warning(at, message);
     }
   }
 
-  /** Adds what another reading found. */
+  /** Adds problems that were collected separately. */
   public void addAll(List<Problem> problems) {
     for (Problem problem : problems) {
       Position at = new Position(problem.file(), problem.line(), problem.column());
@@ -53,51 +56,58 @@ public final class Problems {
   }
 
   private void add(Severity severity, Position at, String message) {
-    if (found.size() >= MAX_PROBLEMS) {
+    if (collected.size() >= MAX_PROBLEMS) {
       overflowed = true;
-      // Whoever is refused must see why, however much else there is to say.
+      // Errors take priority over warnings, so that the user always sees why a manifest was
+      // rejected.
       if (severity == Severity.WARNING || !dropWarning()) {
         return;
       }
     }
-    found.add(new Problem(severity, at.file(), at.line(), at.column(), message));
+    collected.add(new Problem(severity, at.file(), at.line(), at.column(), message));
   }
 
   private boolean dropWarning() {
-    for (int i = found.size() - 1; i >= 0; i--) {
-      if (found.get(i).severity() == Severity.WARNING) {
-        found.remove(i);
+    for (int i = collected.size() - 1; i >= 0; i--) {
+      if (collected.get(i).severity() == Severity.WARNING) {
+        collected.remove(i);
         return true;
       }
     }
     return false;
   }
 
-  /** Whether further problems are only counted, so that their texts need no effort. */
+  /**
+   * Returns whether the maximum number of problems has been reached, in which case callers can skip
+   * building expensive messages.
+   */
   public boolean isFull() {
-    return found.size() >= MAX_PROBLEMS;
+    return collected.size() >= MAX_PROBLEMS;
   }
 
-  /** Whether the manifest is refused. */
+  /** Returns whether any error has been reported. */
   public boolean hasErrors() {
-    return !failedAt.isEmpty();
-  }
-
-  /** Files that others include or extend come after those that were named. */
-  private static int placeOf(String file, List<String> files) {
-    int place = files.indexOf(file);
-    return place < 0 ? files.size() : place;
+    return !errorPositions.isEmpty();
   }
 
   /**
-   * All problems in reading order.
-   *
-   * @param files the order of the files
+   * Returns the sort rank of a file. Included and extended files come after the files that the user
+   * specified.
    */
-  public List<Problem> inOrder(List<String> files) {
-    List<Problem> sorted = new ArrayList<>(found);
+  private static int rankOf(String file, List<String> files) {
+    int index = files.indexOf(file);
+    return index < 0 ? files.size() : index;
+  }
+
+  /**
+   * Returns all problems, sorted by file, line and column.
+   *
+   * @param files the file names in the order in which to list them
+   */
+  public List<Problem> inSourceOrder(List<String> files) {
+    List<Problem> sorted = new ArrayList<>(collected);
     sorted.sort(
-        Comparator.comparingInt((Problem problem) -> placeOf(problem.file(), files))
+        Comparator.comparingInt((Problem problem) -> rankOf(problem.file(), files))
             .thenComparing(Problem::file)
             .thenComparingInt(Problem::line)
             .thenComparingInt(Problem::column));
@@ -109,7 +119,7 @@ public final class Problems {
               last.file(),
               last.line(),
               last.column(),
-              "there are more than " + MAX_PROBLEMS + " problems; the others are not shown"));
+              "there are more than " + MAX_PROBLEMS + " problems; the rest are not shown"));
     }
     return sorted;
   }

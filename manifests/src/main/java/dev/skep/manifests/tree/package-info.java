@@ -1,6 +1,6 @@
 /**
- * What the stages of reading a manifest share: the values of its tree in Java's types, the list of
- * problems that they add to, and the mode by whose rules they work.
+ * Types shared by the stages that read a manifest: typed access to the values in the tree, the
+ * collector for errors and warnings, and the parse mode.
  */
 @NullMarked
 package dev.skep.manifests.tree;

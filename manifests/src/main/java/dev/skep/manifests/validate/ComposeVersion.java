@@ -10,76 +10,85 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The version that a file declares. It selects which keys are known. A missing one, and {@code
- * "3"}, mean the newest.
+ * Parses the {@code version} of a Compose file, which determines the keys that are allowed. A
+ * missing version or {@code "3"} means the latest version.
  */
 public final class ComposeVersion {
-  /** The second number of the newest version, 3.13. */
-  public static final int NEWEST = 13;
+  /** The minor number of the latest version, 3.13. */
+  public static final int LATEST_MINOR = 13;
 
-  /** What files of today's Compose Specification are validated as; it has no versions. */
-  public static final int MODERN = Shape.MODERN;
+  /**
+   * The pseudo-version used to validate files that follow the Compose Specification, which is
+   * unversioned.
+   */
+  public static final int COMPOSE_SPEC = ValueSchema.COMPOSE_SPEC;
 
-  private static final Pattern FORM = Pattern.compile("3\\.([0-9]|1[0-3])");
+  private static final Pattern VERSION_PATTERN = Pattern.compile("3\\.([0-9]|1[0-3])");
 
   private ComposeVersion() {}
 
-  /** The version of a file with a valid one, in full: {@code 3.8}; 3.13 where it says less. */
+  /**
+   * Returns the full version of a valid file, such as {@code 3.8}. Returns 3.13 if the version is
+   * missing or {@code 3}.
+   */
   public static String text(Mapping file) {
-    String written = file.get("version").orElse(null) instanceof Scalar scalar ? scalar.text() : "";
-    return written.isEmpty() || written.equals("3") ? "3." + NEWEST : written;
+    String declared =
+        file.get("version").orElse(null) instanceof Scalar scalar ? scalar.text() : "";
+    return declared.isEmpty() || declared.equals("3") ? "3." + LATEST_MINOR : declared;
   }
 
   /**
-   * Looks at the version of a file that is read by today's Compose Specification: it means nothing
-   * there, so versions of other formats are only remarked on.
+   * Warns if a file that is read according to the Compose Specification declares a version other
+   * than 3.x. The version has no effect in that mode, so it is never an error.
    */
-  public static void remark(Mapping file, Problems problems) {
+  public static void warnIfIgnored(Mapping file, Problems problems) {
     Optional<Tree> declared = file.get("version");
     if (declared.isEmpty()) {
       return;
     }
-    boolean ours =
+    boolean supported =
         declared.get() instanceof Scalar scalar
             && (scalar.text().isEmpty()
                 || scalar.text().equals("3")
-                || FORM.matcher(scalar.text()).matches());
-    if (!ours) {
+                || VERSION_PATTERN.matcher(scalar.text()).matches());
+    if (!supported) {
       problems.warning(
           declared.get().position(),
-          "'version' is ignored: files are read by today's Compose Specification; remove it, or"
-              + " read the file strictly, as the docker CLI does");
+          "'version' is ignored because files are read according to the Compose Specification;"
+              + " remove it, or use strict mode to read the file as the Docker CLI does");
     }
   }
 
   /**
-   * The second number of the version of a file.
+   * Returns the minor version number of a file, or empty if the version is invalid.
    *
-   * @param problems receives an error if nothing is returned
+   * @param problems receives an error if the version is invalid
    */
   public static Optional<Integer> of(Mapping file, Problems problems) {
     Optional<Tree> declared = file.get("version");
     if (declared.isEmpty()) {
-      return Optional.of(NEWEST);
+      return Optional.of(LATEST_MINOR);
     }
     Tree version = declared.get();
-    if (!(version instanceof Scalar scalar) || scalar.type() != Type.TEXT) {
+    if (!(version instanceof Scalar scalar) || scalar.type() != Type.STRING) {
       problems.error(
           version.position(),
-          "version must be text: write version: \"3.8\" with quotes, or leave it out");
+          "version must be a string: quote it, as in version: \"3.8\", or remove it");
       return Optional.empty();
     }
     String text = scalar.text();
     if (text.isEmpty() || text.equals("3")) {
-      return Optional.of(NEWEST);
+      return Optional.of(LATEST_MINOR);
     }
-    Matcher form = FORM.matcher(text);
-    if (!form.matches()) {
+    Matcher matcher = VERSION_PATTERN.matcher(text);
+    if (!matcher.matches()) {
       problems.error(
           scalar.position(),
-          "version '" + text + "' is not supported; stack files have versions 3.0 to 3.13");
+          "version '"
+              + text
+              + "' is not supported; stack files must use a version from 3.0 to 3.13");
       return Optional.empty();
     }
-    return Optional.of(Integer.parseInt(form.group(1)));
+    return Optional.of(Integer.parseInt(matcher.group(1)));
   }
 }

@@ -4,57 +4,59 @@ import dev.skep.api.tree.Mapping;
 import dev.skep.api.tree.Scalar;
 import dev.skep.api.tree.Sequence;
 import dev.skep.api.tree.Tree;
-import dev.skep.manifests.validate.Shape.Keyed;
-import dev.skep.manifests.validate.Shape.Listing;
-import dev.skep.manifests.validate.Shape.Named;
-import dev.skep.manifests.validate.Shape.OneOf;
-import dev.skep.manifests.validate.Shape.Since;
-import dev.skep.manifests.validate.Shape.Single;
+import dev.skep.manifests.validate.ValueSchema.ListSchema;
+import dev.skep.manifests.validate.ValueSchema.MapSchema;
+import dev.skep.manifests.validate.ValueSchema.ObjectSchema;
+import dev.skep.manifests.validate.ValueSchema.OneOf;
+import dev.skep.manifests.validate.ValueSchema.ScalarSchema;
+import dev.skep.manifests.validate.ValueSchema.Since;
 
 /**
- * Keys under which nothing stands, as in a list whose items are all commented out, or in {@code
- * command: null}, which {@code docker compose config} prints for the image's own command. They say
- * as much as keys that are not there. Where one value belongs, nothing is a mistake.
+ * Removes keys that have a null value, which are equivalent to omitted keys. Examples are a list
+ * whose items are all commented out, and {@code command: null}, which {@code docker compose config}
+ * prints for the image's default command. A null value is still an error where a scalar is
+ * required.
  */
 public final class EmptyKeys {
   private EmptyKeys() {}
 
-  /** A Compose file without them. */
+  /** Returns the Compose file without its empty keys. */
   public static Mapping drop(Mapping file) {
-    return (Mapping) drop(file, ComposeShape.FILE);
+    return (Mapping) drop(file, ComposeSchema.FILE);
   }
 
-  /** Whether a key of this shape may be left empty. */
-  static boolean mayBeEmpty(Shape shape) {
-    return switch (shape) {
-      case Keyed _, Named _, Listing _ -> true;
-      case Since since -> mayBeEmpty(since.shape());
+  /** Returns whether a key with this schema may have a null value. */
+  static boolean mayBeEmpty(ValueSchema schema) {
+    return switch (schema) {
+      case ObjectSchema _, MapSchema _, ListSchema _ -> true;
+      case Since since -> mayBeEmpty(since.schema());
       case OneOf oneOf ->
           oneOf.choices().stream().anyMatch(EmptyKeys::mayBeEmpty)
-              // 'external:' alone would ask for a new network in the place of one that exists.
+              // Dropping an empty 'external:' would create a new network instead of using the
+              // existing one.
               && oneOf.choices().stream().noneMatch(EmptyKeys::isFlag);
       default -> false;
     };
   }
 
-  private static boolean isFlag(Shape shape) {
-    return shape instanceof Single single && single.types().contains(Scalar.Type.BOOLEAN);
+  private static boolean isFlag(ValueSchema schema) {
+    return schema instanceof ScalarSchema single && single.types().contains(Scalar.Type.BOOLEAN);
   }
 
-  private static Tree drop(Tree tree, Shape shape) {
-    return switch (shape) {
-      case Keyed keyed when tree instanceof Mapping mapping ->
+  private static Tree drop(Tree tree, ValueSchema schema) {
+    return switch (schema) {
+      case ObjectSchema keyed when tree instanceof Mapping mapping ->
           mapping
-              .withoutAny((key, value) -> value.isNull() && mayBeEmpty(shapeOf(key, keyed)))
-              .withEach((key, value) -> drop(value, shapeOf(key, keyed)));
-      case Named named when tree instanceof Mapping mapping ->
-          mapping.withEach((_, value) -> drop(value, named.value()));
-      case Listing listing when tree instanceof Sequence list ->
-          list.withEach(item -> drop(item, listing.item()));
-      case Since since -> drop(tree, since.shape());
+              .withoutMatching((key, value) -> value.isNull() && mayBeEmpty(schemaOf(key, keyed)))
+              .mapValues((key, value) -> drop(value, schemaOf(key, keyed)));
+      case MapSchema named when tree instanceof Mapping mapping ->
+          mapping.mapValues((_, value) -> drop(value, named.value()));
+      case ListSchema listing when tree instanceof Sequence list ->
+          list.mapItems(item -> drop(item, listing.item()));
+      case Since since -> drop(tree, since.schema());
       case OneOf oneOf ->
           oneOf.choices().stream()
-              .filter(choice -> choice.fits(tree))
+              .filter(choice -> choice.matchesType(tree))
               .findFirst()
               .map(choice -> drop(tree, choice))
               .orElse(tree);
@@ -62,8 +64,8 @@ public final class EmptyKeys {
     };
   }
 
-  private static Shape shapeOf(String key, Keyed keyed) {
-    Shape.Key known = keyed.keys().get(key);
-    return known == null ? new Shape.Anything() : known.value();
+  private static ValueSchema schemaOf(String key, ObjectSchema keyed) {
+    ValueSchema.Key known = keyed.keys().get(key);
+    return known == null ? new ValueSchema.AnySchema() : known.value();
   }
 }

@@ -6,11 +6,14 @@ import dev.skep.api.tree.Sequence;
 import dev.skep.api.tree.Tree;
 import java.util.TreeMap;
 
-/** A text that two values share exactly if they say the same, wherever they stand. */
+/**
+ * Computes a string that is the same for two values if and only if they have the same content,
+ * regardless of their source positions.
+ */
 public final class Fingerprint {
   private Fingerprint() {}
 
-  /** The text of a value. */
+  /** Returns the fingerprint of a value. */
   public static String of(Tree tree) {
     StringBuilder out = new StringBuilder();
     write(tree, out);

@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** The kinds of skep's own documents. */
+/** The kinds of native skep documents. */
 public enum NativeKind {
   CLUSTER("Cluster"),
   NODE("Node"),
@@ -15,36 +15,36 @@ public enum NativeKind {
   NOTIFICATION("Notification"),
   STACK("Stack");
 
-  /** What every document of these kinds says under {@code apiVersion}. */
+  /** The {@code apiVersion} of all native skep documents. */
   public static final String API_VERSION = "skep.dev/v1";
 
-  private final String word;
+  private final String kindName;
 
-  NativeKind(String word) {
-    this.word = word;
+  NativeKind(String kindName) {
+    this.kindName = kindName;
   }
 
-  /** The kind as documents write it. */
-  public String word() {
-    return word;
+  /** Returns the name of the kind as it is written in documents. */
+  public String kindName() {
+    return kindName;
   }
 
-  /** The kind that a document names. */
-  public static Optional<NativeKind> of(String word) {
-    return Arrays.stream(values()).filter(kind -> kind.word.equals(word)).findFirst();
+  /** Returns the kind with the given name, or empty if there is none. */
+  public static Optional<NativeKind> of(String kindName) {
+    return Arrays.stream(values()).filter(kind -> kind.kindName.equals(kindName)).findFirst();
   }
 
-  /** What to add to a complaint about a kind that there is not. */
-  public static String suggestion(String word) {
-    List<String> words = Arrays.stream(values()).map(NativeKind::word).toList();
-    return switch (word) {
+  /** Returns a hint to append to the error message for an unknown kind. */
+  public static String suggestion(String kindName) {
+    List<String> kindNames = Arrays.stream(values()).map(NativeKind::kindName).toList();
+    return switch (kindName) {
       case "Deployment", "DaemonSet", "StatefulSet", "Service", "Pod", "Job", "CronJob" ->
-          "; services are described in a Stack";
-      case "ConfigMap" -> "; write a Config";
-      case "Namespace" -> "; what belongs together is a Stack";
+          "; define services in a Stack";
+      case "ConfigMap" -> "; use kind Config";
+      case "Namespace" -> "; use a Stack to group related resources";
       default -> {
-        String better = Suggestion.forKey(word, words);
-        yield better.isEmpty() ? "; there are " + String.join(", ", words) : better;
+        String hint = Suggestion.forKey(kindName, kindNames);
+        yield hint.isEmpty() ? "; valid kinds are " + String.join(", ", kindNames) : hint;
       }
     };
   }

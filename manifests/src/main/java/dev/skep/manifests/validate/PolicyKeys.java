@@ -3,21 +3,24 @@ package dev.skep.manifests.validate;
 import dev.skep.api.tree.Mapping;
 import dev.skep.api.tree.Tree;
 import dev.skep.manifests.tree.Problems;
-import dev.skep.manifests.validate.Shape.Anything;
-import dev.skep.manifests.validate.Shape.Keyed;
-import dev.skep.manifests.validate.Shape.Listing;
-import dev.skep.manifests.validate.Shape.Named;
-import dev.skep.manifests.validate.Shape.OneOf;
-import dev.skep.manifests.validate.Shape.Since;
+import dev.skep.manifests.validate.ValueSchema.AnySchema;
+import dev.skep.manifests.validate.ValueSchema.ListSchema;
+import dev.skep.manifests.validate.ValueSchema.MapSchema;
+import dev.skep.manifests.validate.ValueSchema.ObjectSchema;
+import dev.skep.manifests.validate.ValueSchema.OneOf;
+import dev.skep.manifests.validate.ValueSchema.Since;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Warns of rules over keys that no service has: to JSON Schema they are right, and allow all. */
+/**
+ * Warns about policy rules that refer to unknown service keys. Such rules are valid JSON Schema but
+ * never reject anything.
+ */
 public final class PolicyKeys {
-  /** Keys of files of which a service has other ones when it is applied, and which. */
-  private static final Map<String, String> MOVED =
+  /** Maps each Compose key that is rewritten during apply to its replacement. */
+  private static final Map<String, String> REWRITTEN_KEYS =
       Map.ofEntries(
           Map.entry("cpus", "deploy.resources.limits.cpus"),
           Map.entry("env_file", "environment"),
@@ -28,10 +31,10 @@ public final class PolicyKeys {
           Map.entry("pids_limit", "deploy.resources.limits.pids"),
           Map.entry("restart", "deploy.restart_policy"),
           Map.entry("scale", "deploy.replicas"),
-          Map.entry("tmpfs", "volumes, with the type tmpfs"));
+          Map.entry("tmpfs", "volumes with type tmpfs"));
 
-  /** Keywords with schemas over the same value. */
-  private static final Set<String> SAME_VALUE =
+  /** JSON Schema keywords whose subschemas apply to the same value as their parent. */
+  private static final Set<String> IN_PLACE_APPLICATORS =
       Set.of("allOf", "anyOf", "oneOf", "not", "if", "then", "else");
 
   private final Problems problems;
@@ -40,62 +43,67 @@ public final class PolicyKeys {
     this.problems = problems;
   }
 
-  /** Adds a warning for each. */
+  /** Adds a warning for each unknown key in a policy's schema. */
   public static void check(Tree schema, Problems problems) {
-    new PolicyKeys(problems).check(schema, forms(ServiceShape.SERVICE).toList());
+    new PolicyKeys(problems).check(schema, alternatives(ServiceSchema.SERVICE).toList());
   }
 
-  private void check(Tree schema, List<Shape> shapes) {
-    for (String keyword : SAME_VALUE) {
-      Tree same = schema.at(keyword);
-      (same instanceof Mapping ? List.of(same) : same.items()).forEach(each -> check(each, shapes));
+  private void check(Tree schema, List<ValueSchema> candidates) {
+    for (String keyword : IN_PLACE_APPLICATORS) {
+      Tree subschemas = schema.at(keyword);
+      (subschemas instanceof Mapping ? List.of(subschemas) : subschemas.items())
+          .forEach(each -> check(each, candidates));
     }
     if (schema.at("items") instanceof Mapping items) {
-      check(items, below(shapes, "").toList());
+      check(items, childSchemas(candidates, "").toList());
     }
     if (schema.at("properties") instanceof Mapping properties) {
       properties
           .entries()
           .forEach((key, rule) -> {
-            List<Shape> value = below(shapes, key).toList();
-            boolean moved = shapes.contains(ServiceShape.SERVICE) && MOVED.containsKey(key);
+            List<ValueSchema> value = childSchemas(candidates, key).toList();
+            boolean rewritten =
+                candidates.contains(ServiceSchema.SERVICE) && REWRITTEN_KEYS.containsKey(key);
             List<String> known =
-                shapes.stream()
-                    .filter(Keyed.class::isInstance)
-                    .flatMap(shape -> ((Keyed) shape).keys().keySet().stream())
+                candidates.stream()
+                    .filter(ObjectSchema.class::isInstance)
+                    .flatMap(candidate -> ((ObjectSchema) candidate).keys().keySet().stream())
                     .toList();
-            if (moved || value.isEmpty() && !known.isEmpty() && !key.startsWith("x-")) {
+            if (rewritten || value.isEmpty() && !known.isEmpty() && !key.startsWith("x-")) {
               problems.warning(
                   rule.key(),
-                  "no service has '%s' here, so the policy allows everything%s"
+                  ("services have no key '%s' at this level, so this rule has no effect%s")
                       .formatted(
                           key,
-                          moved ? "; write " + MOVED.get(key) : Suggestion.forKey(key, known)));
+                          rewritten
+                              ? "; use " + REWRITTEN_KEYS.get(key)
+                              : Suggestion.forKey(key, known)));
             }
             check(rule.value(), value);
           });
     }
   }
 
-  /** What may stand below, under a key or in a list. */
-  private static Stream<Shape> below(List<Shape> shapes, String key) {
-    return shapes.stream()
-        .flatMap(shape ->
-            switch (shape) {
-              case Keyed keyed ->
-                  Stream.ofNullable(keyed.keys().get(key)).flatMap(known -> forms(known.value()));
-              case Named named -> forms(named.value());
-              case Listing list when key.isEmpty() -> forms(list.item());
-              case Anything any -> Stream.of(any);
+  /** Returns the schemas that apply to the value of a key, or to list items if the key is empty. */
+  private static Stream<ValueSchema> childSchemas(List<ValueSchema> candidates, String key) {
+    return candidates.stream()
+        .flatMap(candidate ->
+            switch (candidate) {
+              case ObjectSchema keyed ->
+                  Stream.ofNullable(keyed.keys().get(key))
+                      .flatMap(known -> alternatives(known.value()));
+              case MapSchema named -> alternatives(named.value());
+              case ListSchema list when key.isEmpty() -> alternatives(list.item());
+              case AnySchema any -> Stream.of(any);
               default -> Stream.empty();
             });
   }
 
-  private static Stream<Shape> forms(Shape shape) {
-    return switch (shape) {
-      case OneOf choice -> choice.choices().stream().flatMap(PolicyKeys::forms);
-      case Since since -> forms(since.shape());
-      default -> Stream.of(shape);
+  private static Stream<ValueSchema> alternatives(ValueSchema candidate) {
+    return switch (candidate) {
+      case OneOf choice -> choice.choices().stream().flatMap(PolicyKeys::alternatives);
+      case Since since -> alternatives(since.schema());
+      default -> Stream.of(candidate);
     };
   }
 }

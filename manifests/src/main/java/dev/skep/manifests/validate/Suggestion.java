@@ -1,46 +1,48 @@
 package dev.skep.manifests.validate;
 
-import dev.skep.api.engine.Spelling;
+import dev.skep.api.engine.SpellingSuggester;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 
-/** The way out of an unknown word. */
+/** Builds the hints that are appended to error messages about unknown keys and names. */
 public final class Suggestion {
-  /** Keys that other versions or tools know, and what to write in a stack file. */
-  private static final Map<String, String> ELSEWHERE =
+  /** Maps keys from other Compose versions and tools to advice on what to use in a stack file. */
+  private static final Map<String, String> MIGRATION_HINTS =
       Map.ofEntries(
-          Map.entry("mem_limit", "write deploy.resources.limits.memory"),
-          Map.entry("memswap_limit", "there is no such limit in a stack; remove it"),
-          Map.entry("mem_reservation", "write deploy.resources.reservations.memory"),
-          Map.entry("cpus", "write deploy.resources.limits.cpus"),
-          Map.entry("cpu_shares", "write deploy.resources.reservations.cpus"),
-          Map.entry("cpu_quota", "write deploy.resources.limits.cpus"),
-          Map.entry("cpuset", "CPUs cannot be chosen in a stack; write deploy.resources"),
-          Map.entry("pids_limit", "write deploy.resources.limits.pids"),
-          Map.entry("scale", "write deploy.replicas"),
-          Map.entry("extends", "use a YAML anchor and '<<', or several files"),
-          Map.entry("volumes_from", "name the volumes of both services under 'volumes'"),
-          Map.entry(
-              "volume_driver", "write the driver of the volume under the top-level 'volumes'"),
-          Map.entry("profiles", "stacks have no profiles; use several files"),
-          Map.entry("platform", "write deploy.placement.constraints with node.platform.arch"),
-          Map.entry("pull_policy", "stacks have none; remove it"),
-          Map.entry("include", "name several files instead"),
-          Map.entry("name", "the stack's name is given when it is applied"));
+          Map.entry("mem_limit", "use deploy.resources.limits.memory"),
+          Map.entry("memswap_limit", "stacks do not support this limit; remove it"),
+          Map.entry("mem_reservation", "use deploy.resources.reservations.memory"),
+          Map.entry("cpus", "use deploy.resources.limits.cpus"),
+          Map.entry("cpu_shares", "use deploy.resources.reservations.cpus"),
+          Map.entry("cpu_quota", "use deploy.resources.limits.cpus"),
+          Map.entry("cpuset", "stacks cannot pin tasks to specific CPUs; use deploy.resources"),
+          Map.entry("pids_limit", "use deploy.resources.limits.pids"),
+          Map.entry("scale", "use deploy.replicas"),
+          Map.entry("extends", "use a YAML anchor with '<<', or multiple files"),
+          Map.entry("volumes_from", "list the volumes under 'volumes' in both services"),
+          Map.entry("volume_driver", "set the driver in the top-level 'volumes' section"),
+          Map.entry("profiles", "stacks do not support profiles; use multiple files"),
+          Map.entry("platform", "use deploy.placement.constraints with node.platform.arch"),
+          Map.entry("pull_policy", "stacks do not support pull policies; remove it"),
+          Map.entry("include", "specify multiple files instead"),
+          Map.entry("name", "specify the stack name when you apply the file"));
 
   private Suggestion() {}
 
-  /** Ready to follow "unknown key 'x'"; empty if nothing comes to mind. */
+  /** Returns a hint to append to "unknown key 'x'", or an empty string if there is none. */
   static String forKey(String key, Collection<String> known) {
-    return Spelling.closest(key, known)
-        .map(better -> "; did you mean '" + better + "'?")
-        .or(() -> Optional.ofNullable(ELSEWHERE.get(key)).map(way -> "; " + way))
+    return SpellingSuggester.findClosest(key, known)
+        .map(closest -> "; did you mean '" + closest + "'?")
+        .or(() -> Optional.ofNullable(MIGRATION_HINTS.get(key)).map(hint -> "; " + hint))
         .orElse("");
   }
 
-  /** Ready to follow a complaint about an unknown word; empty if no known one is like it. */
-  public static String forWord(String word, Collection<String> known) {
-    return Spelling.suggestion(word, known);
+  /**
+   * Returns a "did you mean" hint for an unknown name, or an empty string if no known name is
+   * similar.
+   */
+  public static String forName(String name, Collection<String> known) {
+    return SpellingSuggester.suggestion(name, known);
   }
 }

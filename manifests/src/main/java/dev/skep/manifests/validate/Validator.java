@@ -7,21 +7,21 @@ import dev.skep.api.tree.Scalar.Type;
 import dev.skep.api.tree.Sequence;
 import dev.skep.api.tree.Tree;
 import dev.skep.manifests.tree.Problems;
-import dev.skep.manifests.validate.Shape.Anything;
-import dev.skep.manifests.validate.Shape.Choice;
-import dev.skep.manifests.validate.Shape.Key;
-import dev.skep.manifests.validate.Shape.Keyed;
-import dev.skep.manifests.validate.Shape.Listing;
-import dev.skep.manifests.validate.Shape.Named;
-import dev.skep.manifests.validate.Shape.Nothing;
-import dev.skep.manifests.validate.Shape.OneOf;
-import dev.skep.manifests.validate.Shape.Since;
-import dev.skep.manifests.validate.Shape.Single;
+import dev.skep.manifests.validate.ValueSchema.AnySchema;
+import dev.skep.manifests.validate.ValueSchema.EnumSchema;
+import dev.skep.manifests.validate.ValueSchema.Key;
+import dev.skep.manifests.validate.ValueSchema.ListSchema;
+import dev.skep.manifests.validate.ValueSchema.MapSchema;
+import dev.skep.manifests.validate.ValueSchema.NullSchema;
+import dev.skep.manifests.validate.ValueSchema.ObjectSchema;
+import dev.skep.manifests.validate.ValueSchema.OneOf;
+import dev.skep.manifests.validate.ValueSchema.ScalarSchema;
+import dev.skep.manifests.validate.ValueSchema.Since;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Holds a file to its shape and reports every deviation. */
+/** Validates a file against its schema and reports every violation. */
 public final class Validator {
   private final int version;
   private final Problems problems;
@@ -32,213 +32,231 @@ public final class Validator {
   }
 
   /**
-   * Validates a file.
+   * Validates a Compose file.
    *
-   * @param version the second number of the file's version, or {@link ComposeVersion#MODERN}
+   * @param version the minor number of the file's version, or {@link ComposeVersion#COMPOSE_SPEC}
    */
   public static void validate(Mapping file, int version, Problems problems) {
-    new Validator(version, problems).check(file, ComposeShape.FILE, "the file");
+    new Validator(version, problems).check(file, ComposeSchema.FILE, "the file");
   }
 
-  /** Validates a document of one of skep's own kinds. */
+  /** Validates a native skep document. */
   public static void validate(Mapping document, NativeKind kind, Problems problems) {
-    new Validator(ComposeVersion.NEWEST, problems)
-        .check(document, KindShapes.of(kind), "the document");
+    new Validator(ComposeVersion.LATEST_MINOR, problems)
+        .check(document, KindSchemas.of(kind), "the document");
   }
 
-  private void check(Tree tree, Shape described, String what) {
-    Shape shape = described instanceof OneOf oneOf ? ofThisVersion(oneOf) : described;
-    if (!shape.fits(tree)) {
-      if (isQuoted(tree, shape)) {
+  private void check(Tree tree, ValueSchema declared, String subject) {
+    ValueSchema schema = declared instanceof OneOf oneOf ? forVersion(oneOf) : declared;
+    if (!schema.matchesType(tree)) {
+      if (isQuoted(tree, schema)) {
         return;
       }
-      problems.error(tree.position(), what + " must be " + mismatch(tree, shape));
+      problems.error(tree.position(), subject + " must be " + mismatch(tree, schema));
       return;
     }
-    switch (shape) {
-      case Anything _, Nothing _, Choice _ -> {}
-      case Single single -> checkSingle((Scalar) tree, single.format(), what);
-      case Listing listing -> checkItems((Sequence) tree, listing, what);
-      case Keyed keyed -> checkKeys((Mapping) tree, keyed, what);
-      case Named named -> checkNames((Mapping) tree, named, what);
+    switch (schema) {
+      case AnySchema _, NullSchema _, EnumSchema _ -> {}
+      case ScalarSchema single -> checkSingle((Scalar) tree, single.format(), subject);
+      case ListSchema listing -> checkItems((Sequence) tree, listing, subject);
+      case ObjectSchema keyed -> checkKeys((Mapping) tree, keyed, subject);
+      case MapSchema named -> checkNames((Mapping) tree, named, subject);
       case Since since -> {
         if (version < since.version()) {
           problems.error(
-              tree.position(), what + " may be " + shape.words() + needs(since.version()));
+              tree.position(),
+              subject + " can be " + schema.description() + versionRequirement(since.version()));
         } else {
-          check(tree, since.shape(), what);
+          check(tree, since.schema(), subject);
         }
       }
       case OneOf oneOf ->
           check(
               tree,
               oneOf.choices().stream()
-                  .filter(choice -> choice.fits(tree))
+                  .filter(choice -> choice.matchesType(tree))
                   .findFirst()
                   .orElseThrow(),
-              what);
+              subject);
     }
   }
 
-  private void checkSingle(Scalar value, Format format, String what) {
+  private void checkSingle(Scalar value, Format format, String subject) {
     format
         .problem(value, version)
-        .ifPresent(problem -> problems.error(value.position(), what + ": " + problem));
-    if (version >= Shape.MODERN) {
+        .ifPresent(problem -> problems.error(value.position(), subject + ": " + problem));
+    if (version >= ValueSchema.COMPOSE_SPEC) {
       format
-          .conversion(value)
+          .convertedString(value)
           .ifPresent(text ->
               problems.warning(
                   value.position(),
-                  "%s becomes the text %s; if %s is meant, write \"%s\" in quotes"
-                      .formatted(what, text, value.written(), value.written())));
+                  ("%s is converted to the string %s; to keep %s, quote the value: \"%s\"")
+                      .formatted(subject, text, value.sourceText(), value.sourceText())));
     }
   }
 
-  /** What is wanted, what was found, and the way from one to the other. */
-  private static String mismatch(Tree tree, Shape shape) {
-    String plain = shape.words() + ", not " + found(tree);
-    if (!(shape instanceof Single single)) {
-      return plain;
+  /** Describes a type mismatch: the expected type, the actual value, and how to fix it. */
+  private static String mismatch(Tree tree, ValueSchema schema) {
+    String message = schema.description() + ", not " + describeActual(tree);
+    if (!(schema instanceof ScalarSchema single)) {
+      return message;
     }
     if (single.format().isDuration() && tree instanceof Scalar number && number.isNumber()) {
-      return "a duration, not %s; write %ss for seconds"
-          .formatted(number.written(), number.written());
+      return "a duration, not %s; use %ss for seconds"
+          .formatted(number.sourceText(), number.sourceText());
     }
-    return tree instanceof Mapping && single.types().contains(Type.TEXT)
-        ? plain
-            + "; ': ' makes a key of what stands before it, so write '=' in its place, or put all of"
-            + " it in quotes"
-        : plain + single.format().wayOut();
+    return tree instanceof Mapping && single.types().contains(Type.STRING)
+        ? message
+            + "; YAML treats the text before ': ' as a key, so use '=' instead or quote the whole"
+            + " value"
+        : message + single.format().typeMismatchHint();
   }
 
-  /** Versions of Compose files do not even mention what came after them. */
-  private OneOf ofThisVersion(OneOf oneOf) {
-    return version >= Shape.MODERN
+  /**
+   * Removes the alternatives that exist only in the Compose Specification, so that errors for 3.x
+   * files do not mention them.
+   */
+  private OneOf forVersion(OneOf oneOf) {
+    return version >= ValueSchema.COMPOSE_SPEC
         ? oneOf
         : new OneOf(
             oneOf.choices().stream()
-                .filter(
-                    choice -> !(choice instanceof Since since && since.version() == Shape.MODERN))
+                .filter(choice ->
+                    !(choice instanceof Since since && since.version() == ValueSchema.COMPOSE_SPEC))
                 .toList());
   }
 
-  /** Today's specification takes numbers and booleans in quotes, too. */
-  private boolean isQuoted(Tree tree, Shape shape) {
-    return version >= Shape.MODERN
+  /**
+   * Returns whether a value is a quoted number or boolean, which the Compose Specification accepts.
+   */
+  private boolean isQuoted(Tree tree, ValueSchema schema) {
+    return version >= ValueSchema.COMPOSE_SPEC
         && tree instanceof Scalar scalar
-        && scalar.type() == Type.TEXT
-        && singles(shape).anyMatch(single -> Format.reads(scalar.text(), single.types()));
+        && scalar.type() == Type.STRING
+        && scalarSchemas(schema).anyMatch(single -> Format.canParse(scalar.text(), single.types()));
   }
 
-  private static Stream<Single> singles(Shape shape) {
-    return switch (shape) {
-      case Single single -> Stream.of(single);
-      case OneOf oneOf -> oneOf.choices().stream().flatMap(Validator::singles);
-      case Since since -> singles(since.shape());
+  private static Stream<ScalarSchema> scalarSchemas(ValueSchema schema) {
+    return switch (schema) {
+      case ScalarSchema single -> Stream.of(single);
+      case OneOf oneOf -> oneOf.choices().stream().flatMap(Validator::scalarSchemas);
+      case Since since -> scalarSchemas(since.schema());
       default -> Stream.empty();
     };
   }
 
-  /** Numbers and booleans where text belongs are the commonest mistake; quotes are the way out. */
-  private static String found(Tree tree) {
-    if (tree instanceof Scalar scalar && !scalar.isNull() && scalar.type() != Type.TEXT) {
-      return scalar.written() + "; if text is meant, write \"" + scalar.written() + "\" in quotes";
+  /**
+   * Describes the actual value. An unquoted number or boolean in place of a string is the most
+   * common mistake, so the description suggests quoting it.
+   */
+  private static String describeActual(Tree tree) {
+    if (tree instanceof Scalar scalar && !scalar.isNull() && scalar.type() != Type.STRING) {
+      return scalar.sourceText()
+          + "; if you meant a string, quote the value: \""
+          + scalar.sourceText()
+          + "\"";
     }
-    if (tree instanceof Scalar scalar && scalar.type() == Type.TEXT) {
-      return "the text '" + abbreviated(scalar.text()) + "'";
+    if (tree instanceof Scalar scalar && scalar.type() == Type.STRING) {
+      return "the string '" + abbreviate(scalar.text()) + "'";
     }
     return tree.kindName();
   }
 
-  private static String abbreviated(String text) {
-    int limit = 60; // enough to recognise a value, short enough for one line
+  private static String abbreviate(String text) {
+    int limit = 60; // This is long enough to recognize a value and short enough to fit on one line.
     return text.length() <= limit ? text : text.substring(0, limit) + "…";
   }
 
-  private String needs(int since) {
-    return " only from version \"3." + since + "\" on; this file says 3." + version;
+  private String versionRequirement(int since) {
+    return " only in version \"3." + since + "\" and later; this file has version 3." + version;
   }
 
-  private void checkItems(Sequence sequence, Listing listing, String what) {
+  private void checkItems(Sequence sequence, ListSchema listing, String subject) {
     Set<String> seen = new HashSet<>();
     for (Tree item : sequence.items()) {
-      check(item, listing.item(), "an item of " + what);
-      if (version < listing.distinctBefore() && !seen.add(Fingerprint.of(item))) {
-        problems.error(item.position(), what + " contains this item twice");
+      check(item, listing.item(), "an item of " + subject);
+      if (version < listing.uniqueBefore() && !seen.add(Fingerprint.of(item))) {
+        problems.error(item.position(), subject + " contains a duplicate item");
       }
     }
   }
 
-  private void checkNames(Mapping mapping, Named named, String what) {
+  private void checkNames(Mapping mapping, MapSchema named, String subject) {
     mapping
         .entries()
         .forEach((name, entry) -> {
-          boolean any = named.others() || version >= Shape.MODERN && named.name() == Shape.ANY_NAME;
+          boolean any =
+              named.allowsOtherKeys()
+                  || version >= ValueSchema.COMPOSE_SPEC && named.name() == ValueSchema.ANY_NAME;
           if (any || named.name().matcher(name).matches()) {
             check(entry.value(), named.value(), "'" + name + "'");
           } else {
             problems.error(
                 entry.key(),
-                "the name '%s' in %s may hold only letters, digits, '.', '_' and '-'"
-                    .formatted(abbreviated(name), what));
+                ("name '%s' in %s can contain only letters, digits, '.', '_' and '-'")
+                    .formatted(abbreviate(name), subject));
           }
         });
   }
 
-  private void checkKeys(Mapping mapping, Keyed keyed, String what) {
-    mapping.entries().forEach((name, entry) -> checkKey(name, entry, keyed, what));
+  private void checkKeys(Mapping mapping, ObjectSchema keyed, String subject) {
+    mapping.entries().forEach((name, entry) -> checkKey(name, entry, keyed, subject));
     for (String required : keyed.required()) {
       if (mapping.get(required).isEmpty()) {
-        problems.error(mapping.position(), what + " needs the key '" + required + "'");
+        problems.error(
+            mapping.position(), subject + " is missing the required key '" + required + "'");
       }
     }
   }
 
-  private void checkKey(String name, Entry entry, Keyed keyed, String what) {
+  private void checkKey(String name, Entry entry, ObjectSchema keyed, String subject) {
     Key key = keyed.keys().get(name);
-    Key known = key != null && key.since() == Shape.MODERN && version < Shape.MODERN ? null : key;
+    Key known =
+        key != null && key.since() == ValueSchema.COMPOSE_SPEC && version < ValueSchema.COMPOSE_SPEC
+            ? null
+            : key;
     if (known != null && version >= known.since()) {
       check(entry.value(), known.value(), "'" + name + "'");
     } else if (name.startsWith("x-") && version >= keyed.extensionsSince()) {
       return;
     } else if (known != null) {
-      problems.error(entry.key(), "the key '" + name + "' is known" + needs(known.since()));
+      problems.error(
+          entry.key(), "key '" + name + "' is supported" + versionRequirement(known.since()));
     } else if (version >= keyed.openSince()) {
-      problems.warning(
-          entry.key(), "the key '" + abbreviated(name) + "' in " + what + " is ignored");
-    } else if (version >= Shape.MODERN && name.startsWith("x-")) {
-      // Today's specification leaves such keys to others, wherever they stand.
+      problems.warning(entry.key(), "key '" + abbreviate(name) + "' in " + subject + " is ignored");
+    } else if (version >= ValueSchema.COMPOSE_SPEC && name.startsWith("x-")) {
+      // The Compose Specification allows extension fields at any level.
       return;
-    } else if (!name.startsWith("x-") || keyed.extensionsSince() == Shape.NEVER) {
+    } else if (!name.startsWith("x-") || keyed.extensionsSince() == ValueSchema.NEVER) {
       problems.error(
           entry.key(),
           "unknown key '%s' in %s%s"
-              .formatted(abbreviated(name), what, problems.isFull() ? "" : wayOut(name, keyed)));
+              .formatted(
+                  abbreviate(name), subject, problems.isFull() ? "" : unknownKeyHint(name, keyed)));
     } else {
       problems.error(
           entry.key(),
-          "extensions such as '%s' are known%s"
-              .formatted(abbreviated(name), needs(keyed.extensionsSince())));
+          "extension fields such as '%s' are supported%s"
+              .formatted(abbreviate(name), versionRequirement(keyed.extensionsSince())));
     }
   }
 
-  private String wayOut(String name, Keyed keyed) {
+  private String unknownKeyHint(String name, ObjectSchema keyed) {
     if (!name.isEmpty() && name.charAt(0) > '~' && Character.isSpaceChar(name.charAt(0))) {
-      return "; it begins with a blank that is no ordinary space, as copied from a web page:"
-          + " replace it";
+      return "; the key starts with a non-ASCII space, possibly copied from a web page; replace it"
+          + " with a regular space";
     }
     if (name.equals("kind") && keyed.keys().containsKey("services")) {
-      return "; if this is one of skep's own documents, it needs 'apiVersion: "
-          + NativeKind.API_VERSION
-          + "' as well";
+      return "; if this is a skep document, add 'apiVersion: " + NativeKind.API_VERSION + "'";
     }
-    String suggestion = Suggestion.forKey(name, keyed.known(version));
-    if (suggestion.isEmpty() && version >= Shape.MODERN) {
-      return "; remove it, or call it 'x-" + abbreviated(name) + "' if another tool reads it";
+    String suggestion = Suggestion.forKey(name, keyed.keyNames(version));
+    if (suggestion.isEmpty() && version >= ValueSchema.COMPOSE_SPEC) {
+      return "; remove it, or rename it to 'x-" + abbreviate(name) + "' if another tool reads it";
     }
     return keyed.keys().containsKey(name)
-        ? suggestion + "; or do not read strictly: today's Compose Specification has it"
+        ? suggestion
+            + "; or disable strict mode, because the Compose Specification supports this key"
         : suggestion;
   }
 }

@@ -1,11 +1,11 @@
 /**
- * The structure of Compose files, versions 3.0 to 3.13 and what today's Compose Specification has
- * beyond them: which keys there are, since which version, and what their values look like.
+ * Defines and validates the structure of Compose files, for versions 3.0 to 3.13 and the additions
+ * of the Compose Specification: which keys exist, in which version they were introduced, and which
+ * values they accept.
  *
- * <p>What always holds: {@link dev.skep.manifests.validate.ComposeShape} is the one description of
- * the structure; the {@link dev.skep.manifests.validate.Validator} and the JSON Schema for editors
- * both follow from it. A file that passes can be read by the later stages without checking a type
- * again.
+ * <p>{@link dev.skep.manifests.validate.ComposeSchema} is the single definition of the structure.
+ * Both the {@link dev.skep.manifests.validate.Validator} and the JSON Schema for editors are
+ * derived from it. Later stages can read a validated file without checking types again.
  */
 @NullMarked
 package dev.skep.manifests.validate;

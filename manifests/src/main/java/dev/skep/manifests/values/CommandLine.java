@@ -6,13 +6,13 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * A command written as one text, split into arguments as the docker CLI splits it: blanks separate;
- * single quotes keep everything; double quotes keep everything but a backslash, which keeps the
- * character after it; a {@code #} that starts an argument starts a comment to the end of the line.
- * Nothing is expanded.
+ * Splits a command string into arguments in the same way as the Docker CLI. Whitespace separates
+ * arguments. Single quotes preserve all characters. Inside double quotes, a backslash escapes the
+ * next character. A {@code #} at the start of an argument begins a comment that runs to the end of
+ * the line. No expansion is performed.
  *
- * <p>A shell differs in one thing that matters in files: a backslash at the end of a line joins it
- * to the next, while to the docker CLI the line break becomes part of an argument.
+ * <p>One difference from a shell matters in Compose files: a shell joins a line that ends in a
+ * backslash with the next line, whereas the Docker CLI makes the line break part of an argument.
  */
 public final class CommandLine {
   private enum State {
@@ -23,13 +23,16 @@ public final class CommandLine {
     COMMENT
   }
 
-  /** Before other characters between double quotes a shell keeps the backslash. */
-  private static final String KEPT_BY_SHELLS = "$`\"\\\n";
+  /**
+   * The characters that a backslash can escape inside double quotes in a shell. A shell keeps a
+   * backslash that precedes any other character.
+   */
+  private static final String SHELL_ESCAPABLE = "$`\"\\\n";
 
-  /** Word processors and web pages put them in the place of quotes. */
+  /** Curly quotes, which word processors and web pages substitute for ASCII quotes. */
   private static final String TYPOGRAPHIC_QUOTES = "\u201C\u201D\u201E";
 
-  /** Words that mean something to a shell alone. */
+  /** Operators that have a special meaning only in a shell. */
   private static final Set<String> OPERATORS =
       Set.of("&&", "||", "|", ";", "&", ">", ">>", "<", "2>&1");
 
@@ -39,72 +42,72 @@ public final class CommandLine {
   private boolean quoted = false;
 
   private final boolean joinsLines;
-  private final Consumer<String> remarks;
+  private final Consumer<String> warnings;
 
-  private CommandLine(boolean joinsLines, Consumer<String> remarks) {
+  private CommandLine(boolean joinsLines, Consumer<String> warnings) {
     this.joinsLines = joinsLines;
-    this.remarks = remarks;
+    this.warnings = warnings;
   }
 
   /**
-   * Splits a command as the docker CLI does.
+   * Splits a command as the Docker CLI does.
    *
-   * @throws InvalidValue if a quote or an escape is not complete
+   * @throws InvalidValueException if a quote is not closed or an escape is incomplete
    */
-  public static List<String> split(String text) throws InvalidValue {
+  public static List<String> split(String text) throws InvalidValueException {
     return new CommandLine(false, _ -> {}).arguments(text);
   }
 
   /**
-   * Splits a text as a shell does; lines that end with a backslash are joined.
+   * Splits a command as a shell does, joining lines that end with a backslash.
    *
-   * @param remarks is told what its author hardly means
-   * @throws InvalidValue if a quote or an escape is not complete
+   * @param warnings receives warnings about likely mistakes
+   * @throws InvalidValueException if a quote is not closed or an escape is incomplete
    */
-  public static List<String> splitLines(String text, Consumer<String> remarks) throws InvalidValue {
-    return new CommandLine(true, remarks).arguments(text);
+  public static List<String> splitLines(String text, Consumer<String> warnings)
+      throws InvalidValueException {
+    return new CommandLine(true, warnings).arguments(text);
   }
 
-  private List<String> arguments(String text) throws InvalidValue {
+  private List<String> arguments(String text) throws InvalidValueException {
     for (int i = 0; i < text.length(); i++) {
       char character = text.charAt(i);
       boolean escapes = state != State.SINGLE_QUOTED && state != State.COMMENT;
       if (character == '\\' && escapes) {
         if (++i == text.length()) {
-          throw new InvalidValue("the command ends with a backslash that escapes nothing");
+          throw new InvalidValueException("the command ends with an incomplete backslash escape");
         }
-        escaped(text.charAt(i));
+        acceptEscaped(text.charAt(i));
       } else {
         accept(character);
       }
     }
     if (state == State.COMMENT && text.strip().indexOf('\n') < 0) {
-      remarks.accept(
-          "what follows '#' is a comment and no part of the command; put it in quotes if it belongs"
-              + " to it");
+      warnings.accept(
+          "the text after '#' is treated as a comment; quote it if it is part of the command");
     }
     return finish();
   }
 
-  private void escaped(char character) {
+  private void acceptEscaped(char character) {
     if (character == '\n' && joinsLines) {
       return;
     }
     if (state == State.BETWEEN && character == ' ') {
-      remarks.accept(
-          "a '\\' before a blank makes the blank a part of the argument; where '>' folds lines into"
-              + " one, they end without '\\'");
-    } else if (state == State.DOUBLE_QUOTED && KEPT_BY_SHELLS.indexOf(character) < 0) {
-      remarks.accept(
-          "the '\\' before '"
+      warnings.accept(
+          "'\\' before a space makes the space part of the argument; in a folded block ('>'), do"
+              + " not end lines with '\\'");
+    } else if (state == State.DOUBLE_QUOTED && SHELL_ESCAPABLE.indexOf(character) < 0) {
+      warnings.accept(
+          "'\\' before '"
               + character
-              + "' is lost between double quotes, as to docker; write it twice to keep it");
+              + "' is removed inside double quotes, as in Docker; use two backslashes to keep it");
     }
     quoted = true;
-    literal(character);
+    acceptLiteral(character);
   }
 
-  private void literal(char character) {
+  private void acceptLiteral(char character) {
     argument.append(character);
     if (state == State.BETWEEN) {
       state = State.WORD;
@@ -118,13 +121,13 @@ public final class CommandLine {
           state = State.BETWEEN;
         }
       }
-      case SINGLE_QUOTED -> untilQuote(character, '\'');
-      case DOUBLE_QUOTED -> untilQuote(character, '"');
-      case BETWEEN, WORD -> unquoted(character);
+      case SINGLE_QUOTED -> acceptQuoted(character, '\'');
+      case DOUBLE_QUOTED -> acceptQuoted(character, '"');
+      case BETWEEN, WORD -> acceptUnquoted(character);
     }
   }
 
-  private void untilQuote(char character, char quote) {
+  private void acceptQuoted(char character, char quote) {
     if (character == quote) {
       state = State.WORD;
     } else {
@@ -132,7 +135,7 @@ public final class CommandLine {
     }
   }
 
-  private void unquoted(char character) {
+  private void acceptUnquoted(char character) {
     quoted |= character == '\'' || character == '"';
     switch (character) {
       case ' ', '\t', '\r', '\n' -> endArgument();
@@ -145,7 +148,7 @@ public final class CommandLine {
           argument.append(character);
         }
       }
-      default -> literal(character);
+      default -> acceptLiteral(character);
     }
   }
 
@@ -153,13 +156,13 @@ public final class CommandLine {
     if (state == State.WORD) {
       String word = argument.toString();
       if (!quoted && OPERATORS.contains(word)) {
-        remarks.accept(
-            "no shell reads this command, so '"
+        warnings.accept(
+            "the command does not run in a shell, so '"
                 + word
-                + "' is one of its arguments; write sh -c '…' around it");
+                + "' is passed as an argument; wrap the command in sh -c '…'");
       }
       if (!quoted && TYPOGRAPHIC_QUOTES.indexOf(word.charAt(0)) >= 0) {
-        remarks.accept("typographic quotes are ordinary characters; write ' or \" in their place");
+        warnings.accept("curly quotes are treated as ordinary characters; use ' or \" instead");
       }
       arguments.add(word);
       argument.setLength(0);
@@ -168,9 +171,9 @@ public final class CommandLine {
     quoted = false;
   }
 
-  private List<String> finish() throws InvalidValue {
+  private List<String> finish() throws InvalidValueException {
     if (state == State.SINGLE_QUOTED || state == State.DOUBLE_QUOTED) {
-      throw new InvalidValue("the command ends within quotes; a closing quote is missing");
+      throw new InvalidValueException("the command is missing a closing quote");
     }
     endArgument();
     return arguments;

@@ -6,9 +6,9 @@ import java.math.RoundingMode;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Numbers of CPUs: {@code 0.5}, {@code 2}, {@code 1/4}. */
+/** Parses CPU counts, such as {@code 0.5}, {@code 2} or {@code 1/4}. */
 public final class Cpus {
-  private static final Pattern FORM =
+  private static final Pattern SYNTAX =
       Pattern.compile(
           "([-+]?(?:[0-9]+\\.?[0-9]*|\\.[0-9]+)(?:[eE][-+]?[0-9]{1,3})?)(?:/([0-9]+))?");
   private static final Pattern HEXADECIMAL = Pattern.compile("[-+]?0[xX][0-9a-fA-F]{1,15}");
@@ -19,40 +19,43 @@ public final class Cpus {
   private Cpus() {}
 
   /**
-   * Reads a number of CPUs.
+   * Parses a CPU count.
    *
-   * @return billionths of a CPU
-   * @throws InvalidValue if the text is none, or finer than a billionth
+   * @return the count in nano-CPUs (billionths of a CPU)
+   * @throws InvalidValueException if the string is not a valid count or is more precise than one
+   *     nano-CPU
    */
-  public static long parseNanos(String written) throws InvalidValue {
-    String text = decimal(written);
-    Matcher form = FORM.matcher(text);
-    if (text.length() > MAX_LENGTH || !form.matches()) {
+  public static long parseNanos(String input) throws InvalidValueException {
+    String text = toDecimal(input);
+    Matcher matcher = SYNTAX.matcher(text);
+    if (text.length() > MAX_LENGTH || !matcher.matches()) {
       throw invalid(text);
     }
     try {
-      BigDecimal nanos = new BigDecimal(form.group(1)).multiply(NANO);
-      if (form.group(2) != null) {
-        nanos = nanos.divide(new BigDecimal(form.group(2)), 0, RoundingMode.UNNECESSARY);
+      BigDecimal nanos = new BigDecimal(matcher.group(1)).multiply(NANO);
+      if (matcher.group(2) != null) {
+        nanos = nanos.divide(new BigDecimal(matcher.group(2)), 0, RoundingMode.UNNECESSARY);
       }
       if (nanos.abs().compareTo(MAX) > 0) {
         throw invalid(text);
       }
       return nanos.setScale(0, RoundingMode.UNNECESSARY).longValue();
     } catch (ArithmeticException e) {
-      throw new InvalidValue("'" + text + "' CPUs is finer than a billionth of a CPU");
+      throw new InvalidValueException(
+          "CPU count '" + text + "' is too precise: use at most 9 decimal places");
     }
   }
 
-  /** Numbers may be written as Go writes them: {@code 1_0}, {@code 0x10}. */
-  private static String decimal(String text) {
+  /** Converts Go number literals, such as {@code 1_0} or {@code 0x10}, to plain decimal. */
+  private static String toDecimal(String text) {
     String digits = text.replaceAll("(?<=[0-9])_(?=[0-9])", "");
     return HEXADECIMAL.matcher(digits).matches()
         ? new BigInteger(digits.replaceFirst("0[xX]", ""), 16).toString()
         : digits;
   }
 
-  private static InvalidValue invalid(String text) {
-    return new InvalidValue("'" + text + "' is not a number of CPUs; write it like \"0.5\"");
+  private static InvalidValueException invalid(String text) {
+    return new InvalidValueException(
+        "invalid CPU count '" + text + "': use a number such as \"0.5\"");
   }
 }

@@ -14,27 +14,27 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A file of variables as {@code docker stack} reads it, one {@code NAME=value} per line. Values are
- * taken as they are, without quotes or variables; a name alone takes the value that the variable
- * has where the file is read.
+ * An env file as {@code docker stack} parses it, with one {@code NAME=value} per line. Values are
+ * taken literally, without quote removal or interpolation. A name without a value takes its value
+ * from the surrounding environment.
  *
- * @param lines those that set something, in order
- * @param oddities what looks as if it were written for other readers, each with the number of the
- *     first such line
+ * @param lines the lines that set a variable, in file order
+ * @param syntaxWarnings the syntax that was probably written for another parser, each with the
+ *     number of the first line that uses it
  */
-public record EnvFile(List<Line> lines, Map<Oddity, Integer> oddities) {
+public record EnvFile(List<Line> lines, Map<SyntaxWarning, Integer> syntaxWarnings) {
   private static final String BYTE_ORDER_MARK = "\uFEFF";
 
-  /** Longer lines are refused by the docker CLI, too. */
-  private static final int MAX_LINE = 65_535;
+  /** Maximum line length in characters. The Docker CLI also rejects longer lines. */
+  private static final int MAX_LINE_LENGTH = 65_535;
 
-  /** Lines that the docker CLI refuses and that can mean only one thing. */
-  private static final Pattern FORGIVEN =
+  /** Matches lines that the Docker CLI rejects but whose meaning is unambiguous. */
+  private static final Pattern LENIENT_SYNTAX =
       Pattern.compile(
           "(export[ \\t]+)?([A-Za-z_][A-Za-z0-9_.]*)(?:[ \\t]*(?:=|:(?=[ \\t]))[ \\t]*(.*))?");
 
-  /** Blanks before a line, and the first half of a line break of Windows. */
-  private static final Pattern AROUND = Pattern.compile("\\A[ \\t]+|\\r\\z");
+  /** Matches leading whitespace and the carriage return of a Windows line ending. */
+  private static final Pattern IGNORED_WHITESPACE = Pattern.compile("\\A[ \\t]+|\\r\\z");
 
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_.-]+");
   private static final Pattern REFERENCE = Pattern.compile("\\$(?:\\{[A-Za-z_]|\\$)");
@@ -42,144 +42,155 @@ public record EnvFile(List<Line> lines, Map<Oddity, Integer> oddities) {
 
   public EnvFile {
     lines = List.copyOf(lines);
-    Map<Oddity, Integer> ordered = new EnumMap<>(Oddity.class);
-    ordered.putAll(oddities);
-    oddities = Collections.unmodifiableMap(ordered);
+    Map<SyntaxWarning, Integer> ordered = new EnumMap<>(SyntaxWarning.class);
+    ordered.putAll(syntaxWarnings);
+    syntaxWarnings = Collections.unmodifiableMap(ordered);
   }
 
   /**
-   * A line of the file.
+   * A line that sets a variable.
    *
-   * @param name of the variable
-   * @param value empty where the line has only a name
+   * @param name the variable name
+   * @param value the value, or empty if the line contains only a name
    */
   public record Line(String name, Optional<String> value) {}
 
-  /** What means something to shells, frameworks and {@code docker compose}. */
-  public enum Oddity {
-    QUOTES("the quotes around the value are part of it; remove them"),
-    OPEN_QUOTE("the value ends with its line, although its quote does not; write it in one line"),
-    COMMENT("the '#' and what follows are part of the value; give the comment its own line"),
-    REFERENCE("$$ and ${…} stay in the value as they are; write what is meant"),
-    BLANKS("the blanks at the end are part of the value; remove them"),
-    EXPORT("'export' is passed over, where docker stack refuses it; remove it"),
-    SPACED_SIGN("it is read like NAME=value, where docker stack refuses it; write it like that"),
-    NO_SIGN("without '=' it sets nothing; write NAME=value");
+  /**
+   * Syntax that shells, frameworks and {@code docker compose} interpret differently from {@code
+   * docker stack}.
+   */
+  public enum SyntaxWarning {
+    QUOTES("the surrounding quotes are part of the value; remove them"),
+    OPEN_QUOTE(
+        "unterminated quoted value; multi-line values are not supported, so put it on one line"),
+    COMMENT("'#' and the text after it are part of the value; move the comment to its own line"),
+    REFERENCE("$$ and ${…} are not expanded; use the literal value"),
+    TRAILING_WHITESPACE("trailing whitespace is part of the value; remove it"),
+    EXPORT("'export' is ignored here, but docker stack rejects it; remove it"),
+    SPACED_SEPARATOR(
+        "the line is read as NAME=value, but docker stack rejects this syntax; use NAME=value"),
+    MISSING_SEPARATOR("the line has no '=' and sets nothing; use NAME=value");
 
-    private final String words;
+    private final String message;
 
-    Oddity(String words) {
-      this.words = words;
+    SyntaxWarning(String message) {
+      this.message = message;
     }
 
-    /** What becomes of such a line. */
-    public String words() {
-      return words;
+    /** Returns the warning message, which explains how a line with this syntax is parsed. */
+    public String message() {
+      return message;
     }
   }
 
   /**
-   * Reads a file as the docker CLI does.
+   * Parses an env file as the Docker CLI does.
    *
-   * @param text see {@link #text}
-   * @throws InvalidValue with the line's number if a line cannot be read
+   * @param text the file content, as decoded by {@link #text}
+   * @throws InvalidValueException if a line is invalid; the message includes the line number
    */
-  public static EnvFile parse(String text) throws InvalidValue {
+  public static EnvFile parse(String text) throws InvalidValueException {
     return parse(text, false);
   }
 
   /**
-   * Reads an env file, and forgives what the docker CLI refuses where it can mean only one thing:
-   * {@code export NAME=value} and blanks around the sign.
+   * Parses an env file, and also accepts unambiguous syntax that the Docker CLI rejects: {@code
+   * export NAME=value} and whitespace around the separator.
    */
-  public static EnvFile parseForgiving(String text) throws InvalidValue {
+  public static EnvFile parseLeniently(String text) throws InvalidValueException {
     return parse(text, true);
   }
 
-  private static EnvFile parse(String text, boolean forgiving) throws InvalidValue {
+  private static EnvFile parse(String text, boolean lenient) throws InvalidValueException {
     List<Line> lines = new ArrayList<>();
-    Map<Oddity, Integer> oddities = new EnumMap<>(Oddity.class);
+    Map<SyntaxWarning, Integer> syntaxWarnings = new EnumMap<>(SyntaxWarning.class);
     int number = 0;
     for (String raw : text.split("\n", -1)) {
       number++;
-      String line = AROUND.matcher(raw).replaceAll("");
-      if (line.length() > MAX_LINE) {
-        throw new InvalidValue("line " + number + " has more than " + MAX_LINE + " characters");
+      String line = IGNORED_WHITESPACE.matcher(raw).replaceAll("");
+      if (line.length() > MAX_LINE_LENGTH) {
+        throw new InvalidValueException(
+            "line " + number + " is longer than " + MAX_LINE_LENGTH + " characters");
       }
       if (!line.isEmpty() && !line.startsWith("#")) {
-        int here = number;
-        lines.add(line(line, number, forgiving, oddity -> oddities.putIfAbsent(oddity, here)));
+        int lineNumber = number;
+        lines.add(
+            line(
+                line, number, lenient, warning -> syntaxWarnings.putIfAbsent(warning, lineNumber)));
       }
     }
-    return new EnvFile(lines, oddities);
+    return new EnvFile(lines, syntaxWarnings);
   }
 
-  private interface Found {
-    void add(Oddity oddity);
+  private interface WarningCollector {
+    void add(SyntaxWarning warning);
   }
 
-  private static Line line(String line, int number, boolean forgiving, Found found)
-      throws InvalidValue {
+  private static Line line(String line, int number, boolean lenient, WarningCollector warnings)
+      throws InvalidValueException {
     int equals = line.indexOf('=');
     String name = equals < 0 ? line : line.substring(0, equals);
     if (name.isEmpty()) {
-      throw new InvalidValue("line " + number + " has no variable name before '='");
+      throw new InvalidValueException("line " + number + " has no variable name before '='");
     }
     if (name.contains(" ") || name.contains("\t")) {
-      Matcher parts = FORGIVEN.matcher(line);
-      if (!forgiving || !parts.matches()) {
-        // Not repeated: lines of a file that is none of variables, say of a key, would be names.
-        throw new InvalidValue(
-            "line " + number + ": a variable's name has no blanks; write the line like NAME=value");
+      Matcher parts = LENIENT_SYNTAX.matcher(line);
+      if (!lenient || !parts.matches()) {
+        // Do not include the name in the message. If the wrong file was specified, such as a
+        // private key, that would leak its content.
+        throw new InvalidValueException(
+            "line "
+                + number
+                + ": a variable name cannot contain whitespace; use the format NAME=value");
       }
-      found.add(parts.group(1) == null ? Oddity.SPACED_SIGN : Oddity.EXPORT);
-      return checked(new Line(parts.group(2), Optional.ofNullable(parts.group(3))), found);
+      warnings.add(parts.group(1) == null ? SyntaxWarning.SPACED_SEPARATOR : SyntaxWarning.EXPORT);
+      return checked(new Line(parts.group(2), Optional.ofNullable(parts.group(3))), warnings);
     }
     return checked(
         new Line(name, equals < 0 ? Optional.empty() : Optional.of(line.substring(equals + 1))),
-        found);
+        warnings);
   }
 
-  private static Line checked(Line line, Found found) {
+  private static Line checked(Line line, WarningCollector warnings) {
     if (line.value().isPresent()) {
-      check(line.value().get(), found);
+      check(line.value().get(), warnings);
     } else if (!NAME.matcher(line.name()).matches()) {
-      found.add(Oddity.NO_SIGN);
+      warnings.add(SyntaxWarning.MISSING_SEPARATOR);
     }
     return line;
   }
 
-  private static void check(String value, Found found) {
-    String inner = value.strip();
-    char quote = inner.isEmpty() ? ' ' : inner.charAt(0);
+  private static void check(String value, WarningCollector warnings) {
+    String stripped = value.strip();
+    char quote = stripped.isEmpty() ? ' ' : stripped.charAt(0);
     boolean quoted = quote == '"' || quote == '\'';
-    int end = quoted ? inner.indexOf(quote, 1) : 0;
+    int end = quoted ? stripped.indexOf(quote, 1) : 0;
     if (quoted) {
-      found.add(end < 0 ? Oddity.OPEN_QUOTE : Oddity.QUOTES);
+      warnings.add(end < 0 ? SyntaxWarning.OPEN_QUOTE : SyntaxWarning.QUOTES);
     }
     if (REFERENCE.matcher(value).find() && quote != '\'') {
-      found.add(Oddity.REFERENCE);
+      warnings.add(SyntaxWarning.REFERENCE);
     }
-    if (end >= 0 && COMMENT.matcher(inner.substring(end)).find()) {
-      found.add(Oddity.COMMENT);
+    if (end >= 0 && COMMENT.matcher(stripped.substring(end)).find()) {
+      warnings.add(SyntaxWarning.COMMENT);
     }
     if (!value.equals(value.stripTrailing())) {
-      found.add(Oddity.BLANKS);
+      warnings.add(SyntaxWarning.TRAILING_WHITESPACE);
     }
   }
 
   /**
-   * The text of a file of variables.
+   * Decodes the content of an env file as UTF-8 and removes any byte order mark.
    *
-   * @throws InvalidValue if it is none
+   * @throws InvalidValueException if the content is not valid UTF-8
    */
-  public static String text(Bytes content) throws InvalidValue {
+  public static String text(Bytes content) throws InvalidValueException {
     try {
       String text =
           StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(content.toArray())).toString();
       return text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;
     } catch (CharacterCodingException e) {
-      throw new InvalidValue("it is not UTF-8 text; save it as UTF-8");
+      throw new InvalidValueException("the file is not valid UTF-8; save it with UTF-8 encoding");
     }
   }
 }

@@ -9,7 +9,9 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Durations as Go writes them: {@code 1h30m}, {@code 1.5s}, {@code 100ms}. */
+/**
+ * Parses and formats durations in Go syntax, such as {@code 1h30m}, {@code 1.5s} or {@code 100ms}.
+ */
 public final class GoDuration {
   private static final Pattern PART =
       Pattern.compile("([0-9]+(?:\\.[0-9]*)?|\\.[0-9]+)(ns|us|µs|μs|ms|s|m|h)");
@@ -24,7 +26,10 @@ public final class GoDuration {
           "m", 60_000_000_000L,
           "h", 3_600_000_000_000L);
 
-  /** No duration that fits into 64 bits of nanoseconds needs more; it bounds the arithmetic. */
+  /**
+   * Maximum input length, which limits the cost of the arithmetic. Any duration that fits in 64
+   * bits of nanoseconds can be written in fewer characters.
+   */
   private static final int MAX_LENGTH = 200;
 
   private static final BigDecimal SECOND = BigDecimal.valueOf(1_000_000_000);
@@ -34,11 +39,11 @@ public final class GoDuration {
   private GoDuration() {}
 
   /**
-   * Reads a duration, which may be negative.
+   * Parses a duration, which may be negative.
    *
-   * @throws InvalidValue if the text is none, or longer than 292 years
+   * @throws InvalidValueException if the string is not a valid duration or exceeds about 292 years
    */
-  public static Duration parse(String text) throws InvalidValue {
+  public static Duration parse(String text) throws InvalidValueException {
     String unsigned = text.startsWith("-") || text.startsWith("+") ? text.substring(1) : text;
     if (unsigned.equals("0")) {
       return Duration.ZERO;
@@ -68,8 +73,8 @@ public final class GoDuration {
     return Duration.ofNanos(text.startsWith("-") ? -nanos.longValue() : nanos.longValue());
   }
 
-  /** The one form in which the docker CLI prints a duration: {@code 1m30s}, {@code 1.5ms}. */
-  public static String print(Duration duration) {
+  /** Formats a duration as the Docker CLI does, for example {@code 1m30s} or {@code 1.5ms}. */
+  public static String format(Duration duration) {
     BigDecimal nanos = new BigDecimal(BigInteger.valueOf(duration.toNanos()).abs());
     String sign = duration.isNegative() ? "-" : "";
     if (nanos.signum() == 0) {
@@ -98,8 +103,8 @@ public final class GoDuration {
     return value.signum() == 0 ? "0" : value.stripTrailingZeros().toPlainString();
   }
 
-  private static InvalidValue invalid(String text) {
-    return new InvalidValue(
-        "'" + text + "' is not a duration; write it like 30s, 1m30s, 1.5h or 100ms");
+  private static InvalidValueException invalid(String text) {
+    return new InvalidValueException(
+        "invalid duration '" + text + "': use a value such as 30s, 1m30s, 1.5h or 100ms");
   }
 }

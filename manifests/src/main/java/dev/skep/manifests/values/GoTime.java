@@ -14,25 +14,25 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Dates and times without quotes, which the docker CLI does not take for text. Where it turns
- * values into text, a date becomes more than was written: {@code 2024-05-01} becomes {@code
- * 2024-05-01 00:00:00 +0000 UTC}.
+ * Handles unquoted YAML timestamps, which the Docker CLI does not treat as strings. When the CLI
+ * converts one to a string, it expands it: {@code 2024-05-01} becomes {@code 2024-05-01 00:00:00
+ * +0000 UTC}.
  */
 public final class GoTime {
-  private static final Pattern FORM =
+  private static final Pattern SYNTAX =
       Pattern.compile(
           "([0-9]{4})-([0-9]{1,2})-([0-9]{1,2})"
               + "(?:([Tt ])([0-9]{1,2}):([0-9]{1,2}):([0-9]{1,2})(?:[.,]([0-9]{1,9})[0-9]*)?"
               + "(Z|[-+][0-9]{2}:[0-9]{2})?)?");
-  private static final int SHORTEST = "2024-1-1".length();
+  private static final int MIN_LENGTH = "2024-1-1".length();
   private static final int NANO_DIGITS = 9;
 
-  private static final DateTimeFormatter PRINTED =
+  private static final DateTimeFormatter GO_FORMAT =
       seconds("uuuu-MM-dd HH:mm:ss")
           .appendPattern(" xx ")
           .appendOffset("+HHMM", "UTC")
           .toFormatter(Locale.ROOT);
-  private static final DateTimeFormatter WRITTEN =
+  private static final DateTimeFormatter YAML_FORMAT =
       seconds("uuuu-MM-dd'T'HH:mm:ss").appendPattern("XXX").toFormatter(Locale.ROOT);
 
   private GoTime() {}
@@ -43,27 +43,32 @@ public final class GoTime {
         .appendFraction(ChronoField.NANO_OF_SECOND, 0, NANO_DIGITS, true);
   }
 
-  /** Whether a plain scalar is a date or a time. */
+  /** Returns whether an unquoted scalar is a date or a timestamp. */
   public static boolean isTime(String text) {
     return parse(text).isPresent();
   }
 
-  /** A duration as the docker CLI prints it where text is wanted; other texts stay as they are. */
-  public static String printed(String text) {
-    return parse(text).map(PRINTED::format).orElse(text);
+  /**
+   * Formats a timestamp as the Docker CLI does when it converts one to a string. Any other input is
+   * returned unchanged.
+   */
+  public static String toGoString(String text) {
+    return parse(text).map(GO_FORMAT::format).orElse(text);
   }
 
-  /** A duration as the docker CLI writes it into YAML; other texts stay as they are. */
-  public static String written(String text) {
-    return parse(text).map(WRITTEN::format).orElse(text);
+  /**
+   * Formats a timestamp as the Docker CLI writes it in YAML. Any other input is returned unchanged.
+   */
+  public static String toYaml(String text) {
+    return parse(text).map(YAML_FORMAT::format).orElse(text);
   }
 
   private static Optional<OffsetDateTime> parse(String text) {
-    if (text.length() < SHORTEST || text.charAt(4) != '-') {
+    if (text.length() < MIN_LENGTH || text.charAt(4) != '-') {
       return Optional.empty();
     }
-    Matcher parts = FORM.matcher(text);
-    if (!parts.matches() || !zoneBelongs(parts)) {
+    Matcher parts = SYNTAX.matcher(text);
+    if (!parts.matches() || !hasValidZone(parts)) {
       return Optional.empty();
     }
     try {
@@ -83,11 +88,14 @@ public final class GoTime {
     }
   }
 
-  /** A zone belongs behind a time that follows a T, and nowhere else. */
-  private static boolean zoneBelongs(Matcher parts) {
+  /**
+   * Returns whether a timestamp's time zone is valid. A zone is required if a 'T' precedes the
+   * time, and is not allowed otherwise.
+   */
+  private static boolean hasValidZone(Matcher parts) {
     boolean zone = parts.group(9) != null;
-    boolean letter = parts.group(4) != null && !parts.group(4).equals(" ");
-    return zone == letter;
+    boolean hasTimeDesignator = parts.group(4) != null && !parts.group(4).equals(" ");
+    return zone == hasTimeDesignator;
   }
 
   private static int number(@Nullable String digits) {

@@ -4,8 +4,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * An image's name as it is stored in a service: without the default registry, and with the tag
- * {@code latest} where neither a tag nor a digest is given, as the docker client sends it.
+ * Normalizes image references to the form that the Docker client sends and that a service stores.
+ * The default registry is removed, and the tag {@code latest} is added if there is neither a tag
+ * nor a digest.
  */
 public final class ImageReference {
   private static final String DEFAULT_DOMAIN = "docker.io";
@@ -25,13 +26,14 @@ public final class ImageReference {
   private ImageReference() {}
 
   /**
-   * The stored form of a reference.
+   * Returns the normalized form of an image reference.
    *
-   * @throws InvalidValue if the text is no reference
+   * @throws InvalidValueException if the string is not a valid image reference
    */
-  public static String normalise(String text) throws InvalidValue {
+  public static String normalize(String text) throws InvalidValueException {
     if (text.length() > 2 * MAX_LENGTH) {
-      throw new InvalidValue("an image's name has at most " + MAX_LENGTH + " characters");
+      throw new InvalidValueException(
+          "an image name can have at most " + MAX_LENGTH + " characters");
     }
     int suffixStart = startOfSuffix(text);
     String name = text.substring(0, suffixStart);
@@ -50,7 +52,10 @@ public final class ImageReference {
     return familiar(domain, path) + (suffix.isEmpty() ? ":latest" : suffix);
   }
 
-  /** A tag follows the last colon behind the last slash, a digest the '@'. */
+  /**
+   * Returns the index at which the tag or digest starts. A tag follows a colon after the last
+   * slash, and a digest follows '@'.
+   */
   private static int startOfSuffix(String text) {
     int digest = text.indexOf('@');
     String untilDigest = digest < 0 ? text : text.substring(0, digest);
@@ -58,7 +63,10 @@ public final class ImageReference {
     return colon >= 0 ? colon : untilDigest.length();
   }
 
-  /** What stands before the first slash is a registry if it cannot be a namespace. */
+  /**
+   * Returns whether the first component of an image name is a registry host. Any component that is
+   * not a valid namespace is treated as a host.
+   */
   private static boolean isDomain(String text) {
     return text.contains(".")
         || text.contains(":")
@@ -75,14 +83,14 @@ public final class ImageReference {
     return official ? path.substring(DEFAULT_NAMESPACE.length()) : path;
   }
 
-  private static InvalidValue invalid(String text, String path) {
-    boolean capitals = !path.equals(path.toLowerCase(java.util.Locale.ROOT));
-    return new InvalidValue(
-        "'"
+  private static InvalidValueException invalid(String text, String path) {
+    boolean hasUpperCase = !path.equals(path.toLowerCase(java.util.Locale.ROOT));
+    return new InvalidValueException(
+        "invalid image reference '"
             + text
-            + "' is not an image; "
-            + (capitals
-                ? "a repository's name has no capital letters"
-                : "write it like nginx, nginx:1.27 or registry.example/team/app:1.0"));
+            + "': "
+            + (hasUpperCase
+                ? "the repository name must be lowercase"
+                : "use a value such as nginx, nginx:1.27 or registry.example/team/app:1.0"));
   }
 }

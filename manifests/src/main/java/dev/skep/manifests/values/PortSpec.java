@@ -9,12 +9,15 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * A port in its short form: {@code [[address:]published:]target[/protocol]}, with ranges.
+ * A port mapping in short syntax: {@code [[address:]published:]target[/protocol]}. Both ports can
+ * be ranges.
  *
- * @param address on which to publish; empty is any. A cluster cannot honour it
- * @param published ports outside; 0 lets the system choose
- * @param targets ports inside the container: as many as are published, or one for all
- * @param protocol in lower case
+ * @param address the host address to publish on, or an empty string for all addresses; the cluster
+ *     cannot apply this setting
+ * @param published the published ports; 0 means that a port is assigned automatically
+ * @param targets the container ports: either one for each published port, or a single one for all
+ *     of them
+ * @param protocol the protocol, in lower case
  */
 public record PortSpec(String address, PortRange published, PortRange targets, String protocol) {
   private static final Set<String> PROTOCOLS = Set.of("tcp", "udp", "sctp");
@@ -22,19 +25,22 @@ public record PortSpec(String address, PortRange published, PortRange targets, S
       Pattern.compile("(?:[0-9]{1,3}\\.){3}[0-9]{1,3}|[0-9a-fA-F:.]*:[0-9a-fA-F:.]*");
 
   /**
-   * One published port.
+   * A single port mapping.
    *
-   * @param target inside the container
-   * @param published outside; 0 lets the system choose
+   * @param target the container port
+   * @param published the published port; 0 means that a port is assigned automatically
    */
   public record Port(int target, int published) {}
 
-  /** How many ports the ranges stand for; listing them costs as much. */
+  /** Returns the number of port mappings without expanding the ranges. */
   public int size() {
     return Math.max(targets.size(), published.size());
   }
 
-  /** What the ranges stand for, with the targets as texts are sorted: 10 before 9. */
+  /**
+   * Expands the ranges to individual mappings, sorted lexicographically by target port, so that 10
+   * comes before 9.
+   */
   public List<Port> ports() {
     return IntStream.range(0, size())
         .mapToObj(i ->
@@ -46,38 +52,39 @@ public record PortSpec(String address, PortRange published, PortRange targets, S
   }
 
   /**
-   * Reads the short form.
+   * Parses a port mapping in short syntax.
    *
-   * @throws InvalidValue if the text is none
+   * @throws InvalidValueException if the string is not a valid port mapping
    */
-  public static PortSpec parse(String text) throws InvalidValue {
+  public static PortSpec parse(String text) throws InvalidValueException {
     int lastColon = text.lastIndexOf(':');
     String right = text.substring(lastColon + 1);
     String left = lastColon < 0 ? "" : text.substring(0, lastColon);
     int colon = left.lastIndexOf(':');
     String address = colon < 0 ? "" : left.substring(0, colon);
-    String outside = left.substring(colon + 1);
+    String publishedPart = left.substring(colon + 1);
     if (!address.isEmpty() && !isAddress(address)) {
-      throw new InvalidValue(
-          ("'%s': '%s' is not an IP address; leave it out, a port opens on all addresses of a"
-                  + " node")
+      throw new InvalidValueException(
+          ("'%s': '%s' is not a valid IP address; omit it, because ports are published on all"
+                  + " addresses of each node")
               .formatted(text, address));
     }
     int slash = right.indexOf('/');
     PortRange targets = PortRange.parse(slash < 0 ? right : right.substring(0, slash), text);
     String protocol = protocol(slash < 0 ? "" : right.substring(slash + 1), text);
-    PortRange published = outside.isEmpty() ? new PortRange(0, 0) : PortRange.parse(outside, text);
-    boolean fits = targets.size() == published.size() || targets.size() == 1;
-    if (!fits && published.last() != 0) {
-      throw new InvalidValue(
-          ("'%s': the two ranges have different lengths; write as many ports on both sides, or"
-                  + " one behind the ':'")
+    PortRange published =
+        publishedPart.isEmpty() ? new PortRange(0, 0) : PortRange.parse(publishedPart, text);
+    boolean lengthsMatch = targets.size() == published.size() || targets.size() == 1;
+    if (!lengthsMatch && published.last() != 0) {
+      throw new InvalidValueException(
+          ("'%s': the port ranges have different lengths; use ranges of equal length, or a single"
+                  + " port after the ':'")
               .formatted(text));
     }
     return new PortSpec(address, published, targets, protocol);
   }
 
-  /** Whether a text is an IP address, perhaps in brackets. */
+  /** Returns whether a string is an IP address, optionally enclosed in brackets. */
   public static boolean isAddress(String text) {
     boolean bracketed = text.startsWith("[") && text.endsWith("]");
     String address = bracketed ? text.substring(1, text.length() - 1) : text;
@@ -88,10 +95,10 @@ public record PortSpec(String address, PortRange published, PortRange targets, S
     }
   }
 
-  private static String protocol(String text, String whole) throws InvalidValue {
+  private static String protocol(String text, String spec) throws InvalidValueException {
     String protocol = text.isEmpty() ? "tcp" : text.toLowerCase(Locale.ROOT);
     if (!PROTOCOLS.contains(protocol)) {
-      throw new InvalidValue("'" + whole + "': a protocol is one of tcp, udp and sctp");
+      throw new InvalidValueException("'" + spec + "': the protocol must be one of tcp, udp, sctp");
     }
     return protocol;
   }

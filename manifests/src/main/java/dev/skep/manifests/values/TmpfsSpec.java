@@ -1,21 +1,21 @@
 package dev.skep.manifests.values;
 
-import dev.skep.api.engine.Spelling;
+import dev.skep.api.engine.SpellingSuggester;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * A file system in memory in its short form, {@code /run:size=64m,mode=1777,exec}, with the options
- * that {@code docker run --tmpfs} has.
+ * A tmpfs mount in short syntax, such as {@code /run:size=64m,mode=1777,exec}. It accepts the same
+ * options as {@code docker run --tmpfs}.
  *
- * @param target the path in the container
- * @param readOnly whether writes are refused
- * @param sizeBytes its size; 0 where none is given in bytes
- * @param mode permission bits of its top; 0 where none are given
- * @param options all others in their order, as mount(8) takes them, for example {@code exec} or
- *     {@code uid=1000}
+ * @param target the mount path in the container
+ * @param readOnly whether the mount is read-only
+ * @param sizeBytes the size in bytes, or 0 if the size is unspecified or a percentage
+ * @param mode the permission bits of the root directory, or 0 if unspecified
+ * @param options the remaining mount(8) options in their original order, for example {@code exec}
+ *     or {@code uid=1000}
  */
 public record TmpfsSpec(
     String target, boolean readOnly, long sizeBytes, int mode, List<String> options) {
@@ -51,18 +51,18 @@ public record TmpfsSpec(
 
   private static final Pattern NUMBER = Pattern.compile("[0-9]{1,10}");
   private static final Pattern AMOUNT = Pattern.compile("[0-9]{1,18}[kKmMgG]?");
-  private static final Pattern SHARE = Pattern.compile("[0-9]{1,3}%");
+  private static final Pattern PERCENTAGE = Pattern.compile("[0-9]{1,3}%");
 
   public TmpfsSpec {
     options = List.copyOf(options);
   }
 
   /**
-   * Reads the short form.
+   * Parses a tmpfs mount in short syntax.
    *
-   * @throws InvalidValue if an option is unknown or its value is none
+   * @throws InvalidValueException if an option is unknown or has an invalid value
    */
-  public static TmpfsSpec parse(String text) throws InvalidValue {
+  public static TmpfsSpec parse(String text) throws InvalidValueException {
     int colon = text.indexOf(':');
     String target = colon < 0 ? text : text.substring(0, colon);
     boolean readOnly = false;
@@ -78,20 +78,21 @@ public record TmpfsSpec(
         case "ro", "rw" -> readOnly = name.equals("ro");
         case "mode" -> mode = FileMode.parse(value);
         case "size" -> {
-          boolean share = SHARE.matcher(value).matches();
-          size = share ? 0 : ByteSize.parse(value);
+          boolean percentage = PERCENTAGE.matcher(value).matches();
+          size = percentage ? 0 : ByteSize.parse(value);
           others.removeIf(other -> other.startsWith("size="));
-          if (share) {
+          if (percentage) {
             others.add(option);
           }
         }
-        default -> others.add(checked(option, name, value));
+        default -> others.add(validateOption(option, name, value));
       }
     }
     return new TmpfsSpec(target, readOnly, size, mode, others);
   }
 
-  private static String checked(String option, String name, String value) throws InvalidValue {
+  private static String validateOption(String option, String name, String value)
+      throws InvalidValueException {
     boolean known =
         switch (name) {
           case "uid", "gid" -> NUMBER.matcher(value).matches();
@@ -102,21 +103,23 @@ public record TmpfsSpec(
     if (known) {
       return option;
     }
-    throw new InvalidValue(
+    throw new InvalidValueException(
         switch (name) {
           case "uid", "gid" ->
               "'"
                   + option
-                  + "': an owner of a tmpfs is a number, since names are known only in the image";
-          case "nr_inodes", "nr_blocks" -> "'" + option + "' is no number; write it like 10k";
+                  + "': the owner of a tmpfs must be a numeric ID, because names can be resolved"
+                  + " only inside the image";
+          case "nr_inodes", "nr_blocks" ->
+              "'" + option + "' does not have a valid number; use a value such as 10k";
           default -> {
-            String suggestion = Spelling.suggestion(name, FLAGS);
+            String suggestion = SpellingSuggester.suggestion(name, FLAGS);
             yield "'"
                 + option
                 + "' is not a tmpfs option"
                 + (suggestion.isEmpty()
-                    ? "; known are size, mode, uid, gid, nr_inodes, nr_blocks, mpol, ro and flags of"
-                        + " mount(8) such as exec or noatime"
+                    ? "; valid options are size, mode, uid, gid, nr_inodes, nr_blocks, mpol, ro and"
+                        + " mount(8) flags such as exec or noatime"
                     : suggestion);
           }
         });

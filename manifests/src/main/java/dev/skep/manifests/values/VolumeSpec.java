@@ -6,17 +6,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mount in its short form: {@code [source:]target[:options]}.
+ * A mount in short syntax: {@code [source:]target[:options]}.
  *
- * <p>A single letter before a colon is a Windows drive, as everywhere in Docker, so {@code v:/data}
- * is one path; a volume's name needs two letters.
+ * <p>As everywhere in Docker, a single letter before a colon is a Windows drive, so {@code v:/data}
+ * is one path. A volume name therefore needs at least two characters.
  *
  * @param bind whether the source is a path on the host
- * @param source path or volume name; empty for an anonymous volume
- * @param target in the container
- * @param readOnly whether writes are refused
- * @param noCopy whether a new volume stays empty
- * @param propagation of a bind mount; null where not given
+ * @param source the host path or volume name, or an empty string for an anonymous volume
+ * @param target the mount path in the container
+ * @param readOnly whether the mount is read-only
+ * @param noCopy whether to skip copying the image's content into a new volume
+ * @param propagation the bind propagation mode, or null if unspecified
  */
 public record VolumeSpec(
     boolean bind,
@@ -25,19 +25,22 @@ public record VolumeSpec(
     boolean readOnly,
     boolean noCopy,
     @Nullable String propagation) {
-  /** How mounts below a bind mount reach the host and the container. */
+  /**
+   * The bind propagation modes, which control how nested mounts are shared between the host and the
+   * container.
+   */
   public static final Set<String> PROPAGATIONS =
       Set.of("private", "rprivate", "shared", "rshared", "slave", "rslave");
 
   /**
-   * Reads the short form. Unknown options are ignored, as in Docker.
+   * Parses a mount in short syntax. Unknown options are ignored, as in Docker.
    *
-   * @throws InvalidValue if a part is empty or there are too many
+   * @throws InvalidValueException if a part is empty or there are too many parts
    */
-  public static VolumeSpec parse(String text) throws InvalidValue {
+  public static VolumeSpec parse(String text) throws InvalidValueException {
     if (text.isEmpty()) {
-      throw new InvalidValue(
-          "a volume is missing; write it like data:/var/lib/data or ./conf:/etc/conf");
+      throw new InvalidValueException(
+          "the volume entry is empty; use a value such as data:/var/lib/data or ./conf:/etc/conf");
     }
     if (text.length() <= 2) {
       return new VolumeSpec(false, "", text, false, false, null);
@@ -48,11 +51,12 @@ public record VolumeSpec(
       case 2 -> of(parts.get(0), parts.get(1), "");
       case 3 -> of(parts.get(0), parts.get(1), parts.get(2));
       default ->
-          throw new InvalidValue("'" + text + "' has too many colons; write source:target:options");
+          throw new InvalidValueException(
+              "'" + text + "' has too many colons; use the format source:target:options");
     };
   }
 
-  private static List<String> split(String text) throws InvalidValue {
+  private static List<String> split(String text) throws InvalidValueException {
     List<String> parts = new ArrayList<>();
     int start = 0;
     for (int i = 0; i <= text.length(); i++) {
@@ -62,7 +66,7 @@ public record VolumeSpec(
         continue;
       }
       if (i == start) {
-        throw new InvalidValue("'" + text + "' has nothing between two colons");
+        throw new InvalidValueException("'" + text + "' has an empty section between colons");
       }
       parts.add(text.substring(start, i));
       start = i + 1;

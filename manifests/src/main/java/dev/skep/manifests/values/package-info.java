@@ -1,10 +1,10 @@
 /**
- * The small languages inside Compose values: durations, sizes, ports, mounts, command lines, env
- * files, image references.
+ * Parsers for the value syntaxes used in Compose files: durations, sizes, ports, mounts, command
+ * lines, env files and image references.
  *
- * <p>What always holds: everything here is a pure function of text that either gives a value or an
- * {@link dev.skep.manifests.values.InvalidValue} that says what is wrong and how it is written. The
- * accepted texts and their meaning are those of the docker CLI 28.2, measured on it.
+ * <p>Each parser is a pure function that either returns a value or throws an {@link
+ * dev.skep.manifests.values.InvalidValueException} that describes the error and the correct syntax.
+ * The accepted syntax and its meaning match the observed behavior of Docker CLI 28.2.
  */
 @NullMarked
 package dev.skep.manifests.values;

@@ -1,21 +1,24 @@
 package dev.skep.manifests.yaml;
 
 /**
- * Bounds that no honest manifest comes near and that keep a hostile one cheap. The measure is a
- * generated stack of 10,000 services of some 500 characters and 70 keys and values each, about what
- * one commit holds, and half as much again.
+ * Size limits that protect the YAML parser from malicious input. They leave about 50% headroom over
+ * a generated stack of 10,000 services, each with roughly 500 characters and 70 keys and values.
+ * Such a stack is about the largest that fits in one commit.
  */
 public final class Limits {
-  /** Characters of one file. */
+  /** Maximum number of characters in one file. */
   public static final int MAX_CHARACTERS = 8_000_000;
 
-  /** Collections within collections. Compose needs about ten. */
+  /** Maximum nesting depth of collections. Compose files need about ten levels. */
   static final int MAX_DEPTH = 50;
 
-  /** Values of all files with every alias expanded, so that aliases of aliases cannot explode. */
+  /**
+   * Maximum number of values in all files after alias expansion. This prevents exponential growth
+   * through nested aliases.
+   */
   static final long MAX_VALUES = 1_000_000;
 
-  /** Characters of all files with every alias expanded. */
+  /** Maximum number of characters in all files after alias expansion. */
   static final long MAX_EXPANDED_CHARACTERS = 2L * MAX_CHARACTERS;
 
   private Limits() {}

@@ -5,33 +5,33 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a file says about earlier files with the tags {@code !reset} and {@code !override}: keys
- * whose earlier value is to be forgotten, instead of being merged with.
+ * The keys that a file tags with {@code !reset} or {@code !override}. The values of these keys in
+ * earlier files are discarded instead of merged.
  *
- * @param reset paths of keys that shall not be there at all
- * @param replaced paths of keys whose value here replaces an earlier one
+ * @param reset the paths of the keys to remove entirely
+ * @param replaced the paths of the keys whose value in this file replaces the earlier value
  */
 public record Overrides(List<List<String>> reset, List<List<String>> replaced) {
   static final String RESET = "!reset";
   static final String OVERRIDE = "!override";
 
-  /** Collects what a file says. */
+  /** Creates an empty instance to which the parser adds paths. */
   Overrides() {
     this(new ArrayList<>(), new ArrayList<>());
   }
 
-  /** The overrides of a file that says nothing about earlier ones. */
+  /** Returns an instance with no overrides. */
   public static Overrides none() {
     return new Overrides();
   }
 
-  /** Notes a tag at a key. */
+  /** Records a tag at the given key path. */
   void add(String tag, List<String> path) {
     (tag.equals(RESET) ? reset : replaced).add(List.copyOf(path));
   }
 
-  /** An earlier file without what this one resets or replaces. */
-  public Mapping forget(Mapping earlier) {
+  /** Returns a copy of an earlier file without the keys that these overrides reset or replace. */
+  public Mapping removeOverridden(Mapping earlier) {
     Mapping result = earlier;
     for (List<String> path : reset) {
       result = without(result, path);
@@ -42,8 +42,8 @@ public record Overrides(List<List<String>> reset, List<List<String>> replaced) {
     return result;
   }
 
-  /** The file itself without the keys that it resets. */
-  public Mapping own(Mapping file) {
+  /** Returns a copy of the overriding file without the keys tagged {@code !reset}. */
+  public Mapping removeResetKeys(Mapping file) {
     Mapping result = file;
     for (List<String> path : reset) {
       result = without(result, path);
@@ -56,9 +56,9 @@ public record Overrides(List<List<String>> reset, List<List<String>> replaced) {
     if (path.size() == 1) {
       return mapping.without(key);
     }
-    return mapping.withChanged(
+    return mapping.mapValue(
         key,
-        below ->
-            below instanceof Mapping inner ? without(inner, path.subList(1, path.size())) : below);
+        child ->
+            child instanceof Mapping inner ? without(inner, path.subList(1, path.size())) : child);
   }
 }

@@ -10,11 +10,11 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** What an unquoted scalar means. */
+/** Resolves the type and value of an unquoted YAML scalar. */
 final class PlainScalar {
-  private static final Set<String> NULLS = Set.of("", "~", "null", "Null", "NULL");
-  private static final Set<String> TRUES = Set.of("true", "True", "TRUE");
-  private static final Set<String> FALSES = Set.of("false", "False", "FALSE");
+  private static final Set<String> NULL_VALUES = Set.of("", "~", "null", "Null", "NULL");
+  private static final Set<String> TRUE_VALUES = Set.of("true", "True", "TRUE");
+  private static final Set<String> FALSE_VALUES = Set.of("false", "False", "FALSE");
   private static final Pattern INTEGER =
       Pattern.compile("[-+]?(?:0[bB][01]+|0[xX][0-9a-fA-F]+|0[oO]?[0-7]+|0|[1-9][0-9]*)");
   private static final Pattern FLOAT =
@@ -22,10 +22,15 @@ final class PlainScalar {
   private static final Pattern SPECIAL_FLOAT =
       Pattern.compile("[-+]?\\.(?:inf|Inf|INF)|\\.(?:nan|NaN|NAN)");
 
-  /** No number that means anything has more digits; it bounds the work of converting one. */
+  /**
+   * Maximum length of a number, which limits the cost of converting it. No meaningful number is
+   * longer.
+   */
   private static final int MAX_NUMBER_LENGTH = 400;
 
-  /** Outside these Go prints a float with an exponent. */
+  /**
+   * The exponent thresholds at which Go switches to scientific notation when formatting a float.
+   */
   private static final int LAST_SMALL_EXPONENT = -4;
 
   private static final int FIRST_LARGE_EXPONENT = 6;
@@ -36,14 +41,14 @@ final class PlainScalar {
   private PlainScalar() {}
 
   static Scalar resolve(Position position, String text) {
-    if (!mayMeanMore(text)) {
+    if (!mayBeNonString(text)) {
       return Scalar.text(position, text);
     }
-    if (NULLS.contains(text)) {
-      return Scalar.none(position);
+    if (NULL_VALUES.contains(text)) {
+      return Scalar.ofNull(position);
     }
-    if (TRUES.contains(text) || FALSES.contains(text)) {
-      return new Scalar(position, Type.BOOLEAN, String.valueOf(TRUES.contains(text)), text);
+    if (TRUE_VALUES.contains(text) || FALSE_VALUES.contains(text)) {
+      return new Scalar(position, Type.BOOLEAN, String.valueOf(TRUE_VALUES.contains(text)), text);
     }
     if (SPECIAL_FLOAT.matcher(text).matches()) {
       return new Scalar(position, Type.FLOAT, text);
@@ -58,20 +63,23 @@ final class PlainScalar {
       }
       if (FLOAT.matcher(digits).matches()) {
         Scalar number = floating(position, digits, text);
-        // What no double can hold is no number to the docker CLI either, but text.
+        // The Docker CLI also treats a number that overflows a double as a string.
         return number.text().endsWith("Inf") ? Scalar.text(position, text) : number;
       }
     }
     return Scalar.text(position, text);
   }
 
-  /** Whether a number is neither infinite nor no number at all. */
+  /** Returns whether a number is neither infinite nor NaN. */
   static boolean isFinite(Scalar number) {
     return !SPECIAL_FLOAT.matcher(number.text()).matches();
   }
 
-  /** Few texts begin like anything else than text, so most need no closer look. */
-  private static boolean mayMeanMore(String text) {
+  /**
+   * Returns whether a scalar could be something other than a string, judging by its first
+   * character. This quick check skips the regular expressions for most scalars.
+   */
+  private static boolean mayBeNonString(String text) {
     return text.isEmpty()
         || switch (text.charAt(0)) {
           case '~', 'n', 'N', 't', 'T', 'f', 'F' -> true;
@@ -84,7 +92,7 @@ final class PlainScalar {
     return first == '-' || first == '+' || first == '.' || (first >= '0' && first <= '9');
   }
 
-  private static Scalar integer(Position position, String digits, String written) {
+  private static Scalar integer(Position position, String digits, String source) {
     boolean negative = digits.startsWith("-");
     String magnitude = negative || digits.startsWith("+") ? digits.substring(1) : digits;
     BigInteger value = unsigned(magnitude);
@@ -92,8 +100,8 @@ final class PlainScalar {
       value = value.negate();
     }
     return value.compareTo(MIN_SIGNED) < 0 || value.compareTo(MAX_UNSIGNED) >= 0
-        ? floating(position, value.toString(), written)
-        : new Scalar(position, Type.INTEGER, value.toString(), written);
+        ? floating(position, value.toString(), source)
+        : new Scalar(position, Type.INTEGER, value.toString(), source);
   }
 
   private static BigInteger unsigned(String magnitude) {
@@ -109,11 +117,11 @@ final class PlainScalar {
         : new BigInteger(magnitude.substring(2), radix);
   }
 
-  private static Scalar floating(Position position, String digits, String written) {
-    return new Scalar(position, Type.FLOAT, format(Double.parseDouble(digits)), written);
+  private static Scalar floating(Position position, String digits, String source) {
+    return new Scalar(position, Type.FLOAT, format(Double.parseDouble(digits)), source);
   }
 
-  /** The form in which Go prints a float, since the docker CLI turns numbers into text that way. */
+  /** Formats a float as Go does, because the Docker CLI converts numbers to strings that way. */
   static String format(double value) {
     if (Double.isInfinite(value)) {
       return value > 0 ? "+Inf" : "-Inf";

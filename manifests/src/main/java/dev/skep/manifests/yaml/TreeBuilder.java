@@ -6,7 +6,7 @@ import dev.skep.api.tree.Position;
 import dev.skep.api.tree.Scalar;
 import dev.skep.api.tree.Sequence;
 import dev.skep.api.tree.Tree;
-import dev.skep.manifests.yaml.YamlReader.Unreadable;
+import dev.skep.manifests.yaml.YamlReader.YamlParseException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -27,33 +27,37 @@ import org.snakeyaml.engine.v2.events.SequenceEndEvent;
 import org.snakeyaml.engine.v2.events.SequenceStartEvent;
 
 /**
- * Builds a tree from parser events. Working on events instead of a ready-made graph keeps the depth
- * and the size of what aliases expand to in our hands.
+ * Builds a tree from YAML parser events. Using events instead of the library's node graph makes it
+ * possible to limit the nesting depth and the size of expanded aliases.
  */
 final class TreeBuilder {
   private static final String MERGE_KEY = "<<";
 
-  /** Stands in a path for a list; no key of Compose is empty. */
+  /**
+   * The path segment that represents a list. No Compose key is empty, so it cannot be confused with
+   * a key.
+   */
   private static final String IN_LIST = "";
 
-  /** How much a part of the tree weighs with all aliases expanded. */
+  /** The size of a subtree after alias expansion. */
   private record Size(long values, long characters) {}
 
-  private record Built(Tree tree, Size size) {}
+  private record AnchoredValue(Tree tree, Size size) {}
 
   private final String file;
   private final Iterator<Event> events;
-  private final Map<Anchor, Built> anchors = new HashMap<>();
-  private final Budget budget;
+  private final Map<Anchor, AnchoredValue> anchors = new HashMap<>();
+  private final SizeBudget budget;
   private final Optional<Overrides> overrides;
 
-  /** The keys of the value that is being read; lists have none, so nothing in them has a path. */
+  /** The key path of the value that is being read. Values inside lists have no addressable path. */
   private final ArrayDeque<String> path = new ArrayDeque<>();
 
-  /** One text for each key: files say the same few words thousands of times. */
+  /** Interns keys, because files repeat the same few keys thousands of times. */
   private final Map<String, String> keys = new HashMap<>();
 
-  TreeBuilder(String file, Iterator<Event> events, Budget budget, Optional<Overrides> overrides) {
+  TreeBuilder(
+      String file, Iterator<Event> events, SizeBudget budget, Optional<Overrides> overrides) {
     this.file = file;
     this.events = events;
     this.budget = budget;
@@ -67,7 +71,7 @@ final class TreeBuilder {
         .orElse(Position.startOf(file));
   }
 
-  /** Reads one value; the events stand before it. */
+  /** Builds the tree for the value that starts at the next parser event. */
   Tree build() {
     return build(events.next(), 0);
   }
@@ -75,18 +79,21 @@ final class TreeBuilder {
   private Tree build(Event event, int depth) {
     Position at = positionOf(file, event);
     if (depth > Limits.MAX_DEPTH) {
-      throw new Unreadable(at, "values are nested deeper than " + Limits.MAX_DEPTH + " levels");
+      throw new YamlParseException(
+          at, "values are nested more than " + Limits.MAX_DEPTH + " levels deep");
     }
     if (event instanceof AliasEvent alias) {
       return expand(at, alias);
     }
-    long valuesBefore = budget.values();
-    long charactersBefore = budget.characters();
+    long valuesBefore = budget.remainingValues();
+    long charactersBefore = budget.remainingCharacters();
     Tree tree =
         switch (event) {
           case ScalarEvent scalar -> scalar(at, scalar);
           case CollectionStartEvent start -> collection(at, start, depth);
-          default -> throw new IllegalStateException("no value starts with " + event);
+          default ->
+              throw new IllegalStateException(
+                  "unexpected YAML event at the start of a value: " + event);
         };
     budget.spend(at, 1, tree instanceof Scalar scalar ? scalar.text().length() : 0);
     ((NodeEvent) event)
@@ -94,23 +101,24 @@ final class TreeBuilder {
         .ifPresent(anchor ->
             anchors.put(
                 anchor,
-                new Built(
+                new AnchoredValue(
                     tree,
                     new Size(
-                        valuesBefore - budget.values(), charactersBefore - budget.characters()))));
+                        valuesBefore - budget.remainingValues(),
+                        charactersBefore - budget.remainingCharacters()))));
     return tree;
   }
 
   private Tree expand(Position at, AliasEvent alias) {
-    Built built = anchors.get(alias.getAlias());
-    if (built == null) {
-      throw new Unreadable(
+    AnchoredValue anchored = anchors.get(alias.getAlias());
+    if (anchored == null) {
+      throw new YamlParseException(
           at,
-          "the alias *%s has no complete anchor &%s before it"
+          "alias *%s must follow a complete definition of anchor &%s"
               .formatted(alias.getAlias(), alias.getAlias()));
     }
-    budget.spend(at, built.size().values(), built.size().characters());
-    return built.tree();
+    budget.spend(at, anchored.size().values(), anchored.size().characters());
+    return anchored.tree();
   }
 
   private Scalar scalar(Position at, ScalarEvent event) {
@@ -124,11 +132,10 @@ final class TreeBuilder {
     }
     Scalar plain = PlainScalar.resolve(at, event.getValue());
     if (plain.type() == Scalar.Type.FLOAT && !PlainScalar.isFinite(plain)) {
-      throw new Unreadable(
+      throw new YamlParseException(
           at,
           event.getValue()
-              + " is no number that a stack file can hold; put it in quotes if text is"
-              + " meant");
+              + " is not a supported number in a stack file; quote it if you meant a string");
     }
     return plain;
   }
@@ -141,14 +148,14 @@ final class TreeBuilder {
     return start instanceof SequenceStartEvent ? sequence(at, depth) : mapping(at, depth);
   }
 
-  /** Whether a tag says how a key goes together with the same key of an earlier file. */
+  /** Returns whether a tag is {@code !reset} or {@code !override}, and records it if so. */
   private boolean overrides(Position at, String tag) {
     if (overrides.isEmpty() || !tag.equals(Overrides.RESET) && !tag.equals(Overrides.OVERRIDE)) {
       return false;
     }
     if (path.isEmpty() || path.contains(IN_LIST)) {
-      throw new Unreadable(
-          at, "the tag " + tag + " stands only at the value of a key, outside of lists");
+      throw new YamlParseException(
+          at, "tag " + tag + " is allowed only on the value of a key, and not inside lists");
     }
     overrides.get().add(tag, List.copyOf(path));
     return true;
@@ -172,24 +179,24 @@ final class TreeBuilder {
       Position keyAt = positionOf(file, next);
       if (next instanceof ScalarEvent key && key.isPlain() && key.getValue().equals(MERGE_KEY)) {
         if (mergedAt != null) {
-          throw new Unreadable(
+          throw new YamlParseException(
               keyAt,
-              "the key '<<' stands already in line "
+              "duplicate key '<<', first used on line "
                   + mergedAt.line()
-                  + "; write <<: [*one, *other]");
+                  + "; to merge several mappings, use <<: [*one, *other]");
         }
         mergedAt = keyAt;
-        merged.addAll(toMerge(keyAt, events.next(), depth));
+        merged.addAll(mergeSources(keyAt, events.next(), depth));
         continue;
       }
-      String key = keys.computeIfAbsent(keyOf(keyAt, build(next, depth + 1)), own -> own);
+      String key = keys.computeIfAbsent(keyOf(keyAt, build(next, depth + 1)), first -> first);
       path.addLast(key);
       Entry entry = new Entry(keyAt, build(events.next(), depth + 1));
       path.removeLast();
-      Entry before = entries.putIfAbsent(key, entry);
-      if (before != null) {
-        throw new Unreadable(
-            keyAt, "the key '" + key + "' stands already in line " + before.key().line());
+      Entry previous = entries.putIfAbsent(key, entry);
+      if (previous != null) {
+        throw new YamlParseException(
+            keyAt, "duplicate key '" + key + "', first used on line " + previous.key().line());
       }
     }
     for (Mapping other : merged) {
@@ -199,27 +206,27 @@ final class TreeBuilder {
   }
 
   private static String keyOf(Position at, Tree key) {
-    if (key instanceof Scalar scalar && scalar.type() == Scalar.Type.TEXT) {
+    if (key instanceof Scalar scalar && scalar.type() == Scalar.Type.STRING) {
       return scalar.text();
     }
-    String wanted =
+    String hint =
         key instanceof Scalar scalar && !scalar.isNull()
-            ? "; write it in quotes: \"" + scalar.written() + "\""
+            ? "; quote it: \"" + scalar.sourceText() + "\""
             : "";
-    throw new Unreadable(at, "a key must be text, not " + key.kindName() + wanted);
+    throw new YamlParseException(at, "a key must be a string, not " + key.kindName() + hint);
   }
 
-  private List<Mapping> toMerge(Position at, Event event, int depth) {
+  private List<Mapping> mergeSources(Position at, Event event, int depth) {
     Tree value = build(event, depth + 1);
     List<Mapping> mappings = new ArrayList<>();
-    // A list must be written here; an alias of a list is refused by the docker CLI, too.
+    // The list must be written inline. The Docker CLI also rejects an alias of a list.
     List<Tree> parts =
         value instanceof Sequence sequence && !(event instanceof AliasEvent)
             ? sequence.items()
             : List.of(value);
     for (Tree part : parts) {
       if (!(part instanceof Mapping mapping)) {
-        throw new Unreadable(at, "'<<' takes over mappings, not " + part.kindName());
+        throw new YamlParseException(at, "'<<' can merge only mappings, not " + part.kindName());
       }
       mappings.add(mapping);
     }

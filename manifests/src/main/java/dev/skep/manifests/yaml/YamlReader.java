@@ -17,65 +17,68 @@ import org.snakeyaml.engine.v2.events.Event;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
-/** Reads the first documents of the YAML files of one stack. */
+/** Parses the YAML files of one stack. */
 public final class YamlReader {
   private final Problems problems;
-  private final Budget budget = new Budget();
+  private final SizeBudget budget = new SizeBudget();
 
   /**
-   * Reads the files of one stack, which share the bounds.
+   * Creates a reader. All files that it reads share one size budget.
    *
-   * @param problems receives one error for each file that cannot be read
+   * @param problems receives one error for each file that cannot be parsed
    */
   public YamlReader(Problems problems) {
     this.problems = problems;
   }
 
   /**
-   * Reads a text whose top level is a mapping.
+   * Parses the first document of a file, which must be a mapping.
    *
-   * @param file for the positions
-   * @param text the content
-   * @return nothing if the text cannot be read
+   * @param file the file name to use in source positions
+   * @param text the file content
+   * @return the mapping, or empty if the file cannot be parsed
    */
   public Optional<Mapping> read(String file, String text) {
     return read(file, text, Optional.empty());
   }
 
   /**
-   * Reads all documents of a text, each of which is a mapping; empty ones are left out, and so is
-   * what {@link Overrides} say.
+   * Parses all documents of a file, each of which must be a mapping. Empty documents are skipped,
+   * and {@link Overrides} are not returned.
    *
-   * @return nothing if any of them cannot be read
+   * @return the documents, or empty if any of them cannot be parsed
    */
   public Optional<List<Mapping>> readAll(String file, String text) {
-    return guarded(file, text, () -> parseAll(file, text));
+    return parseOrReport(file, text, () -> parseAll(file, text));
   }
 
   /**
-   * A file with what it says about earlier ones.
+   * A parsed file together with its overrides of earlier files.
    *
-   * @param mapping the content, without what it resets
-   * @param overrides how it goes together with earlier files
+   * @param mapping the content, without the keys that it resets
+   * @param overrides the keys that it resets or replaces in earlier files
    */
   public record Document(Mapping mapping, Overrides overrides) {}
 
-  /** Reads a text whose top level is a mapping, in which {@link Overrides} may stand. */
+  /**
+   * Parses the first document of a file, which must be a mapping and may contain {@link Overrides}
+   * tags.
+   */
   public Optional<Document> readWithOverrides(String file, String text) {
     Overrides overrides = new Overrides();
     return read(file, text, Optional.of(overrides))
-        .map(mapping -> new Document(overrides.own(mapping), overrides));
+        .map(mapping -> new Document(overrides.removeResetKeys(mapping), overrides));
   }
 
   private Optional<Mapping> read(String file, String text, Optional<Overrides> overrides) {
-    return guarded(file, text, () -> parse(file, text, overrides));
+    return parseOrReport(file, text, () -> parse(file, text, overrides));
   }
 
-  private <T> Optional<T> guarded(String file, String text, Supplier<T> reading) {
+  private <T> Optional<T> parseOrReport(String file, String text, Supplier<T> parser) {
     try {
-      Text.check(file, text);
-      return Optional.of(reading.get());
-    } catch (Unreadable e) {
+      SourceTextCheck.check(file, text);
+      return Optional.of(parser.get());
+    } catch (YamlParseException e) {
       problems.error(e.at, e.problem);
     } catch (MarkedYamlEngineException e) {
       problems.error(
@@ -83,9 +86,9 @@ public final class YamlReader {
               .or(e::getContextMark)
               .map(mark -> new Position(file, mark.getLine() + 1, mark.getColumn() + 1))
               .orElse(Position.startOf(file)),
-          YamlComplaint.inPlainWords(e));
+          YamlErrorMessages.describe(e));
     } catch (YamlEngineException e) {
-      problems.error(Position.startOf(file), "this is not valid YAML: " + e.getMessage());
+      problems.error(Position.startOf(file), "invalid YAML: " + e.getMessage());
     }
     return Optional.empty();
   }
@@ -96,11 +99,11 @@ public final class YamlReader {
     while (events.next() instanceof DocumentStartEvent) {
       Overrides overrides = new Overrides();
       switch (new TreeBuilder(file, events, budget, Optional.of(overrides)).build()) {
-        case Mapping mapping -> documents.add(overrides.own(mapping));
+        case Mapping mapping -> documents.add(overrides.removeResetKeys(mapping));
         case Scalar scalar when scalar.isNull() -> {}
-        case Tree other -> throw noMapping(other);
+        case Tree other -> throw notAMapping(other);
       }
-      events.next(); // the end of the document
+      events.next(); // Skip the document end event.
     }
     return documents;
   }
@@ -114,34 +117,34 @@ public final class YamlReader {
             .setCodePointLimit(Limits.MAX_CHARACTERS)
             .build();
     Iterator<Event> events = new Parse(settings).parseString(text).iterator();
-    events.next(); // the start of the stream
+    events.next(); // Skip the stream start event.
     return events;
   }
 
-  private static Unreadable noMapping(Tree tree) {
-    return new Unreadable(
+  private static YamlParseException notAMapping(Tree tree) {
+    return new YamlParseException(
         tree.position(),
-        "the file holds "
+        "the file contains "
             + tree.kindName()
-            + " where keys such as 'services:' belong; is this a stack file?");
+            + " instead of a mapping with keys such as 'services:'; check that it is a stack file");
   }
 
   private Mapping parse(String file, String text, Optional<Overrides> overrides) {
     Iterator<Event> events = events(file, text);
     Event start = events.next();
     if (!(start instanceof DocumentStartEvent)) {
-      throw new Unreadable(
-          Position.startOf(file), "the file is empty; a stack file needs at least 'services:'");
+      throw new YamlParseException(
+          Position.startOf(file), "the file is empty; a stack file requires at least 'services:'");
     }
     Tree tree = new TreeBuilder(file, events, budget, overrides).build();
     if (!(tree instanceof Mapping mapping)) {
-      throw noMapping(tree);
+      throw notAMapping(tree);
     }
-    events.next(); // the end of the document
+    events.next(); // Skip the document end event.
     try {
-      warnOfFurtherDocuments(file, events);
+      warnAboutExtraDocuments(file, events);
     } catch (MarkedYamlEngineException e) {
-      // The docker CLI never looks at what follows the first document.
+      // The Docker CLI ignores everything after the first document.
       if (overrides.isPresent()) {
         throw e;
       }
@@ -149,21 +152,25 @@ public final class YamlReader {
     return mapping;
   }
 
-  private void warnOfFurtherDocuments(String file, Iterator<Event> events) {
+  private void warnAboutExtraDocuments(String file, Iterator<Event> events) {
     Event next = events.next();
     if (next instanceof DocumentStartEvent) {
       problems.warning(
           TreeBuilder.positionOf(file, next),
-          "only the first document of a file is read; put what follows '---' in a file of its own");
+          "only the first document in a file is read; move the content after '---' to a separate"
+              + " file");
     }
   }
 
-  /** The text cannot be used; carried out of the depth of the parser, never out of this package. */
-  static final class Unreadable extends RuntimeException {
+  /**
+   * Signals a parse error. It unwinds the recursive parser and is always caught within this
+   * package.
+   */
+  static final class YamlParseException extends RuntimeException {
     final transient Position at;
     final String problem;
 
-    Unreadable(Position at, String problem) {
+    YamlParseException(Position at, String problem) {
       super(problem, null, false, false);
       this.at = at;
       this.problem = problem;

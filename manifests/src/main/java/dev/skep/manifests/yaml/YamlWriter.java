@@ -17,52 +17,56 @@ import tools.jackson.dataformat.yaml.YAMLWriteFeature;
 import tools.jackson.dataformat.yaml.util.StringQuotingChecker;
 
 /**
- * Writes a tree as YAML that reads back as the same tree, also by readers of YAML 1.1, such as
- * Docker's: they know more numbers, dates, booleans and line breaks than YAML 1.2.
+ * Writes a tree as YAML that parses back to the same tree. This also holds for YAML 1.1 parsers
+ * such as Docker's, which recognize more forms of numbers, dates, booleans and line breaks than
+ * YAML 1.2 does.
  */
 public final class YamlWriter {
-  /** A longer key stands on a line of its own, as readers demand it. */
-  private static final int LONGEST_KEY = 1024;
+  /**
+   * Maximum length of a simple key. YAML parsers require a longer key to be written on its own
+   * line.
+   */
+  private static final int MAX_SIMPLE_KEY_LENGTH = 1024;
 
-  private static final YAMLFactory UNICODE = form(true);
+  private static final YAMLFactory UNICODE = factory(true);
 
-  /** Escapes what is not ASCII. */
-  private static final YAMLFactory ASCII = form(false);
+  /** A YAML factory that escapes all non-ASCII characters. */
+  private static final YAMLFactory ASCII = factory(false);
 
   /**
-   * Characters that must be escaped and are not otherwise: line breaks in YAML 1.1 and no longer in
-   * 1.2, and the byte order mark.
+   * Matches characters that must be escaped but that the Unicode writer leaves as they are: the
+   * line breaks that exist only in YAML 1.1, and the byte order mark.
    */
   private static final Pattern UNSAFE = Pattern.compile("[\u0085\u2028\u2029\ufeff]");
 
   private YamlWriter() {}
 
-  private static YAMLFactory form(boolean unicode) {
+  private static YAMLFactory factory(boolean unicode) {
     return YAMLFactory.builder()
         .disable(YAMLWriteFeature.WRITE_DOC_START_MARKER)
         .enable(YAMLWriteFeature.MINIMIZE_QUOTES)
-        .stringQuotingChecker(new Quoting())
+        .stringQuotingChecker(new QuotingChecker())
         .dumperOptions(
             DumpSettings.builder()
                 .setDefaultFlowStyle(FlowStyle.BLOCK)
                 .setIndentWithIndicator(true)
                 .setIndicatorIndent(2)
-                .setMaxSimpleKeyLength(LONGEST_KEY)
+                .setMaxSimpleKeyLength(MAX_SIMPLE_KEY_LENGTH)
                 .setSplitLines(false)
                 .setUseUnicodeEncoding(unicode)
                 .build())
         .build();
   }
 
-  /** The text, ending with a line break. */
+  /** Returns the tree as YAML, with a trailing line break. */
   public static String write(Tree tree) {
     String text = write(tree, UNICODE);
     return UNSAFE.matcher(text).find() ? write(tree, ASCII) : text;
   }
 
-  private static String write(Tree tree, YAMLFactory form) {
+  private static String write(Tree tree, YAMLFactory factory) {
     StringWriter text = new StringWriter();
-    try (JsonGenerator out = form.createGenerator(ObjectWriteContext.empty(), text)) {
+    try (JsonGenerator out = factory.createGenerator(ObjectWriteContext.empty(), text)) {
       write(tree, out);
     }
     return text.toString();
@@ -87,32 +91,36 @@ public final class YamlWriter {
       }
       case Scalar scalar -> {
         switch (scalar.type()) {
-          case TEXT -> out.writeString(scalar.text());
+          case STRING -> out.writeString(scalar.text());
           case NULL -> out.writeNull();
-          // What is written as a number has no quotes.
+          // writeNumber emits the text without quotes.
           case INTEGER, FLOAT, BOOLEAN, TIME -> out.writeNumber(scalar.text());
         }
       }
     }
   }
 
-  /** Leaves only those texts without quotes that no reader takes for anything else. */
-  private static final class Quoting extends StringQuotingChecker {
+  /** Quotes every string that some YAML parser could interpret as another type. */
+  private static final class QuotingChecker extends StringQuotingChecker {
     private static final long serialVersionUID = 1;
 
-    /** Words, paths and images; durations and sizes; IPv4 addresses. */
+    /**
+     * Matches strings that are safe without quotes: words, paths, image references, durations,
+     * sizes and IPv4 addresses.
+     */
     private static final Pattern PLAIN =
         Pattern.compile(
             "[A-Za-z_/][A-Za-z0-9_./@+-]*(?::[A-Za-z0-9_./@+-]+)*"
                 + "|[0-9]+[hmskKMGT][A-Za-z0-9]*"
                 + "|(?:[0-9]+\\.){3}[0-9]+(?:/[0-9]+)?");
 
-    private static final Set<String> WORDS =
+    private static final Set<String> RESERVED_WORDS =
         Set.of("true", "false", "null", "yes", "no", "on", "off", "y", "n");
 
     @Override
     public boolean needToQuoteName(String name) {
-      return !PLAIN.matcher(name).matches() || WORDS.contains(name.toLowerCase(Locale.ROOT));
+      return !PLAIN.matcher(name).matches()
+          || RESERVED_WORDS.contains(name.toLowerCase(Locale.ROOT));
     }
 
     @Override

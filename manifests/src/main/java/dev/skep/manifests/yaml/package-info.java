@@ -1,9 +1,10 @@
 /**
- * YAML text to a tree with positions, in bounded time and memory whatever the text is, and back.
+ * Parses YAML into a tree with source positions, and writes such trees back as YAML. Parsing uses
+ * bounded time and memory for any input.
  *
- * <p>What always holds: a text that cannot be read gives exactly one clear problem. Plain scalars
- * mean what the YAML library of the docker CLI takes them for: YAML 1.2's core schema, with octal
- * numbers such as {@code 0777}, underscores in numbers and the merge key {@code <<} of YAML 1.1.
+ * <p>Unparsable input produces exactly one error. Plain scalars are resolved as in the Docker CLI's
+ * YAML library: the YAML 1.2 core schema, plus octal numbers such as {@code 0777}, underscores in
+ * numbers, and the merge key {@code <<} from YAML 1.1.
  */
 @NullMarked
 package dev.skep.manifests.yaml;

@@ -2,20 +2,24 @@ package dev.skep.manifests.convert;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.model.Isolation;
-import dev.skep.manifests.Reads;
+import dev.skep.api.model.IsolationPolicy;
+import dev.skep.manifests.TestManifests;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class IsolationTest {
-  private static String file(String skep, String more) {
-    return "services:\n  a:\n    image: nginx\n    x-skep: " + skep + "\n" + more;
+  private static String file(String extension, String extraLines) {
+    return "services:\n  a:\n    image: nginx\n    x-skep: " + extension + "\n" + extraLines;
   }
 
-  private static Isolation isolation(String skep) {
-    return Reads.stack(Reads.full(file(skep, ""))).services().getFirst().task().isolation();
+  private static IsolationPolicy isolation(String extension) {
+    return TestManifests.stack(TestManifests.read(file(extension, "")))
+        .services()
+        .getFirst()
+        .task()
+        .isolation();
   }
 
   private static Duration seconds(long count) {
@@ -23,26 +27,26 @@ class IsolationTest {
   }
 
   @Test
-  void tasksKeepRunningUnlessTheServiceSaysOtherwise() {
-    assertThat(isolation("{}")).isEqualTo(Isolation.keep());
-    assertThat(isolation("{disconnect: keep}")).isEqualTo(Isolation.keep());
-    assertThat(isolation("{singleton: false}")).isEqualTo(Isolation.keep());
+  void keepsTasksRunningByDefault() {
+    assertThat(isolation("{}")).isEqualTo(IsolationPolicy.keep());
+    assertThat(isolation("{disconnect: keep}")).isEqualTo(IsolationPolicy.keep());
+    assertThat(isolation("{singleton: false}")).isEqualTo(IsolationPolicy.keep());
   }
 
   @Test
-  void tasksStopAfterATime() {
-    assertThat(isolation("{disconnect: stop}")).isEqualTo(Isolation.stop(seconds(30)));
+  void stopPolicyUsesDefaultOrConfiguredDisconnectTimeout() {
+    assertThat(isolation("{disconnect: stop}")).isEqualTo(IsolationPolicy.stop(seconds(30)));
     assertThat(isolation("{disconnect: stop, disconnect_after: 1m}"))
-        .isEqualTo(Isolation.stop(seconds(60)));
+        .isEqualTo(IsolationPolicy.stop(seconds(60)));
   }
 
   @Test
-  void singletonHasALease() {
-    assertThat(isolation("{singleton: true}")).isEqualTo(Isolation.singleton(seconds(15)));
+  void usesDefaultOrConfiguredSingletonLease() {
+    assertThat(isolation("{singleton: true}")).isEqualTo(IsolationPolicy.singleton(seconds(15)));
     assertThat(isolation("{singleton: true, singleton_lease: 20s}"))
-        .isEqualTo(Isolation.singleton(seconds(20)));
+        .isEqualTo(IsolationPolicy.singleton(seconds(20)));
     assertThat(isolation("{singleton: true, disconnect: stop, disconnect_after: 8s}"))
-        .isEqualTo(new Isolation(seconds(8), seconds(15)));
+        .isEqualTo(new IsolationPolicy(seconds(8), seconds(15)));
   }
 
   @ParameterizedTest
@@ -51,16 +55,18 @@ class IsolationTest {
       value = {
         "{singelton: true}|4:14 unknown key 'singelton'",
         "{singleton: perhaps}|4:25 'singleton' must be",
-        "{disconnect: drop}|4:26 'disconnect' is one of keep, stop, not 'drop'",
-        "{disconnect_after: 30s}|4:32 'disconnect_after' needs 'disconnect: stop'",
-        "{disconnect: stop, disconnect_after: 1s}|4:50 'disconnect_after' is from 3s to 86400s",
-        "{singleton_lease: 15s}|4:31 'singleton_lease' needs 'singleton: true'",
-        "{singleton: true, singleton_lease: 1h}|4:48 'singleton_lease' is from 3s to 600s",
-        "{singleton: true, singleton_lease: 10s}|4:48 a singleton that is told to stop",
+        "{disconnect: drop}|4:26 'disconnect' must be one of keep, stop, not 'drop'",
+        "{disconnect_after: 30s}|4:32 'disconnect_after' requires 'disconnect: stop'",
+        "{disconnect: stop, disconnect_after: 1s}|4:50 'disconnect_after' must be between 3s and"
+            + " 86400s",
+        "{singleton_lease: 15s}|4:31 'singleton_lease' requires 'singleton: true'",
+        "{singleton: true, singleton_lease: 1h}|4:48 'singleton_lease' must be between 3s and 600s",
+        "{singleton: true, singleton_lease: 10s}|4:48 'singleton_lease' (10s) must be longer than"
+            + " 'stop_grace_period'",
         "{singleton: true, disconnect: stop}|4:43 'disconnect_after' (30s) must be shorter",
       })
-  void whatMeansNothingIsRefusedWithItsPlace(String skep, String problem) {
-    assertThat(Reads.errors(Reads.full(file(skep, ""))))
+  void rejectsInvalidSettingWithPosition(String extension, String problem) {
+    assertThat(TestManifests.errors(TestManifests.read(file(extension, ""))))
         .singleElement()
         .asString()
         .startsWith(problem);
@@ -70,28 +76,31 @@ class IsolationTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "{replicas: 2}|4:25 a singleton has one replica or none",
-        "{mode: global}|4:25 a singleton has one replica or none",
-        "{update_config: {order: start-first}}|5:37 a singleton cannot start its next task first",
-        "{rollback_config: {order: start-first}}|5:39 a singleton cannot start its next task",
+        "{replicas: 2}|4:25 a singleton can have at most one replica",
+        "{mode: global}|4:25 a singleton can have at most one replica",
+        "{update_config: {order: start-first}}|5:37 a singleton cannot use start-first",
+        "{rollback_config: {order: start-first}}|5:39 a singleton cannot use start-first",
       })
-  void singletonIsAloneWhateverItsUpdatesDo(String deploy, String problem) {
+  void rejectsSingletonThatCouldRunTwoTasks(String deploy, String problem) {
     String text = file("{singleton: true}", "    deploy: " + deploy + "\n");
-    assertThat(Reads.errors(Reads.full(text))).singleElement().asString().startsWith(problem);
-  }
-
-  @Test
-  void aJobEndsByItself() {
-    String text = file("{disconnect: stop}", "    deploy: {mode: global-job}\n");
-    assertThat(Reads.errors(Reads.full(text)))
+    assertThat(TestManifests.errors(TestManifests.read(text)))
         .singleElement()
         .asString()
-        .startsWith("4:26 a job ends by itself");
+        .startsWith(problem);
   }
 
   @Test
-  void singletonMayHaveNoReplica() {
+  void rejectsDisconnectPolicyOnJob() {
+    String text = file("{disconnect: stop}", "    deploy: {mode: global-job}\n");
+    assertThat(TestManifests.errors(TestManifests.read(text)))
+        .singleElement()
+        .asString()
+        .startsWith("4:26 'disconnect' and 'singleton' apply only to long-running services");
+  }
+
+  @Test
+  void acceptsSingletonWithZeroReplicas() {
     String text = file("{singleton: true}", "    deploy: {replicas: 0}\n");
-    assertThat(Reads.errors(Reads.full(text))).isEmpty();
+    assertThat(TestManifests.errors(TestManifests.read(text))).isEmpty();
   }
 }

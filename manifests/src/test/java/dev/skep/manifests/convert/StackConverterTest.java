@@ -20,7 +20,7 @@ import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
-import dev.skep.manifests.Reads;
+import dev.skep.manifests.TestManifests;
 import dev.skep.manifests.support.Feature;
 import java.time.Duration;
 import java.util.List;
@@ -39,11 +39,11 @@ class StackConverterTest {
   }
 
   private static DesiredStack stack(String text) {
-    return Reads.stack(Reads.full(text));
+    return TestManifests.stack(TestManifests.read(text));
   }
 
   @Test
-  void namesAndLabelsCarryTheStack() {
+  void addsStackNameToNamesAndLabels() {
     ServiceSpec service = service("labels: {c: d}\n    deploy: {labels: [a=b]}");
     assertThat(service.name()).isEqualTo("s_a");
     assertThat(service.labels())
@@ -55,20 +55,20 @@ class StackConverterTest {
   }
 
   @Test
-  void whatIsNotSaidHasSwarmsDefaults() {
+  void omittedSettingsUseSwarmDefaults() {
     ServiceSpec service = service("");
     assertThat(service.mode()).isEqualTo(new Mode.Replicated(1));
     assertThat(service.update()).isEqualTo(UpdatePolicy.defaults());
     assertThat(service.rollback()).isEqualTo(UpdatePolicy.defaults());
     assertThat(service.task().restart()).isEqualTo(RestartPolicy.defaults());
     assertThat(service.task().resources()).isEqualTo(TaskSpec.Resources.none());
-    assertThat(service.task().placement()).isEqualTo(TaskSpec.Placement.anywhere());
+    assertThat(service.task().placement()).isEqualTo(TaskSpec.Placement.unconstrained());
     assertThat(service.endpoint()).isEqualTo(ServiceSpec.Endpoint.none());
     assertThat(service.task().container().stopGracePeriod()).isNull();
   }
 
   @Test
-  void aContainerHasEverythingThatIsSaidOfIt() {
+  void convertsAllContainerSettings() {
     ContainerSpec container =
         container(
             """
@@ -129,14 +129,14 @@ class StackConverterTest {
   }
 
   @Test
-  void aHealthCheckCanBeSwitchedOff() {
+  void convertsDisabledHealthCheck() {
     ContainerSpec container = container("healthcheck: {disable: true}");
     assertThat(container.healthCheck())
         .isEqualTo(new ContainerSpec.HealthCheck(List.of("NONE"), null, null, null, null, 0));
   }
 
   @Test
-  void deploySaysHowManyWhereAndHow() {
+  void convertsDeploySection() {
     ServiceSpec service =
         service(
             """
@@ -158,7 +158,7 @@ class StackConverterTest {
             """);
     TaskSpec task = service.task();
     assertThat(service.mode()).isEqualTo(new Mode.Replicated(3));
-    assertThat(service.endpoint().mode()).isEqualTo(ServiceSpec.Endpoint.Resolution.DNSRR);
+    assertThat(service.endpoint().mode()).isEqualTo(ServiceSpec.Endpoint.ResolutionMode.DNSRR);
     assertThat(task.placement())
         .isEqualTo(
             new TaskSpec.Placement(
@@ -197,7 +197,7 @@ class StackConverterTest {
     "on-failure, ON_FAILURE, 0",
     "on-failure:3, ON_FAILURE, 3"
   })
-  void restartCountsWhereThereIsNoRestartPolicy(
+  void restartKeyAppliesOnlyWhenRestartPolicyIsAbsent(
       String restart, RestartPolicy.Condition condition, int attempts) {
     RestartPolicy policy = service("restart: \"" + restart + "\"").task().restart();
     assertThat(policy.condition()).isEqualTo(condition);
@@ -211,7 +211,7 @@ class StackConverterTest {
   }
 
   @Test
-  void portsAreSortedAndComplete() {
+  void sortsPortsAndFillsInDefaults() {
     assertThat(
             service("ports: [\"9000:9\", {target: 80, published: 8080, mode: host}, 7]")
                 .endpoint()
@@ -223,7 +223,7 @@ class StackConverterTest {
   }
 
   @Test
-  void volumesAreNamedAndDescribed() {
+  void convertsVolumesToMounts() {
     DesiredStack stack =
         stack(
             """
@@ -259,7 +259,7 @@ class StackConverterTest {
   }
 
   @Test
-  void servicesAttachToTheirNetworksByName() {
+  void attachesServicesToNetworksWithAliases() {
     DesiredStack stack =
         stack(
             """
@@ -289,10 +289,10 @@ class StackConverterTest {
   }
 
   @Test
-  void secretsAndConfigsAreReadAndReferredTo() {
+  void loadsAndReferencesSecretsAndConfigs() {
     DesiredStack stack =
-        Reads.stack(
-            Reads.with(
+        TestManifests.stack(
+            TestManifests.readWith(
                 """
                 services:
                   a:
@@ -335,32 +335,37 @@ class StackConverterTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "networks: [n] | 4:16 the network 'n' is not declared",
-        "secrets: [n] | 4:15 the secret 'n' is not declared",
-        "configs: [{source: n}] | 4:24 the config 'n' is not declared",
-        "volumes: [\"data:/d\"] | 4:15 the volume 'data' is not declared",
-        "volumes: [{type: foo, target: /d}] | 4:22 a mount's type is one of",
-        "volumes: [{type: tmpfs, source: x, target: /d}] | 4:37 has no source",
-        "volumes: [{type: bind, source: /x, target: /d, volume: {nocopy: true}}] | 4:60 do not belong",
-        "deploy: {mode: Global} | 4:20 'mode' is one of",
+        "networks: [n] | 4:16 network 'n' is not declared",
+        "secrets: [n] | 4:15 secret 'n' is not declared",
+        "configs: [{source: n}] | 4:24 config 'n' is not declared",
+        "volumes: [\"data:/d\"] | 4:15 volume 'data' is not declared",
+        "volumes: [{type: foo, target: /d}] | 4:22 mount type must be one of",
+        "volumes: [{type: tmpfs, source: x, target: /d}] | 4:37 cannot have a 'source'",
+        "volumes: [{type: bind, source: /x, target: /d, volume: {nocopy: true}}] | 4:60 options"
+            + " cannot be used with",
+        "deploy: {mode: Global} | 4:20 'mode' must be one of",
         "deploy: {mode: global, replicas: 2} | 4:38 remove 'replicas'",
-        "deploy: {replicas: -1} | 4:24 must be a whole number from 0",
-        "deploy: {resources: {limits: {cpus: abc}}} | 4:41 'abc' is not a number of CPUs",
-        "deploy: {restart_policy: {condition: no}} | 4:42 'condition' is one of none, on-failure, any, not 'no'",
-        "deploy: {update_config: {failure_action: foo}} | 4:46 'failure_action' is one of pause, continue, rollback",
-        "deploy: {endpoint_mode: foo} | 4:29 'endpoint_mode' is one of vip, dnsrr",
-        "restart: foo | 4:14 'restart' is one of",
-        "ports: [{target: 80, mode: foo}] | 4:32 'mode' is one of ingress, host",
-        "ports: [{published: 80}] | 4:13 a port needs a 'target'",
-        "ports: [{target: 80, published: 70000}] | 4:37 from 0 to 65535",
+        "deploy: {replicas: -1} | 4:24 must be an integer greater than or equal to 0",
+        "deploy: {resources: {limits: {cpus: abc}}} | 4:41 invalid CPU count 'abc'",
+        "deploy: {restart_policy: {condition: no}} | 4:42 'condition' must be one of none,"
+            + " on-failure, any, not 'no'",
+        "deploy: {update_config: {failure_action: foo}} | 4:46 'failure_action' must be one of"
+            + " pause, continue, rollback",
+        "deploy: {endpoint_mode: foo} | 4:29 'endpoint_mode' must be one of vip, dnsrr",
+        "restart: foo | 4:14 'restart' must be one of",
+        "ports: [{target: 80, mode: foo}] | 4:32 'mode' must be one of ingress, host",
+        "ports: [{published: 80}] | 4:13 a port requires a 'target'",
+        "ports: [{target: 80, published: 70000}] | 4:37 between 0 and 65535",
         "healthcheck: {test: a, disable: true} | 4:37 remove one",
-        "image: Foo | 4:12 no capital letters",
-        "extra_hosts: [x] | 4:19 'x' is not a host",
+        "image: Foo | 4:12 must be lowercase",
+        "extra_hosts: [x] | 4:19 'x' is not a valid host entry",
         "tmpfs: \"/a:foo\" | 4:12 'foo' is not a tmpfs option",
       })
-  void whatCannotBeIsRefusedAtItsPlace(String line, String problem) {
+  void rejectsInvalidSettingWithPosition(String line, String problem) {
     String image = line.startsWith("image") ? "user: u" : "image: x";
-    assertThat(Reads.errors(Reads.full("services:\n  a:\n    " + image + "\n    " + line + "\n")))
+    assertThat(
+            TestManifests.errors(
+                TestManifests.read("services:\n  a:\n    " + image + "\n    " + line + "\n")))
         .singleElement()
         .asString()
         .startsWith(problem.substring(0, problem.indexOf(' ') + 1))
@@ -368,15 +373,15 @@ class StackConverterTest {
   }
 
   @Test
-  void aServiceNeedsAnImage() {
-    assertThat(Reads.errors(Reads.full("services:\n  a: {build: .}\n")))
+  void rejectsServiceWithoutImage() {
+    assertThat(TestManifests.errors(TestManifests.read("services:\n  a: {build: .}\n")))
         .singleElement()
         .asString()
-        .contains("2:6 the service 'a' has no image; a stack cannot build one");
+        .contains("2:6 service 'a' has no image; stacks cannot build images");
   }
 
   @Test
-  void contentsAreBoundedAndMissingFilesNamed() {
+  void rejectsOversizedOrMissingSecretContent() {
     String text =
         """
         services: {a: {image: x, secrets: [gone]}}
@@ -386,44 +391,48 @@ class StackConverterTest {
           none: {}
         """;
     assertThat(
-            Reads.errors(
-                Reads.with(text, Map.of(), Map.of("/big", "x".repeat(512_000)), Feature.ALL)))
+            TestManifests.errors(
+                TestManifests.readWith(
+                    text, Map.of(), Map.of("/big", "x".repeat(512_000)), Feature.ALL)))
         .containsExactly(
-            "3:15 the content is too large; a secret has less than 512000 bytes",
+            "3:15 the content is too large; a secret must be smaller than 512000 bytes",
             "4:16 the file /gone does not exist",
-            "5:3 the secret 'none' has no content; name a 'file', or write external: true if it"
-                + " exists already");
+            "5:3 secret 'none' has no content; specify a 'file', or set 'external: true' if it"
+                + " already exists");
   }
 
   @Test
-  void whetherAContentMayBeEmptyTheClusterSays() {
+  void leavesEmptyContentValidationToCluster() {
     String text =
         """
         services: {}
         secrets: {a: {file: /empty}}
         configs: {b: {content: ""}}
         """;
-    assertThat(Reads.errors(Reads.with(text, Map.of(), Map.of("/empty", ""), Feature.ALL)))
+    assertThat(
+            TestManifests.errors(
+                TestManifests.readWith(text, Map.of(), Map.of("/empty", ""), Feature.ALL)))
         .isEmpty();
   }
 
   @Test
-  void aTemplateSaysSoInEveryFileThatIsMadeOfIt() {
+  void setsTemplateDriverOnFileReferences() {
     String text =
         """
         services: {web: {image: a, configs: [c, d]}}
         configs: {c: {file: /w/c, template_driver: %s}, d: {file: /w/c}}
         """;
     DesiredStack stack =
-        Reads.stack(
-            Reads.with(text.formatted("golang"), Map.of(), Map.of("/w/c", "x"), Feature.AVAILABLE));
+        TestManifests.stack(
+            TestManifests.readWith(
+                text.formatted("golang"), Map.of(), Map.of("/w/c", "x"), Feature.AVAILABLE));
     assertThat(stack.services().getFirst().task().container().configs())
         .extracting(FileReference::isTemplate)
         .containsExactly(true, false);
     assertThat(
-            Reads.errors(
-                Reads.with(
+            TestManifests.errors(
+                TestManifests.readWith(
                     text.formatted("jinja"), Map.of(), Map.of("/w/c", "x"), Feature.AVAILABLE)))
-        .containsExactly("2:44 unknown template driver 'jinja'; write golang");
+        .containsExactly("2:44 unknown template driver 'jinja'; use golang");
   }
 }

@@ -1,4 +1,4 @@
-/** Tests of this stage. */
+/** Tests of the conversion from a normalized file to a desired stack. */
 @NullMarked
 package dev.skep.manifests.convert;
 

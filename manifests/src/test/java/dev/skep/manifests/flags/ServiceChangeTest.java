@@ -7,8 +7,8 @@ import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.TaskSpec;
-import dev.skep.manifests.flags.ServiceFlag.Form;
-import dev.skep.manifests.flags.ServiceFlag.Verb;
+import dev.skep.manifests.flags.ServiceFlag.Arity;
+import dev.skep.manifests.flags.ServiceFlag.Scope;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -22,13 +22,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the flags of {@code service create} and {@code service update} make of a service. */
+/** Tests how the flags of {@code service create} and {@code service update} change a service. */
 class ServiceChangeTest {
-  /** What the command line itself does, without saying anything of the service. */
-  private static final Set<String> OF_THE_COMMAND =
+  /** Flags that the CLI handles itself and that are not service settings. */
+  private static final Set<String> CLI_ONLY_FLAGS =
       Set.of("detach", "quiet", "env-file", "rollback");
 
-  /** {@code docker service create --help} of docker 28. */
+  /** The flags listed by {@code docker service create --help} in Docker 28. */
   private static final String CREATE =
       """
       cap-add cap-drop config constraint container-label credential-spec detach dns dns-option
@@ -44,7 +44,7 @@ class ServiceChangeTest {
       update-parallelism user with-registry-auth workdir
       """;
 
-  /** {@code docker service update --help} of docker 28. */
+  /** The flags listed by {@code docker service update --help} in Docker 28. */
   private static final String UPDATE =
       """
       args cap-add cap-drop config-add config-rm constraint-add constraint-rm container-label-add
@@ -71,12 +71,13 @@ class ServiceChangeTest {
     return flags;
   }
 
-  private static ServiceSpec create(String... pairs) throws RefusedFlag {
+  private static ServiceSpec create(String... pairs) throws InvalidFlagException {
     return ServiceChange.create("web:1", List.of(), flags(pairs));
   }
 
-  private static ServiceSpec update(ServiceSpec present, String... pairs) throws RefusedFlag {
-    return ServiceChange.update(present, flags(pairs));
+  private static ServiceSpec update(ServiceSpec current, String... pairs)
+      throws InvalidFlagException {
+    return ServiceChange.update(current, flags(pairs));
   }
 
   private static ContainerSpec container(ServiceSpec spec) {
@@ -84,24 +85,24 @@ class ServiceChangeTest {
   }
 
   @Test
-  void everyFlagOfDockerIsThereForTheSameCommand() {
-    assertThat(names(Verb.CREATE)).isEqualTo(words(CREATE));
-    assertThat(names(Verb.UPDATE)).isEqualTo(words(UPDATE));
+  void definesSameFlagsAsDockerCli() {
+    assertThat(names(Scope.CREATE)).isEqualTo(flagNames(CREATE));
+    assertThat(names(Scope.UPDATE)).isEqualTo(flagNames(UPDATE));
   }
 
-  private static Set<String> names(Verb verb) {
-    return ServiceFlags.of(verb).stream()
+  private static Set<String> names(Scope scope) {
+    return ServiceFlags.of(scope).stream()
         .map(ServiceFlag::name)
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  private static Set<String> words(String text) {
-    Set<String> words = new TreeSet<>(Arrays.asList(text.strip().split("\\s+")));
-    words.removeAll(OF_THE_COMMAND);
-    return words;
+  private static Set<String> flagNames(String text) {
+    Set<String> flagNames = new TreeSet<>(Arrays.asList(text.strip().split("\\s+")));
+    flagNames.removeAll(CLI_ONLY_FLAGS);
+    return flagNames;
   }
 
-  /** A value with which each flag changes something, by the name that it has at create. */
+  /** A non-default value for each flag, keyed by the flag's name in {@code service create}. */
   private static final Map<String, String> SAMPLES =
       Map.ofEntries(
           Map.entry("name", "web"),
@@ -160,10 +161,10 @@ class ServiceChangeTest {
           Map.entry("sysctl", "net.core.somaxconn=9"),
           Map.entry("oom-score-adj", "-5"));
 
-  /** They need others beside them; told by tests of their own. */
-  private static final Set<String> ELSEWHERE = Set.of("max-concurrent", "log-opt");
+  /** Flags that depend on other flags and are therefore tested separately. */
+  private static final Set<String> TESTED_SEPARATELY = Set.of("max-concurrent", "log-opt");
 
-  private static final Set<String> POLICY =
+  private static final Set<String> POLICY_FLAGS =
       Set.of("parallelism", "delay", "failure-action", "monitor", "max-failure-ratio", "order");
 
   private static String sample(String name) {
@@ -177,33 +178,36 @@ class ServiceChangeTest {
     };
   }
 
-  /** Nothing is dropped: each flag changes the service, or is refused by its name. */
+  /**
+   * No flag may be silently ignored: each one either changes the service or is rejected with an
+   * error that names it.
+   */
   @Test
-  void everyFlagIsHonouredOrRefusedByName() throws RefusedFlag {
-    ServiceSpec plain = create();
+  void everyFlagChangesServiceOrIsRejected() throws InvalidFlagException {
+    ServiceSpec defaults = create();
     for (ServiceFlag flag : ServiceFlags.ALL) {
       String key = flag.name().replaceFirst("-(add|rm)$", "").replace("cap", "cap");
       String name = SAMPLES.containsKey(flag.name()) ? flag.name() : key;
-      if (ELSEWHERE.contains(name) || flag.name().equals("no-resolve-image")) {
+      if (TESTED_SEPARATELY.contains(name) || flag.name().equals("no-resolve-image")) {
         continue;
       }
       String sample =
-          POLICY.contains(name.replaceFirst("^(update|rollback)-", ""))
+          POLICY_FLAGS.contains(name.replaceFirst("^(update|rollback)-", ""))
               ? sample(name)
-              : SAMPLES.getOrDefault(name, flag.form() == Form.SWITCH ? "true" : "x");
-      Verb verb = flag.verb() == Verb.BOTH ? Verb.UPDATE : flag.verb();
+              : SAMPLES.getOrDefault(name, flag.arity() == Arity.SWITCH ? "true" : "x");
+      Scope scope = flag.scope() == Scope.BOTH ? Scope.UPDATE : flag.scope();
       try {
-        ServiceSpec before = flag.name().endsWith("-rm") ? create(name, sample) : plain;
+        ServiceSpec before = flag.name().endsWith("-rm") ? create(name, sample) : defaults;
         String value = flag.name().endsWith("-rm") ? keyOf(name, sample) : sample;
         ServiceSpec after =
-            verb == Verb.CREATE ? create(flag.name(), value) : update(before, flag.name(), value);
+            scope == Scope.CREATE ? create(flag.name(), value) : update(before, flag.name(), value);
         assertThat(after).as(flag.name()).isNotEqualTo(before);
         if (flag.name().endsWith("-rm")) {
-          assertThat(after).as(flag.name()).isEqualTo(plain);
+          assertThat(after).as(flag.name()).isEqualTo(defaults);
         }
-      } catch (RefusedFlag e) {
+      } catch (InvalidFlagException e) {
         assertThat(e.isUnsupported()).as(e.problem()).isTrue();
-        assertThat(e.problem()).contains(flag.written());
+        assertThat(e.problem()).contains(flag.longName());
         assertThat(flag.name()).isIn("with-registry-auth", "isolation", "credential-spec");
       }
     }
@@ -220,7 +224,7 @@ class ServiceChangeTest {
   }
 
   @Test
-  void withoutFlagsAServiceHasSwarmsDefaults() throws RefusedFlag {
+  void createWithoutFlagsUsesSwarmDefaults() throws InvalidFlagException {
     ServiceSpec spec =
         ServiceChange.create("docker.io/library/web", List.of("sleep", "1"), Map.of());
     assertThat(spec.name()).isEmpty();
@@ -234,7 +238,7 @@ class ServiceChangeTest {
   }
 
   @Test
-  void whatNoFlagSpeaksOfStays() throws RefusedFlag {
+  void updatePreservesUnspecifiedSettings() throws InvalidFlagException {
     ServiceSpec before =
         create("env", "A=1", "replicas", "4", "label", "a=b", "update-delay", "3s");
     ServiceSpec after = update(before, "image", "web:2");
@@ -244,7 +248,7 @@ class ServiceChangeTest {
   }
 
   @Test
-  void listsAreEditedByTheirKeys() throws RefusedFlag {
+  void editsListEntriesByKey() throws InvalidFlagException {
     ServiceSpec before = create("env", "A=1", "env", "B=2", "env", "A=3", "label", "x");
     assertThat(container(before).env()).containsExactly("A=3", "B=2");
     assertThat(before.labels()).containsExactly(Map.entry("x", ""));
@@ -254,7 +258,7 @@ class ServiceChangeTest {
   }
 
   @Test
-  void replacingATaskByForceCounts() throws RefusedFlag {
+  void forceIncrementsForceUpdateCounter() throws InvalidFlagException {
     ServiceSpec once = update(create(), "force", "true");
     assertThat(update(once, "force", "true").task().forceUpdate()).isEqualTo(2);
     assertThat(update(once, "force", "false")).isEqualTo(once);
@@ -271,7 +275,7 @@ class ServiceChangeTest {
         "published=8080,target=80,mode=host                   | 8080 80 TCP HOST",
         "target=80,protocol=sctp                              | 0 80 SCTP INGRESS"
       })
-  void portsInBothForms(String text, String expected) throws RefusedFlag {
+  void parsesShortAndLongPortSyntax(String text, String expected) throws InvalidFlagException {
     assertThat(
             create("publish", text).endpoint().ports().stream()
                 .map(port ->
@@ -287,7 +291,7 @@ class ServiceChangeTest {
   }
 
   @Test
-  void aPortGoesByItsTargetInAnyMode() throws RefusedFlag {
+  void removesPortByTargetRegardlessOfMode() throws InvalidFlagException {
     ServiceSpec spec =
         create("publish", "published=8080,target=80,mode=host", "publish", "53:53/udp");
     assertThat(update(spec, "publish-rm", "80").endpoint().ports()).hasSize(1);
@@ -297,7 +301,7 @@ class ServiceChangeTest {
   }
 
   @Test
-  void aMountInItsLongForm() throws RefusedFlag {
+  void parsesLongMountSyntax() throws InvalidFlagException {
     ContainerSpec.Mount mount =
         container(
                 create(
@@ -324,7 +328,7 @@ class ServiceChangeTest {
   }
 
   @Test
-  void anAddedMountTakesTheOldOnesPlace() throws RefusedFlag {
+  void addedMountReplacesMountWithSameTarget() throws InvalidFlagException {
     ServiceSpec before = create("mount", "src=a,dst=/data", "mount", "src=b,dst=/log");
     ServiceSpec after = update(before, "mount-add", "src=c,dst=/data", "mount-rm", "/log");
     assertThat(container(after).mounts())
@@ -333,7 +337,7 @@ class ServiceChangeTest {
   }
 
   @Test
-  void aSecretAsAFileOfItsOwnName() throws RefusedFlag {
+  void secretTargetDefaultsToSecretName() throws InvalidFlagException {
     ContainerSpec container =
         container(create("secret", "key", "secret", "source=key,target=/etc/key,uid=5,mode=0400"));
     assertThat(container.secrets())
@@ -343,7 +347,7 @@ class ServiceChangeTest {
   }
 
   @Test
-  void capabilitiesUndoEachOther() throws RefusedFlag {
+  void capAddAndCapDropOverrideEachOther() throws InvalidFlagException {
     ServiceSpec spec = create("cap-drop", "chown", "cap-add", "NET_ADMIN");
     assertThat(container(spec).capabilitiesDrop()).containsExactly("CAP_CHOWN");
     ServiceSpec undone = update(spec, "cap-add", "CAP_CHOWN", "cap-drop", "net_admin");
@@ -352,7 +356,7 @@ class ServiceChangeTest {
   }
 
   @Test
-  void theLogDriverKeepsItsOptionsUntilItIsAnother() throws RefusedFlag {
+  void keepsLogOptionsUntilDriverChanges() throws InvalidFlagException {
     ServiceSpec spec = create("log-driver", "json-file", "log-opt", "max-size=1m");
     ServiceSpec more = update(spec, "log-opt", "max-file=2");
     assertThat(container(more).log())
@@ -364,7 +368,7 @@ class ServiceChangeTest {
   }
 
   @Test
-  void jobsCountCompletions() throws RefusedFlag {
+  void jobReplicasSetTotalCompletions() throws InvalidFlagException {
     ServiceSpec job = create("mode", "replicated-job", "replicas", "5");
     assertThat(job.mode()).isEqualTo(new Mode.ReplicatedJob(5, 5));
     assertThat(create("mode", "replicated-job", "replicas", "5", "max-concurrent", "2").mode())
@@ -373,7 +377,7 @@ class ServiceChangeTest {
   }
 
   @Test
-  void aJobWithoutALimitRunsAllAtOnce() throws RefusedFlag {
+  void jobWithoutConcurrencyLimitRunsAllTasksConcurrently() throws InvalidFlagException {
     ServiceSpec job = create("mode", "replicated-job", "replicas", "5", "max-concurrent", "0");
     assertThat(job.mode()).isEqualTo(new Mode.ReplicatedJob(5, 5));
     ServiceSpec limited = update(job, "max-concurrent", "2");
@@ -394,22 +398,25 @@ class ServiceChangeTest {
         "update-order=foo | unrecognized update order foo",
         "rollback-failure-action=foo | unrecognized update failure action foo",
         "restart-condition=foo | invalid RestartCondition: \"foo\"",
-        "replicas=-1 | --replicas: '-1' is not a whole number from 0 to 9223372036854775807",
+        "replicas=-1 | --replicas: '-1' is not an integer between 0 and 9223372036854775807",
         "no-healthcheck=true;health-cmd=true | --no-healthcheck conflicts with --health-* options",
-        "generic-resource=gpu=UUID1 | --generic-resource: invalid generic-resource request `gpu=UUID1`, Named Generic Resources is not supported for service create or update; write KIND=AMOUNT",
+        "generic-resource=gpu=UUID1 | --generic-resource: invalid generic-resource request"
+            + " `gpu=UUID1`, Named Generic Resources is not supported for service create or update;"
+            + " use KIND=AMOUNT",
         "placement-pref=zone | --placement-pref: invalid placement preference: \"zone\" (must be of format \"<strategy>=<arg>\")",
         "placement-pref=binpack=zone | --placement-pref: unsupported placement preference binpack (only spread is supported)",
-        "log-opt=a=b | --log-opt: say whose option it is with --log-driver",
-        "env-add=A=1 | unknown flag: --env-add is none of 'service create'",
-        "foo=1 | unknown flag: --foo is none of 'service create'"
+        "log-opt=a=b | --log-opt requires --log-driver",
+        "env-add=A=1 | unknown flag: --env-add for 'service create'",
+        "foo=1 | unknown flag: --foo for 'service create'"
       })
-  void whatIsWrongIsSaidInSwarmsWords(String given, String message) {
+  void rejectsInvalidFlagsWithDockerMessages(String input, String message) {
     String[] pairs =
-        Arrays.stream(given.split(";"))
+        Arrays.stream(input.split(";"))
             .flatMap(pair -> Arrays.stream(pair.split("=", 2)))
             .toArray(String[]::new);
     assertThatThrownBy(() -> create(pairs))
-        .isInstanceOfSatisfying(RefusedFlag.class, e -> assertThat(e.isUnsupported()).isFalse())
+        .isInstanceOfSatisfying(
+            InvalidFlagException.class, e -> assertThat(e.isUnsupported()).isFalse())
         .hasMessage(message);
   }
 
@@ -435,10 +442,10 @@ class ServiceChangeTest {
         "limit-memory=much",
         "init=maybe"
       })
-  void aWrongValueNamesItsFlag(String given) {
-    String[] pair = given.split("=", 2);
+  void errorForInvalidValueNamesFlag(String input) {
+    String[] pair = input.split("=", 2);
     assertThatThrownBy(() -> create(pair[0], pair[1]))
-        .isInstanceOf(RefusedFlag.class)
+        .isInstanceOf(InvalidFlagException.class)
         .hasMessageStartingWith("--" + pair[0] + ": ");
   }
 }

@@ -1,4 +1,7 @@
-/** Flags of services: every one that the docker CLI has, what it makes, and what is refused. */
+/**
+ * Tests of the service flags: coverage of the Docker CLI's flags, their effect on the service, and
+ * invalid values.
+ */
 @NullMarked
 package dev.skep.manifests.flags;
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.entry;
 
-import dev.skep.manifests.values.InvalidValue;
+import dev.skep.manifests.values.InvalidValueException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,18 +15,20 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The expected values are those of the format's documentation. */
+/** Tests the {@code .env} parser. The expected values come from the format's documentation. */
 class DotEnvTest {
-  private static final Map<String, String> OTHERS = Map.of("SHELL_ONLY", "sh", "A", "outer");
+  private static final Map<String, String> SHELL_VARIABLES =
+      Map.of("SHELL_ONLY", "sh", "A", "outer");
 
-  private final List<String> remarks = new ArrayList<>();
+  private final List<String> warnings = new ArrayList<>();
 
-  private SequencedMap<String, String> parse(String text) throws InvalidValue {
-    return DotEnv.parse(text, name -> Optional.ofNullable(OTHERS.get(name)), remarks::add);
+  private SequencedMap<String, String> parse(String text) throws InvalidValueException {
+    return DotEnv.parse(
+        text, name -> Optional.ofNullable(SHELL_VARIABLES.get(name)), warnings::add);
   }
 
   @Test
-  void namesHaveTheValuesBehindThem() throws InvalidValue {
+  void parsesAssignmentsQuotesAndComments() throws InvalidValueException {
     assertThat(
             parse(
                 """
@@ -56,7 +58,7 @@ class DotEnvTest {
             entry("I", "as in YAML"),
             entry("J", "it's"),
             entry("K", "a\tb\\q"));
-    assertThat(remarks).isEmpty();
+    assertThat(warnings).isEmpty();
   }
 
   @ParameterizedTest
@@ -75,32 +77,33 @@ class DotEnvTest {
         "X=^a$ | ^a$",
         "SHELL_ONLY | sh",
       })
-  void variablesArePutIntoValuesWithoutSingleQuotes(String line, String value) throws InvalidValue {
+  void expandsVariablesExceptInSingleQuotes(String line, String value)
+      throws InvalidValueException {
     assertThat(parse("A=1\n" + line + "\n").sequencedValues().getLast()).isEqualTo(value);
   }
 
   @Test
-  void quotedValuesMayHaveSeveralLines() throws InvalidValue {
+  void parsesMultilineQuotedValues() throws InvalidValueException {
     assertThat(parse("\uFEFFKEY=\"-----BEGIN\r\nabc\r\n-----END\"\r\nB=2\r\nGONE\r\n"))
         .containsExactly(entry("KEY", "-----BEGIN\nabc\n-----END"), entry("B", "2"));
   }
 
   @Test
-  void aVariableThatIsNotSetIsRemarkedOnWithItsLine() throws InvalidValue {
+  void warnsAboutUnsetVariableWithLineNumber() throws InvalidValueException {
     assertThat(parse("A=\"x\ny\"\nPASSWORD=pa$word")).containsEntry("PASSWORD", "pa");
-    assertThat(remarks).singleElement().asString().contains("line 3", "the variable word");
+    assertThat(warnings).singleElement().asString().contains("line 3", "variable word");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"-A=b", "A='b", "A=\"b\" c", "a b=c", "=b", "A=${b c}"})
-  void otherLinesAreRefusedWithTheirNumber(String line) {
+  void rejectsMalformedLineWithLineNumber(String line) {
     assertThatThrownBy(() -> parse("X=\"1\"\n" + line + "\nB=3"))
-        .isInstanceOf(InvalidValue.class)
+        .isInstanceOf(InvalidValueException.class)
         .hasMessageContaining("line 2");
   }
 
   @Test
-  void valuesThatNameEachOtherDoNotGrowWithoutEnd() {
+  void rejectsExponentialExpansion() {
     StringBuilder text = new StringBuilder("A0=0123456789\n");
     for (int i = 1; i < 40; i++) {
       text.append("A%d=$A%d$A%d\n".formatted(i, i - 1, i - 1));

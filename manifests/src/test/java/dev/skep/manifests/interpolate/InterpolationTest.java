@@ -3,7 +3,7 @@ package dev.skep.manifests.interpolate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.tree.Mapping;
-import dev.skep.manifests.tree.Mode;
+import dev.skep.manifests.tree.ParseMode;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.yaml.YamlReader;
 import dev.skep.manifests.yaml.YamlWriter;
@@ -23,13 +23,14 @@ class InterpolationTest {
   private String interpolate(String text) {
     Mapping file = new YamlReader(problems).read("f.yml", text).orElseThrow();
     Mapping result =
-        new Interpolation(name -> Optional.ofNullable(VARIABLES.get(name)), Mode.DEFAULT, problems)
+        new Interpolation(
+                name -> Optional.ofNullable(VARIABLES.get(name)), ParseMode.DEFAULT, problems)
             .apply(file);
     return YamlWriter.write(result);
   }
 
   @Test
-  void replacesValuesOfTheSectionsAndNothingElse() {
+  void interpolatesOnlyValuesInKnownSections() {
     assertThat(
             interpolate(
                 """
@@ -64,35 +65,35 @@ class InterpolationTest {
     "'init: \"${T}\"', 'init: \"true\"'",
     "'deploy: {replicas: \"5\"}', 'replicas: \"5\"'",
   })
-  void aChangedTextCountsAsNumberOrBooleanWhereOneIsWanted(String line, String expected) {
+  void castsInterpolatedStringToExpectedType(String line, String expected) {
     assertThat(interpolate("services: {a: {" + line + "}}")).contains(expected + "\n");
     assertThat(problems.hasErrors()).isFalse();
   }
 
   @ParameterizedTest
   @CsvSource({
-    "'tty: \"${X:-0}\"', 'gives ''0'', not true or false'",
-    "'deploy: {replicas: \"${V}\"}', 'gives ''vee'', not a whole number'",
-    "'deploy: {replicas: \" ${N}\"}', not a whole number",
-    "'deploy: {replicas: \"0x${N}\"}', not a whole number",
-    "'deploy: {update_config: {max_failure_ratio: \"${N}f\"}}', not a number",
+    "'tty: \"${X:-0}\"', 'evaluates to ''0'', but the value must be true or false'",
+    "'deploy: {replicas: \"${V}\"}', 'evaluates to ''vee'', but the value must be an integer'",
+    "'deploy: {replicas: \" ${N}\"}', must be an integer",
+    "'deploy: {replicas: \"0x${N}\"}', must be an integer",
+    "'deploy: {update_config: {max_failure_ratio: \"${N}f\"}}', must be a number",
   })
-  void refusesWhatGivesNoNumberOrBoolean(String line, String message) {
+  void rejectsInterpolatedValueOfWrongType(String line, String message) {
     interpolate("services: {a: {" + line + "}}");
-    assertThat(problems.inOrder(List.of("f.yml")).toString()).contains(message);
+    assertThat(problems.inSourceOrder(List.of("f.yml")).toString()).contains(message);
   }
 
   @Test
-  void reportsEveryBadValueAtItsPlace() {
+  void reportsEveryInvalidValueWithPosition() {
     interpolate("services:\n  a:\n    image: ${\n    user: ${}\n");
-    assertThat(problems.inOrder(List.of("f.yml")))
+    assertThat(problems.inSourceOrder(List.of("f.yml")))
         .extracting(problem -> problem.line() + ":" + problem.column())
         .containsExactly("3:12", "4:11");
   }
 
   @Test
-  void boundsWhatVariablesBlowUp() {
+  void limitsTotalSizeAfterInterpolation() {
     interpolate("services: {a: {command: [" + "\"$LONG\",".repeat(1_000) + "]}}");
-    assertThat(problems.inOrder(List.of("f.yml")).getFirst().message()).contains("too long");
+    assertThat(problems.inSourceOrder(List.of("f.yml")).getFirst().message()).contains("too long");
   }
 }

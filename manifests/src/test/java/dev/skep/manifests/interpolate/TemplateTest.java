@@ -3,7 +3,7 @@ package dev.skep.manifests.interpolate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.skep.manifests.tree.Mode;
+import dev.skep.manifests.tree.ParseMode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -13,15 +13,19 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The expected values were measured on the docker CLI 28.2.2. */
+/** Tests variable substitution. The expected values were recorded from Docker CLI 28.2.2. */
 class TemplateTest {
   private static final Map<String, String> VARIABLES = Map.of("V", "vee", "EMPTY", "", "N", "5");
 
   private final List<String> unset = new ArrayList<>();
 
-  private String substitute(String text) throws Template.Invalid {
+  private String substitute(String text) throws Template.InterpolationException {
     return Template.substitute(
-        text, name -> Optional.ofNullable(VARIABLES.get(name)), Mode.DEFAULT, 1_000, unset::add);
+        text,
+        name -> Optional.ofNullable(VARIABLES.get(name)),
+        ParseMode.DEFAULT,
+        1_000,
+        unset::add);
   }
 
   @ParameterizedTest
@@ -61,7 +65,7 @@ class TemplateTest {
         "${NOPE?must-have} | have",
         "${NOPE:?must be-set} | set",
       })
-  void replacesVariables(String text, String expected) throws Template.Invalid {
+  void replacesVariables(String text, String expected) throws Template.InterpolationException {
     assertThat(substitute(text)).isEqualTo(expected);
   }
 
@@ -76,17 +80,18 @@ class TemplateTest {
         "${NOPE:-${ALSO:-a}b}c | abc | ${ALSO:-ab}c",
         "${V:-${NOPE:?x}} | vee | vee}",
       })
-  void defaultsMayHoldVariablesButNotStrictly(String text, String expected, String strictly)
-      throws Template.Invalid {
+  void expandsVariablesInDefaultsExceptInStrictMode(
+      String text, String expected, String expectedInStrictMode)
+      throws Template.InterpolationException {
     assertThat(substitute(text)).isEqualTo(expected);
     assertThat(
             Template.substitute(
                 text,
                 name -> Optional.ofNullable(VARIABLES.get(name)),
-                Mode.STRICT,
+                ParseMode.STRICT,
                 1_000,
                 unset::add))
-        .isEqualTo(strictly);
+        .isEqualTo(expectedInStrictMode);
   }
 
   @ParameterizedTest
@@ -100,61 +105,63 @@ class TemplateTest {
         "${EMPTY:+x} | ``",
         "${NOPE:+x} | ``",
       })
-  void alternativesStandWhereAVariableIsSet(String text, String expected) throws Template.Invalid {
+  void usesAlternativeValueWhenVariableIsSet(String text, String expected)
+      throws Template.InterpolationException {
     assertThat(substitute(text)).isEqualTo(expected);
     assertThatThrownBy(() ->
-            Template.substitute(text, name -> Optional.of("v"), Mode.STRICT, 1_000, unset::add))
-        .isInstanceOf(Template.Invalid.class);
+            Template.substitute(
+                text, name -> Optional.of("v"), ParseMode.STRICT, 1_000, unset::add))
+        .isInstanceOf(Template.InterpolationException.class);
   }
 
   @Test
-  void alternativesMayHoldVariables() throws Template.Invalid {
+  void expandsVariablesInAlternativeValue() throws Template.InterpolationException {
     assertThat(substitute("${V:+-${N}-}")).isEqualTo("-5-");
   }
 
   @Test
-  void variablesAreNotNestedWithoutEnd() {
+  void limitsNestingDepth() {
     assertThatThrownBy(() -> substitute("${NOPE:-".repeat(50_000) + "}".repeat(50_000)))
-        .hasMessageContaining("nested deeper than 10 levels");
+        .hasMessageContaining("nested more than 10 levels deep");
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {"${", "${}", "${-x}", "${V", "${V:x}", "${V/a/b}", "${ V }", "${1}", "${V ${V}"})
-  void refusesBracesWithoutAnExpression(String text) {
-    assertThatThrownBy(() -> substitute(text)).hasMessageContaining("write '$$'");
+  void rejectsMalformedBraceExpression(String text) {
+    assertThatThrownBy(() -> substitute(text)).hasMessageContaining("use '$$'");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"a$", "$", "$-", "$1", "a $ b", "$É", "$(date)", "^/(.*)$"})
-  void aDollarSignThatStartsNothingStaysButNotStrictly(String text) throws Template.Invalid {
+  void keepsLoneDollarSignExceptInStrictMode(String text) throws Template.InterpolationException {
     assertThat(substitute(text)).isEqualTo(text);
-    assertThatThrownBy(
-            () -> Template.substitute(text, _ -> Optional.empty(), Mode.STRICT, 1_000, unset::add))
-        .hasMessageContaining("write '$$'");
+    assertThatThrownBy(() ->
+            Template.substitute(text, _ -> Optional.empty(), ParseMode.STRICT, 1_000, unset::add))
+        .hasMessageContaining("use '$$'");
   }
 
   @ParameterizedTest
   @CsvSource({
-    "${NOPE:?},the variable NOPE must be set",
-    "${NOPE?},the variable NOPE must be set",
-    "${NOPE:?say it},the variable NOPE must be set: say it",
-    "$NOPE?x y,the variable NOPE must be set: x y",
-    "${EMPTY:?x},the variable EMPTY must be set: x",
-    "${NOPE:?a:?b},the variable NOPE must be set: a:?b",
+    "${NOPE:?},variable NOPE must be set",
+    "${NOPE?},variable NOPE must be set",
+    "${NOPE:?say it},variable NOPE must be set: say it",
+    "$NOPE?x y,variable NOPE must be set: x y",
+    "${EMPTY:?x},variable EMPTY must be set: x",
+    "${NOPE:?a:?b},variable NOPE must be set: a:?b",
   })
-  void refusesARequiredVariableThatIsMissing(String text, String message) {
+  void rejectsMissingRequiredVariable(String text, String message) {
     assertThatThrownBy(() -> substitute(text)).hasMessage(message);
   }
 
   @Test
-  void tellsWhichVariablesHaveNeitherValueNorDefault() throws Template.Invalid {
+  void reportsUnsetVariablesThatHaveNoDefault() throws Template.InterpolationException {
     assertThat(substitute("[$NOPE][${ALSO}][${WITH:-x}][$V]")).isEqualTo("[][][x][vee]");
     assertThat(unset).containsExactly("NOPE", "ALSO");
   }
 
   @Test
-  void boundsTheResult() {
+  void limitsResultLength() {
     assertThatThrownBy(() -> substitute("$V".repeat(1_000))).hasMessageContaining("too long");
   }
 }

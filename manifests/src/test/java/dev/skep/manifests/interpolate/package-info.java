@@ -1,4 +1,4 @@
-/** Tests of this stage. */
+/** Tests of variable interpolation. */
 @NullMarked
 package dev.skep.manifests.interpolate;
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.intent.Problem;
 import dev.skep.manifests.Environment;
-import dev.skep.manifests.Options;
-import dev.skep.manifests.Reading;
+import dev.skep.manifests.ReadOptions;
+import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.ReferencedFiles;
 import dev.skep.manifests.support.Feature;
 import java.io.IOException;
@@ -20,29 +20,32 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The examples are manifests that skep reads, and their texts say what they need. */
+/**
+ * Checks that every example is a valid manifest and that its README mentions any feature that this
+ * version does not support.
+ */
 class ExamplesTest {
   private static final Path EXAMPLES = Path.of("..", "examples").toAbsolutePath().normalize();
 
-  static List<Path> folders() throws IOException {
-    try (Stream<Path> folders = Files.list(EXAMPLES)) {
-      return folders.filter(Files::isDirectory).sorted().toList();
+  static List<Path> exampleDirectories() throws IOException {
+    try (Stream<Path> exampleDirectories = Files.list(EXAMPLES)) {
+      return exampleDirectories.filter(Files::isDirectory).sorted().toList();
     }
   }
 
-  private static Reading read(Path folder, Set<Feature> features) throws IOException {
-    try (Stream<Path> files = Files.walk(folder)) {
+  private static ReadResult read(Path directory, Set<Feature> features) throws IOException {
+    try (Stream<Path> files = Files.walk(directory)) {
       List<ManifestFile> manifests =
           files
               .filter(file -> file.toString().endsWith(".yml"))
               .sorted()
               .map(ExamplesTest::manifest)
               .toList();
-      return SetReader.read(
+      return ApplySetReader.read(
           manifests,
           Environment.of(Map.of()),
           ReferencedFiles.onDisk(),
-          new Options("", "", features));
+          new ReadOptions("", "", features));
     }
   }
 
@@ -56,33 +59,34 @@ class ExamplesTest {
   }
 
   @ParameterizedTest
-  @MethodSource("folders")
-  void anExampleIsAManifestThatSkepReads(Path folder) throws IOException {
-    assertThat(read(folder, Feature.ALL)).isInstanceOf(Reading.Accepted.class);
+  @MethodSource("exampleDirectories")
+  void exampleIsValidManifest(Path directory) throws IOException {
+    assertThat(read(directory, Feature.ALL)).isInstanceOf(ReadResult.Accepted.class);
   }
 
   @ParameterizedTest
-  @MethodSource("folders")
-  void itsTextSaysWhatThisVersionLacks(Path folder) throws IOException {
-    String text = Files.readString(folder.resolve("README.md"));
-    Reading reading = read(folder, Feature.AVAILABLE);
-    boolean lacks = reading instanceof Reading.Refused;
+  @MethodSource("exampleDirectories")
+  void readmeMentionsUnsupportedFeatures(Path directory) throws IOException {
+    String text = Files.readString(directory.resolve("README.md"));
+    ReadResult result = read(directory, Feature.AVAILABLE);
+    boolean rejected = result instanceof ReadResult.Rejected;
     assertThat(text.contains("It needs "))
         .as(
-            "%s/README.md says 'It needs …' if, and only if, this version refuses it for: %s",
-            folder.getFileName(), reading.problems().stream().map(Problem::message).toList())
-        .isEqualTo(lacks);
+            "%s/README.md must contain 'It needs …' if and only if this version rejects the"
+                + " example; problems: %s",
+            directory.getFileName(), result.problems().stream().map(Problem::message).toList())
+        .isEqualTo(rejected);
   }
 
   @Test
-  void allExamplesTogetherAreOneSet() throws IOException {
-    assertThat(read(EXAMPLES, Feature.ALL)).isInstanceOf(Reading.Accepted.class);
+  void allExamplesFormValidApplySet() throws IOException {
+    assertThat(read(EXAMPLES, Feature.ALL)).isInstanceOf(ReadResult.Accepted.class);
   }
 
   @Test
-  void everyFolderIsInTheTable() throws IOException {
+  void readmeListsEveryExample() throws IOException {
     String table = Files.readString(EXAMPLES.resolve("README.md"));
-    assertThat(folders())
-        .allSatisfy(folder -> assertThat(table).contains("(" + folder.getFileName() + ")"));
+    assertThat(exampleDirectories())
+        .allSatisfy(directory -> assertThat(table).contains("(" + directory.getFileName() + ")"));
   }
 }

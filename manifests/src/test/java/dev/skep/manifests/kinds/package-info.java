@@ -1,4 +1,4 @@
-/** Specifications of skep's own documents and of sets of manifests. */
+/** Tests of skep's native document kinds and of apply sets. */
 @NullMarked
 package dev.skep.manifests.kinds;
 

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.tree.Mapping;
 import dev.skep.api.tree.Position;
-import dev.skep.manifests.normalise.FileContext;
-import dev.skep.manifests.normalise.Normaliser;
-import dev.skep.manifests.tree.Mode;
+import dev.skep.manifests.normalize.FileContext;
+import dev.skep.manifests.normalize.Normalizer;
+import dev.skep.manifests.tree.ParseMode;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.yaml.YamlReader;
 import dev.skep.manifests.yaml.YamlWriter;
@@ -24,17 +24,20 @@ class MergeTest {
             "/w",
             _ -> Optional.empty(),
             (_, _) -> {
-              throw new IOException("no files here");
+              throw new IOException("this test does not read files");
             });
-    return new Normaliser(context, Mode.DEFAULT, problems)
-        .normalise(new YamlReader(problems).read(name, text).orElseThrow());
+    return new Normalizer(context, ParseMode.DEFAULT, problems)
+        .normalize(new YamlReader(problems).read(name, text).orElseThrow());
   }
 
   private static String merge(String earlier, String later) {
     return YamlWriter.write(Merge.merge(file("a.yml", earlier), file("b.yml", later)));
   }
 
-  /** Two settings of one service and what they become, in flow style as far as it was written. */
+  /**
+   * Each test case lists a service's settings in the earlier file, its settings in the later file,
+   * and the expected merged YAML, with {@code ;} in place of line breaks.
+   */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -59,13 +62,13 @@ class MergeTest {
         "deploy: {replicas: 3, mode: replicated} | deploy: {replicas: 0} | deploy:;  replicas: 0;  mode: replicated",
         "deploy: {placement: {constraints: [a]}} | deploy: {placement: {constraints: [b]}} | deploy:;  placement:;    constraints:;      - a;      - b",
       })
-  void theLaterFileAddsAndWins(String earlier, String later, String expected) {
+  void laterFileExtendsAndOverridesEarlierFile(String earlier, String later, String expected) {
     String merged = merge("services: {a: {" + earlier + "}}", "services: {a: {" + later + "}}");
     assertThat(merged).isEqualTo("services:\n  a:\n    " + expected.replace(";", "\n    ") + "\n");
   }
 
   @Test
-  void mountsAreTheSameByTarget() {
+  void mergesMountsByTarget() {
     assertThat(
             merge(
                 "services: {a: {volumes: ['one:/a', 'two:/b']}}",
@@ -75,7 +78,7 @@ class MergeTest {
   }
 
   @Test
-  void portsAreTheSameByPublishedPortAndProtocol() {
+  void mergesPortsByPublishedPortAndProtocol() {
     assertThat(
             merge(
                 "services: {a: {ports: ['80:1', '80:2/udp', '3', '4']}}",
@@ -85,7 +88,7 @@ class MergeTest {
   }
 
   @Test
-  void declarationsAreReplacedAsAWhole() {
+  void replacesTopLevelDeclarationsEntirely() {
     assertThat(
             merge(
                 "networks: {n: {driver: a, internal: true}, m: {}}\nx-a: {b: c}",
@@ -94,7 +97,7 @@ class MergeTest {
   }
 
   @Test
-  void whatALaterFileSaysStandsInThatFile() {
+  void mergedValuesKeepTheirSourcePositions() {
     Mapping merged =
         Merge.merge(
             file("a.yml", "services: {a: {image: x, user: u}}"),

@@ -1,4 +1,4 @@
-/** Tests of this stage. */
+/** Tests of merging multiple Compose files. */
 @NullMarked
 package dev.skep.manifests.merge;
 

@@ -1,4 +1,4 @@
-/** Tests of this stage. */
+/** Tests of the checks for unsupported, ignored and invalid settings. */
 @NullMarked
 package dev.skep.manifests.support;
 

@@ -7,8 +7,8 @@ import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.manifests.Environment;
 import dev.skep.manifests.ManifestReader;
-import dev.skep.manifests.Options;
-import dev.skep.manifests.Reading;
+import dev.skep.manifests.ReadOptions;
+import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.ReferencedFiles;
 import dev.skep.manifests.Source;
 import java.io.IOException;
@@ -21,17 +21,17 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Stacks of the kinds that people publish for swarm. */
+/** Tests the import with stacks that are typical of those published for Docker Swarm. */
 class PublishedStacksTest {
   private static DesiredStack read(String stack, String text, ReferencedFiles files) {
-    Reading reading =
+    ReadResult result =
         ManifestReader.read(
             List.of(new Source(stack, text)),
             Environment.of(Map.of()),
             files,
-            Options.of(stack, "/"));
-    assertThat(reading).as("%s", reading.problems()).isInstanceOf(Reading.Accepted.class);
-    return ((Reading.Accepted) reading).stack();
+            ReadOptions.of(stack, "/"));
+    assertThat(result).as("%s", result.problems()).isInstanceOf(ReadResult.Accepted.class);
+    return ((ReadResult.Accepted) result).stack();
   }
 
   private static String text(@Nullable Bytes content) {
@@ -50,25 +50,25 @@ class PublishedStacksTest {
         "shop",
         "volume-for-each-slot"
       })
-  void whatRunsInTheSwarmComesBackAsAFileThatMeansTheSame(String name) throws IOException {
-    String written;
+  void importedStackMatchesDeployedStack(String name) throws IOException {
+    String original;
     try (InputStream in = PublishedStacksTest.class.getResourceAsStream(name + ".yml")) {
-      written = new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
+      original = new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
     }
-    DesiredStack deployed = read(name, written, RunningSwarm.FILES);
+    DesiredStack deployed = read(name, original, FakeSwarm.FILES);
 
-    Map<String, Bytes> folder = new RunningSwarm().deploy(name, written).folder();
+    Map<String, Bytes> directory = new FakeSwarm().deploy(name, original).importDirectory();
 
     DesiredStack imported =
         read(
             name,
-            text(folder.get(name + "/stack.yml")),
-            (path, _) -> Objects.requireNonNull(folder.get(name + path)));
+            text(directory.get(name + "/stack.yml")),
+            (path, _) -> Objects.requireNonNull(directory.get(name + path)));
     assertThat(imported.services()).isEqualTo(deployed.services());
     assertThat(imported.networks()).isEqualTo(deployed.networks());
     assertThat(imported.configs()).isEqualTo(deployed.configs());
     assertThat(imported.secrets().stream().map(DesiredPayload::name))
         .isEqualTo(deployed.secrets().stream().map(DesiredPayload::name).toList());
-    assertThat(text(folder.get(SwarmFolder.REPORT))).contains("Everything is in the files.");
+    assertThat(text(directory.get(ImportDirectory.REPORT))).contains("Everything was imported.");
   }
 }

@@ -1,4 +1,4 @@
-/** Specifications of skep's own documents and of sets of manifests. */
+/** Tests of importing a Docker Swarm cluster into a directory of manifests. */
 @NullMarked
 package dev.skep.manifests.swarm;
 

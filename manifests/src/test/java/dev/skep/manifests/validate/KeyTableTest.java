@@ -3,8 +3,8 @@ package dev.skep.manifests.validate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.manifests.support.Feature;
-import dev.skep.manifests.support.Treatment;
-import dev.skep.manifests.support.Treatment.Kind;
+import dev.skep.manifests.support.KeyHandling;
+import dev.skep.manifests.support.KeyHandling.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,16 +19,17 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
- * Holds the table of keys in the documentation to the keys that are read and what becomes of them.
+ * Checks that the key table in the documentation lists every key that the reader accepts, with the
+ * correct support status.
  */
 class KeyTableTest {
-  private static final Path TABLE = Path.of("..", "docs", "compose.md");
+  private static final Path TABLE = Path.of("..", "docs", "reference", "compose.md");
   private static final Pattern CODE = Pattern.compile("`([^`]+)`");
   private static final Pattern ROW =
-      Pattern.compile("\\| (`.*?`) \\| (honoured|honoured later|ignored|refused) \\|.*");
+      Pattern.compile("\\| (`.*?`) \\| (supported|supported later|ignored|rejected) \\|.*");
 
-  /** Keys that are refused until the cluster has an ability. */
-  private static final Map<String, Feature> UNTIL =
+  /** Keys that are rejected until the given feature is available. */
+  private static final Map<String, Feature> REQUIRED_FEATURES =
       Map.of(
           "services.*.credential_spec", Feature.WINDOWS,
           "services.*.isolation", Feature.WINDOWS,
@@ -39,80 +40,84 @@ class KeyTableTest {
           "secrets.*.driver_opts", Feature.SECRET_DRIVERS);
 
   private static Map<String, String> documented() throws IOException {
-    Map<String, String> words = new TreeMap<>();
+    Map<String, String> statuses = new TreeMap<>();
     List<String> prefixes = List.of();
     boolean inTable = false;
     for (String line : Files.readAllLines(TABLE)) {
       if (line.startsWith("## ")) {
-        inTable = line.equals("## Every key");
+        inTable = line.equals("## Key reference");
       } else if (line.startsWith("### ")) {
-        List<String> named = codes(line).stream().map(code -> code + ".").toList();
+        List<String> named = codeSpans(line).stream().map(code -> code + ".").toList();
         prefixes = named.isEmpty() ? List.of("") : named;
       } else if (inTable && line.startsWith("| `")) {
         Matcher row = ROW.matcher(line);
         assertThat(row.matches()).as(line).isTrue();
-        for (String key : codes(row.group(1))) {
+        for (String key : codeSpans(row.group(1))) {
           for (String prefix : prefixes) {
-            assertThat(words.put(prefix + key, row.group(2))).as(prefix + key).isNull();
+            assertThat(statuses.put(prefix + key, row.group(2))).as(prefix + key).isNull();
           }
         }
       }
     }
-    return words;
+    return statuses;
   }
 
-  private static List<String> codes(String text) {
-    List<String> codes = new ArrayList<>();
+  private static List<String> codeSpans(String text) {
+    List<String> codeSpans = new ArrayList<>();
     Matcher code = CODE.matcher(text);
     while (code.find()) {
-      codes.add(code.group(1));
+      codeSpans.add(code.group(1));
     }
-    return codes;
+    return codeSpans;
   }
 
-  /** What the code says of a key; nothing where the key above it says all. */
-  private static Optional<String> word(String path) {
-    for (Treatment treatment : Treatment.all()) {
-      String treated = String.join(".", treatment.path());
-      if (path.equals(treated)) {
+  /**
+   * Returns a key's support status according to the code, or empty if a parent key determines the
+   * status.
+   */
+  private static Optional<String> status(String path) {
+    for (KeyHandling handling : KeyHandling.all()) {
+      String handledPath = String.join(".", handling.path());
+      if (path.equals(handledPath)) {
         return Optional.of(
-            treatment.kind() == Kind.LATER
-                ? "honoured later"
-                : treatment.kind().name().toLowerCase(Locale.ROOT));
+            handling.kind() == Kind.PLANNED
+                ? "supported later"
+                : handling.kind().name().toLowerCase(Locale.ROOT));
       }
-      if (path.startsWith(treated + ".")) {
+      if (path.startsWith(handledPath + ".")) {
         return Optional.empty();
       }
     }
-    for (Map.Entry<String, Feature> until : UNTIL.entrySet()) {
-      if (path.equals(until.getKey())) {
-        return Optional.of(Feature.AVAILABLE.contains(until.getValue()) ? "honoured" : "refused");
+    for (Map.Entry<String, Feature> required : REQUIRED_FEATURES.entrySet()) {
+      if (path.equals(required.getKey())) {
+        return Optional.of(
+            Feature.AVAILABLE.contains(required.getValue()) ? "supported" : "rejected");
       }
-      if (path.startsWith(until.getKey() + ".")) {
+      if (path.startsWith(required.getKey() + ".")) {
         return Optional.empty();
       }
     }
-    return Optional.of("honoured");
+    return Optional.of("supported");
   }
 
   @Test
-  void everyKeyIsInTheTableWithWhatBecomesOfIt() throws IOException {
+  void tableListsEveryKeyWithItsStatus() throws IOException {
     Map<String, String> documented = documented();
     Map<String, String> expected = new TreeMap<>();
     for (String path : KeyPaths.all().keySet()) {
-      word(path)
+      status(path)
           .or(() -> Optional.ofNullable(documented.get(path)))
-          .ifPresent(word -> expected.put(path, word));
+          .ifPresent(status -> expected.put(path, status));
     }
-    // A mode of the network is honoured where it is one of the engine's own.
-    expected.put("services.*.network_mode", "honoured");
+    // The network_mode key is supported for the engine's built-in modes.
+    expected.put("services.*.network_mode", "supported");
     assertThat(documented).isEqualTo(expected);
   }
 
   @Test
-  void everyTreatmentIsOfAKeyThatExists() {
-    assertThat(Treatment.all())
-        .allSatisfy(treatment ->
-            assertThat(KeyPaths.all()).containsKey(String.join(".", treatment.path())));
+  void everyHandlingRuleRefersToExistingKey() {
+    assertThat(KeyHandling.all())
+        .allSatisfy(
+            handling -> assertThat(KeyPaths.all()).containsKey(String.join(".", handling.path())));
   }
 }

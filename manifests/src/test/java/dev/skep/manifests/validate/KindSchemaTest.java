@@ -14,7 +14,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * The schemas of skep's own kinds say what the reader says; documents are JSON, so YAML as well.
+ * Checks that the JSON Schemas of skep's native kinds agree with the validator. The test documents
+ * are JSON, which is also valid YAML.
  */
 class KindSchemaTest {
   @ParameterizedTest
@@ -39,15 +40,17 @@ class KindSchemaTest {
           Secret  | `"metadata": {"name": "s"}, "spec": {"file": "a"}`                     | true
           Config  | `"metadata": {"name": "c"}, "spec": {"contents": "a"}`                 | false
           """)
-  void schemaAndValidatorAgree(String kind, String body, boolean good) {
+  void schemaAndValidatorAgree(String kind, String body, boolean valid) {
     String text = "{\"apiVersion\": \"skep.dev/v1\", \"kind\": \"" + kind + "\", " + body + "}";
     Schema schema =
         SchemaRegistry.withDialect(Dialects.getDraft202012()).getSchema(Schemas.ofKind(kind));
-    assertThat(schema.validate(text, InputFormat.JSON).isEmpty()).as("the schema").isEqualTo(good);
+    assertThat(schema.validate(text, InputFormat.JSON).isEmpty())
+        .as("accepted by the schema")
+        .isEqualTo(valid);
 
     Problems problems = new Problems();
     Mapping document = new YamlReader(problems).read("f.yml", text).orElseThrow();
     Validator.validate(document, NativeKind.of(kind).orElseThrow(), problems);
-    assertThat(!problems.hasErrors()).as("the validator").isEqualTo(good);
+    assertThat(!problems.hasErrors()).as("accepted by the validator").isEqualTo(valid);
   }
 }

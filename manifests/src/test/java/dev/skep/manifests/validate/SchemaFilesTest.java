@@ -18,24 +18,24 @@ import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /**
- * Holds the schema files to the shapes that the reader validates with. After a change of a shape,
- * {@code -Dskep.schema.write=true} writes the files anew.
+ * Checks that the JSON Schema files match the schemas that the reader validates against. After
+ * changing a schema, run this test with {@code -Dskep.schema.write=true} to regenerate the files.
  */
 class SchemaFilesTest {
-  private static final Path FOLDER =
+  private static final Path SCHEMA_DIRECTORY =
       Path.of("..", "schemas", "src", "main", "resources", "dev", "skep", "schemas");
 
-  /** Every schema by the name of its file. */
+  /** Returns all generated schemas, keyed by file name. */
   static Map<String, Map<String, Object>> schemas() {
     Map<String, Map<String, Object>> schemas = new LinkedHashMap<>();
-    schemas.put("stack-file.schema.json", SchemaOf.file());
-    for (int version = 0; version <= ComposeVersion.NEWEST; version++) {
-      schemas.put("compose-3." + version + ".schema.json", SchemaOf.version(version));
+    schemas.put("stack-file.schema.json", JsonSchemaGenerator.file());
+    for (int version = 0; version <= ComposeVersion.LATEST_MINOR; version++) {
+      schemas.put("compose-3." + version + ".schema.json", JsonSchemaGenerator.version(version));
     }
     for (NativeKind kind : NativeKind.values()) {
-      schemas.put(Schemas.nameOf(kind.word()), SchemaOf.document(kind));
+      schemas.put(Schemas.fileNameOf(kind.kindName()), JsonSchemaGenerator.document(kind));
     }
-    schemas.put("manifest.schema.json", SchemaOf.anyDocument());
+    schemas.put("manifest.schema.json", JsonSchemaGenerator.anyDocument());
     return schemas;
   }
 
@@ -45,10 +45,10 @@ class SchemaFilesTest {
 
   @ParameterizedTest
   @MethodSource("files")
-  void aSchemaSaysWhatTheReaderValidates(String file) throws IOException {
+  void schemaFileMatchesReaderSchema(String file) throws IOException {
     Map<String, Object> schema = Objects.requireNonNull(schemas().get(file));
     String expected = json(schema, "") + "\n";
-    Path path = FOLDER.resolve(file);
+    Path path = SCHEMA_DIRECTORY.resolve(file);
     if (Boolean.getBoolean("skep.schema.write")) {
       Files.writeString(path, expected);
     }
@@ -60,9 +60,9 @@ class SchemaFilesTest {
   }
 
   @Test
-  void theJarHasThemAll() {
+  void jarContainsAllComposeSchemas() {
     assertThat(Schemas.stackFile()).isNotBlank();
-    for (int version = 0; version <= ComposeVersion.NEWEST; version++) {
+    for (int version = 0; version <= ComposeVersion.LATEST_MINOR; version++) {
       assertThat(Schemas.compose(version)).contains("version 3." + version);
     }
   }

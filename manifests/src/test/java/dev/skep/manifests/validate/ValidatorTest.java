@@ -19,10 +19,10 @@ class ValidatorTest {
     Mapping file = new YamlReader(problems).read("f.yml", text).orElseThrow();
     Optional<Integer> version = ComposeVersion.of(file, problems);
     version.ifPresent(known -> Validator.validate(file, known, problems));
-    return problems.inOrder(List.of("f.yml"));
+    return problems.inSourceOrder(List.of("f.yml"));
   }
 
-  /** The problems of a service with one line. */
+  /** Validates a service defined by a single line of YAML and returns the problems found. */
   private static List<Problem> service(String version, String line) {
     return validate("version: \"%s\"\nservices:\n  a:\n    %s\n".formatted(version, line));
   }
@@ -36,35 +36,37 @@ class ValidatorTest {
         "Image: x | 4:5 | did you mean 'image'?",
         "working-dir: x | 4:5 | did you mean 'working_dir'?",
         "mem_limit: 1g | 4:5 | deploy.resources.limits.memory",
-        "profiles: [a] | 4:5 | stacks have no profiles",
+        "profiles: [a] | 4:5 | stacks do not support profiles",
         "zzz: 1 | 4:5 | unknown key 'zzz' in 'a'",
-        "image: 5 | 4:12 | 'image' must be text, not 5; if text is meant, write \"5\" in quotes",
-        "image: [a] | 4:12 | 'image' must be text, not a list",
-        "command: null | 4:14 | 'command' must be text or a list, not empty",
-        "tty: \"true\" | 4:10 | 'tty' must be true or false, not the text 'true'",
+        "image: 5 | 4:12 | 'image' must be a string, not 5; if you meant a string, quote the value:"
+            + " \"5\"",
+        "image: [a] | 4:12 | 'image' must be a string, not a list",
+        "command: null | 4:14 | 'command' must be a string or a list, not an empty value",
+        "tty: \"true\" | 4:10 | 'tty' must be true or false, not the string 'true'",
         "ports: {a: b} | 4:12 | 'ports' must be a list, not a mapping",
-        "ports: [\"80:80\", \"80:80\"] | 4:22 | 'ports' contains this item twice",
-        "ports: [\"http\"] | 4:13 | 'http' is not a port",
-        "ports: [{target: \"80\"}] | 4:22 | 'target' must be a whole number",
-        "stop_grace_period: 1d | 4:24 | '1d' is not a duration",
-        "environment: {A: true} | 4:22 | 'A' must be text or a number, not true",
-        "environment: [A=1, 5] | 4:24 | an item of 'environment' must be text, not 5",
-        "deploy: {resources: {limits: {cpus: 0.5}}} | 4:41 | write \"0.5\" in quotes",
-        "deploy: {replicas: \"3\"} | 4:24 | must be a whole number",
+        "ports: [\"80:80\", \"80:80\"] | 4:22 | 'ports' contains a duplicate item",
+        "ports: [\"http\"] | 4:13 | invalid port 'http'",
+        "ports: [\"80800:80\"] | 4:13 | item of 'ports': port 80800 is out of range",
+        "ports: [{target: \"80\"}] | 4:22 | 'target' must be an integer",
+        "stop_grace_period: 1d | 4:24 | invalid duration '1d'",
+        "environment: {A: true} | 4:22 | 'A' must be a string or a number, not true",
+        "environment: [A=1, 5] | 4:24 | an item of 'environment' must be a string, not 5",
+        "deploy: {resources: {limits: {cpus: 0.5}}} | 4:41 | quote the value: \"0.5\"",
+        "deploy: {replicas: \"3\"} | 4:24 | must be an integer",
         "deploy: {replica: 3} | 4:14 | did you mean 'replicas'?",
         "deploy: {update_config: {order: sideways}} | 4:37 | start-first or stop-first",
-        "volumes: [{source: a, target: /b}] | 4:15 | needs the key 'type'",
-        "ulimits: {a: {soft: 1}} | 4:18 | needs the key 'hard'",
+        "volumes: [{source: a, target: /b}] | 4:15 | is missing the required key 'type'",
+        "ulimits: {a: {soft: 1}} | 4:18 | is missing the required key 'hard'",
         "healthcheck: {retries: x} | 4:28 | must be a number",
-        "networks: {\"a b\": null} | 4:16 | may hold only letters",
+        "networks: {\"a b\": null} | 4:16 | can contain only letters",
         "depends_on: {b: {condition: x}} | 4:17 | 'depends_on' must be a list",
       })
-  void everyDeviationHasItsPlaceAndTheWayOut(String line, String place, String message) {
+  void reportsViolationWithPositionAndFix(String line, String position, String message) {
     List<Problem> problems = service("3.13", line);
     assertThat(problems).hasSize(1);
     Problem problem = problems.getFirst();
     assertThat(problem.message()).contains(message);
-    assertThat(problem.line() + ":" + problem.column()).isEqualTo(place);
+    assertThat(problem.line() + ":" + problem.column()).isEqualTo(position);
   }
 
   @ParameterizedTest
@@ -83,9 +85,12 @@ class ValidatorTest {
         "3.8 | healthcheck: {start_interval: 5s} | 3.12",
         "3.6 | x-a: 1 | 3.7",
       })
-  void laterKeysNeedALaterVersion(String version, String line, String needed) {
-    assertThat(service(version, line)).singleElement().asString().contains("\"" + needed + "\"");
-    assertThat(service(needed, line)).isEmpty();
+  void newerKeysRequireNewerVersion(String version, String line, String requiredVersion) {
+    assertThat(service(version, line))
+        .singleElement()
+        .asString()
+        .contains("\"" + requiredVersion + "\"");
+    assertThat(service(requiredVersion, line)).isEmpty();
   }
 
   @ParameterizedTest
@@ -97,14 +102,14 @@ class ValidatorTest {
         "version: ''",
         "services: {}"
       })
-  void knownVersionsAreAccepted(String line) {
+  void acceptsKnownVersions(String line) {
     assertThat(validate(line + "\n")).isEmpty();
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {"\"2\"", "\"3.14\"", "\"3.8.1\"", "\"${V:-3.8}\"", "3.8", "3", "null", "[a]"})
-  void otherVersionsAreRefused(String version) {
+  void rejectsUnknownVersions(String version) {
     assertThat(validate("version: " + version + "\n"))
         .singleElement()
         .asString()
@@ -112,7 +117,7 @@ class ValidatorTest {
   }
 
   @Test
-  void extensionsAreIgnoredWhereTheVersionKnowsThem() {
+  void acceptsExtensionFieldsOnlyWhereVersionAllowsThem() {
     assertThat(validate("version: \"3.4\"\nx-a: {b: [1]}\n")).isEmpty();
     assertThat(validate("version: \"3.3\"\nx-a: 1\n")).singleElement().asString().contains("3.4");
     assertThat(service("3.13", "deploy: {x-b: 1}"))
@@ -122,7 +127,7 @@ class ValidatorTest {
   }
 
   @Test
-  void keysThatAreIgnoredAreToldOf() {
+  void warnsAboutIgnoredKeys() {
     assertThat(
             service("3.13", "volumes: [{type: bind, source: /a, target: /b, bind: {selinux: z}}]"))
         .singleElement()
@@ -132,7 +137,7 @@ class ValidatorTest {
   }
 
   @Test
-  void allDeviationsAreReportedAtOnceInReadingOrder() {
+  void reportsAllViolationsInSourceOrder() {
     assertThat(
             validate(
                 """
@@ -147,7 +152,7 @@ class ValidatorTest {
   }
 
   @Test
-  void theListOfProblemsIsBounded() {
+  void limitsNumberOfReportedProblems() {
     StringBuilder text = new StringBuilder("services:\n");
     for (int i = 0; i < 5_000; i++) {
       text.append("  a").append(i).append(": 5\n");

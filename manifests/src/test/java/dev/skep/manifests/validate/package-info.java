@@ -1,4 +1,4 @@
-/** Tests of this stage. */
+/** Tests of schema validation and of the published JSON Schemas. */
 @NullMarked
 package dev.skep.manifests.validate;
 

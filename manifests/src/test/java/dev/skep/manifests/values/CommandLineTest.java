@@ -7,9 +7,9 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Commands of several lines; what a single one means is in {@link ValuesTest}. */
+/** Tests splitting multi-line commands. Single-line commands are covered by {@link ValuesTest}. */
 class CommandLineTest {
-  private final List<String> remarks = new ArrayList<>();
+  private final List<String> warnings = new ArrayList<>();
 
   @ParameterizedTest
   @CsvSource(
@@ -25,10 +25,10 @@ class CommandLineTest {
         "\\n\\nrun\\n | [run]",
         "sh -c 'a && b' '>' \\\\> | [sh, -c, a && b, >, >]",
       })
-  void linesThatEndWithABackslashAreJoined(String text, String arguments) throws InvalidValue {
-    assertThat(CommandLine.splitLines(text.translateEscapes(), remarks::add))
+  void joinsLinesEndingInBackslash(String text, String arguments) throws InvalidValueException {
+    assertThat(CommandLine.splitLines(text.translateEscapes(), warnings::add))
         .hasToString(arguments.translateEscapes());
-    assertThat(remarks).isEmpty();
+    assertThat(warnings).isEmpty();
   }
 
   @ParameterizedTest
@@ -36,17 +36,17 @@ class CommandLineTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "run \\ --a 1 | [run,  --a, 1] | makes the blank a part of the argument",
-        "grep \"\\d\" f | [grep, d, f] | is lost between double quotes",
-        "run # --a | [run] | what follows '#' is a comment",
-        "a && b | [a, &&, b] | write sh -c",
-        "sh -c a > /x | [sh, -c, a, >, /x] | '>' is one of its arguments",
-        "\u201Cnpm run\u201D | [\u201Cnpm, run\u201D] | typographic quotes",
+        "run \\ --a 1 | [run,  --a, 1] | makes the space part of the argument",
+        "grep \"\\d\" f | [grep, d, f] | is removed inside double quotes",
+        "run # --a | [run] | the text after '#' is treated as a comment",
+        "a && b | [a, &&, b] | wrap the command in sh -c",
+        "sh -c a > /x | [sh, -c, a, >, /x] | '>' is passed as an argument",
+        "\u201Cnpm run\u201D | [\u201Cnpm, run\u201D] | curly quotes",
       })
-  void whatIsHardlyMeantIsRemarkedOn(String text, String arguments, String remark)
-      throws InvalidValue {
-    assertThat(CommandLine.splitLines(text, remarks::add)).hasToString(arguments);
-    assertThat(remarks).singleElement().asString().contains(remark);
+  void warnsAboutLikelyMistakes(String text, String arguments, String warning)
+      throws InvalidValueException {
+    assertThat(CommandLine.splitLines(text, warnings::add)).hasToString(arguments);
+    assertThat(warnings).singleElement().asString().contains(warning);
   }
 
   @ParameterizedTest
@@ -54,8 +54,8 @@ class CommandLineTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {"a \\\\\\n  b | [a, \\n, b]", "a \\\\\\nb | [a, \\nb]"})
-  void toTheDockerCliTheLineBreakIsPartOfAnArgument(String text, String arguments)
-      throws InvalidValue {
+  void dockerCompatibleSplitKeepsEscapedLineBreak(String text, String arguments)
+      throws InvalidValueException {
     assertThat(CommandLine.split(text.translateEscapes()))
         .hasToString(arguments.translateEscapes());
   }

@@ -4,20 +4,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.api.Bytes;
-import dev.skep.manifests.values.EnvFile.Oddity;
+import dev.skep.manifests.values.EnvFile.SyntaxWarning;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is taken and what is refused was measured on the docker CLI 28.2.2. */
+/**
+ * Tests the env file parser. The accepted and rejected inputs were recorded from Docker CLI 28.2.2.
+ */
 class EnvFileTest {
   private static String text(EnvFile.Line line) {
     return line.name() + line.value().map(value -> "=" + value).orElse("");
   }
 
   @Test
-  void linesAreTakenAsTheyAre() throws InvalidValue {
+  void readsValuesLiterally() throws InvalidValueException {
     String text = "\uFEFF#c\n\n  C=3\r\nD=\"x y\"\nF\nG=a=b #c\nH=\nI=  sp  \nJ=$V";
     assertThat(EnvFile.parse(EnvFile.text(Bytes.utf8(text))).lines())
         .extracting(EnvFileTest::text)
@@ -34,14 +36,14 @@ class EnvFileTest {
         "B: 2",
         "-----BEGIN SECRET KEY-----",
       })
-  void otherLinesAreRefusedWithoutRepeatingThem(String line) {
+  void rejectsMalformedLineWithoutEchoingIt(String line) {
     assertThatThrownBy(() -> EnvFile.parse("A=1\n" + line))
         .hasMessageContaining("line 2")
         .hasMessageNotContaining(line);
   }
 
   @Test
-  void whatIsNoTextIsRefused() {
+  void rejectsInvalidUtf8() {
     assertThatThrownBy(() -> EnvFile.text(Bytes.of(new byte[] {'A', '=', (byte) 0xC3})))
         .hasMessageContaining("UTF-8");
   }
@@ -52,20 +54,20 @@ class EnvFileTest {
       value = {
         "export X=1 | X=1 | EXPORT",
         "export X | X | EXPORT",
-        "X = 2 | X=2 | SPACED_SIGN",
-        "X: 2 | X=2 | SPACED_SIGN",
+        "X = 2 | X=2 | SPACED_SEPARATOR",
+        "X: 2 | X=2 | SPACED_SEPARATOR",
       })
-  void whatCanMeanOnlyOneThingMayBeForgiven(String line, String meaning, Oddity oddity)
-      throws InvalidValue {
-    EnvFile file = EnvFile.parseForgiving("A=1\n" + line);
-    assertThat(text(file.lines().getLast())).isEqualTo(meaning);
-    assertThat(file.oddities()).containsOnlyKeys(oddity).containsValue(2);
+  void lenientParsingAcceptsUnambiguousVariants(String line, String expected, SyntaxWarning warning)
+      throws InvalidValueException {
+    EnvFile file = EnvFile.parseLeniently("A=1\n" + line);
+    assertThat(text(file.lines().getLast())).isEqualTo(expected);
+    assertThat(file.syntaxWarnings()).containsOnlyKeys(warning).containsValue(2);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"A B=1", "-----BEGIN SECRET KEY-----", "Proc-Type: 4,ENCRYPTED"})
-  void whatCanMeanManyThingsIsNot(String line) {
-    assertThatThrownBy(() -> EnvFile.parseForgiving(line)).hasMessageContaining("line 1");
+  void lenientParsingRejectsAmbiguousLines(String line) {
+    assertThatThrownBy(() -> EnvFile.parseLeniently(line)).hasMessageContaining("line 1");
   }
 
   @ParameterizedTest
@@ -83,13 +85,14 @@ class EnvFileTest {
         "A=b # c | [COMMENT]",
         "A=${B}/c | [REFERENCE]",
         "A=b$$c | [REFERENCE]",
-        "A=b\\s | [BLANKS]",
-        "c\" | [NO_SIGN]",
-        "A:b | [NO_SIGN]",
+        "A=b\\s | [TRAILING_WHITESPACE]",
+        "c\" | [MISSING_SEPARATOR]",
+        "A:b | [MISSING_SEPARATOR]",
       })
-  void whatOtherReadersTakeDifferentlyIsTold(String line, String oddities) throws InvalidValue {
+  void warnsAboutSyntaxThatOtherToolsParseDifferently(String line, String warnings)
+      throws InvalidValueException {
     EnvFile file = EnvFile.parse("X=1\n" + (line + "\n").translateEscapes().repeat(2));
-    assertThat(file.oddities().keySet()).hasToString(oddities);
-    assertThat(file.oddities().values()).allMatch(first -> first == 2);
+    assertThat(file.syntaxWarnings().keySet()).hasToString(warnings);
+    assertThat(file.syntaxWarnings().values()).allMatch(lineNumber -> lineNumber == 2);
   }
 }

@@ -3,8 +3,8 @@ package dev.skep.manifests.values;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.ContainerSpec;
-import dev.skep.manifests.Reading;
-import dev.skep.manifests.Reads;
+import dev.skep.manifests.ReadResult;
+import dev.skep.manifests.TestManifests;
 import dev.skep.manifests.support.Feature;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -13,16 +13,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class FileModeTest {
-  private static Reading read(String service) {
-    return Reads.with(
+  private static ReadResult read(String service) {
+    return TestManifests.readWith(
         "services:\n  a:\n    image: x\n    " + service + "\nconfigs: {c: {external: true}}",
         Map.of("MODE", "0755", "PLAIN", "755", "OWNER", "0400", "BAD", "rwx"),
         Map.of(),
         Feature.ALL);
   }
 
-  private static ContainerSpec container(Reading reading) {
-    return Reads.stack(reading).services().getFirst().task().container();
+  private static ContainerSpec container(ReadResult result) {
+    return TestManifests.stack(result).services().getFirst().task().container();
   }
 
   @ParameterizedTest
@@ -37,18 +37,18 @@ class FileModeTest {
         "$PLAIN",
         "493"
       })
-  void aModeIsTheSameHoweverItIsWritten(String mode) {
-    Reading config = read("configs: [{source: c, mode: " + mode + "}]");
+  void parsesAllNotationsToSameMode(String mode) {
+    ReadResult config = read("configs: [{source: c, mode: " + mode + "}]");
     assertThat(container(config).configs().getFirst().mode()).isEqualTo(0755);
     assertThat(config.problems()).isEmpty();
 
-    Reading tmpfs = read("volumes: [{type: tmpfs, target: /t, tmpfs: {mode: " + mode + "}}]");
+    ReadResult tmpfs = read("volumes: [{type: tmpfs, target: /t, tmpfs: {mode: " + mode + "}}]");
     assertThat(container(tmpfs).mounts().getFirst().tmpfsMode()).isEqualTo(0755);
     assertThat(tmpfs.problems()).isEmpty();
   }
 
   @Test
-  void digitsOfAVariableAreNeverDecimal() {
+  void parsesInterpolatedModeAsOctal() {
     assertThat(
             container(read("configs: [{source: c, mode: \"${OWNER}\"}]"))
                 .configs()
@@ -70,35 +70,35 @@ class FileModeTest {
     "777,01411,0777",
     "1777,03361,01777"
   })
-  void aDecimalNumberWithTheDigitsOfAModeIsWarnedOf(String number, String read, String meant) {
-    assertThat(Reads.warnings(read("configs: [{source: c, mode: " + number + "}]")))
+  void warnsAboutDecimalNumberThatLooksOctal(String number, String actual, String intended) {
+    assertThat(TestManifests.warnings(read("configs: [{source: c, mode: " + number + "}]")))
         .containsExactly(
-            "4:33 the mode "
+            "4:33 mode "
                 + number
-                + " is a decimal number and means "
-                + read
-                + "; write mode: "
-                + meant
-                + " if that is meant");
+                + " is a decimal number and equals octal "
+                + actual
+                + "; if you meant an octal value, use mode: "
+                + intended);
   }
 
   @Test
-  void noUsualModeIsTakenForAnother() {
+  void doesNotWarnAboutCommonModes() {
     for (int mode : new int[] {0400, 0440, 0444, 0500, 0550, 0555, 0600, 0640, 0644, 0660, 0664}) {
-      assertThat(FileMode.doubt(String.valueOf(mode))).isEmpty();
+      assertThat(FileMode.warnIfDecimal(String.valueOf(mode))).isEmpty();
     }
     for (int mode : new int[] {0666, 0700, 0711, 0750, 0755, 0770, 0775, 0777, 01777, 02755}) {
-      assertThat(FileMode.doubt(String.valueOf(mode))).isEmpty();
+      assertThat(FileMode.warnIfDecimal(String.valueOf(mode))).isEmpty();
     }
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"\"rwx\"", "\"0800\"", "\"17777\"", "\"\"", "\"${BAD}\""})
-  void whatIsNotOctalIsRefused(String mode) {
-    assertThat(Reads.errors(read("configs: [{source: c, mode: " + mode + "}]")))
+  void rejectsInvalidOctalMode(String mode) {
+    assertThat(TestManifests.errors(read("configs: [{source: c, mode: " + mode + "}]")))
         .singleElement()
         .asString()
         .startsWith("4:33 ")
-        .endsWith(" is not a mode; write it in octal, like 0440");
+        .contains("invalid file mode")
+        .endsWith(": use an octal value such as 0440");
   }
 }

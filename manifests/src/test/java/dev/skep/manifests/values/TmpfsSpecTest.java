@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.api.model.ContainerSpec.Mount;
-import dev.skep.manifests.Reads;
+import dev.skep.manifests.TestManifests;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,13 +29,13 @@ class TmpfsSpecTest {
         "nr_blocks=1000",
         "mpol=bind:0-3"
       })
-  void whatTheEngineTakesIsKeptAsItIs(String option) throws InvalidValue {
+  void passesEngineOptionsThroughUnchanged(String option) throws InvalidValueException {
     assertThat(TmpfsSpec.parse("/run:" + option))
         .isEqualTo(new TmpfsSpec("/run", false, 0, 0, List.of(option)));
   }
 
   @Test
-  void sizeModeAndReadOnlyHaveAPlaceOfTheirOwnAndTheLastOneCounts() throws InvalidValue {
+  void parsesOptionsAndKeepsLastValueOfRepeatedOption() throws InvalidValueException {
     assertThat(TmpfsSpec.parse("/run:defaults,ro,size=5%,size=64m,mode=700,mode=1777,exec"))
         .isEqualTo(new TmpfsSpec("/run", true, 64 << 20, 01777, List.of("exec")));
   }
@@ -45,21 +45,22 @@ class TmpfsSpecTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "uid=root   | an owner of a tmpfs is a number",
-        "nr_inodes=x| is no number; write it like 10k",
-        "mode=rwx   | is not a mode; write it in octal",
+        "uid=root   | the owner of a tmpfs must be a numeric ID",
+        "nr_inodes=x| does not have a valid number; use a value such as 10k",
+        "mode=rwx   | invalid file mode 'rwx': use an octal value",
         "exce       | 'exce' is not a tmpfs option; did you mean 'exec'?",
-        "huge=always| 'huge=always' is not a tmpfs option; known are size, mode,",
+        "huge=always| 'huge=always' is not a tmpfs option; valid options are size, mode,",
         "remount    | 'remount' is not a tmpfs option",
       })
-  void whatTheEngineRefusesIsRefused(String option, String problem) {
+  void rejectsOptionsThatEngineRejects(String option, String problem) {
     assertThatThrownBy(() -> TmpfsSpec.parse("/run:" + option)).hasMessageContaining(problem);
   }
 
   @Test
-  void theOptionsReachTheService() {
+  void copiesOptionsToServiceMount() {
     Mount mount =
-        Reads.stack(Reads.full("services: {a: {image: x, tmpfs: \"/run:uid=5,exec,size=1m\"}}"))
+        TestManifests.stack(
+                TestManifests.read("services: {a: {image: x, tmpfs: \"/run:uid=5,exec,size=1m\"}}"))
             .services()
             .getFirst()
             .task()

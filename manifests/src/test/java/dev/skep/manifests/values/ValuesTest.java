@@ -10,7 +10,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The expected values were measured on the docker CLI 28.2.2. */
+/**
+ * Tests the parsers for durations, sizes, ports, commands, mounts and images. The expected values
+ * were recorded from Docker CLI 28.2.2.
+ */
 class ValuesTest {
   @ParameterizedTest
   @CsvSource({
@@ -29,7 +32,7 @@ class ValuesTest {
     "1s1s,PT2S",
     "9223372036s,PT2562047H47M16S"
   })
-  void durationsAreGos(String text, Duration expected) throws InvalidValue {
+  void parsesGoDurations(String text, Duration expected) throws InvalidValueException {
     assertThat(GoDuration.parse(text)).isEqualTo(expected);
   }
 
@@ -50,8 +53,9 @@ class ValuesTest {
         "0x1s",
         "99999999h"
       })
-  void whatIsNoDurationIsRefused(String text) {
-    assertThatThrownBy(() -> GoDuration.parse(text)).hasMessageContaining("write it like 30s");
+  void rejectsInvalidDurations(String text) {
+    assertThatThrownBy(() -> GoDuration.parse(text))
+        .hasMessageContaining("use a value such as 30s");
   }
 
   @ParameterizedTest
@@ -80,7 +84,7 @@ class ValuesTest {
     "5.m,5242880",
     "1.0000001k,1024"
   })
-  void memoryHasBinaryUnits(String text, long expected) throws InvalidValue {
+  void parsesSizesWithBinaryUnits(String text, long expected) throws InvalidValueException {
     assertThat(ByteSize.parse(text)).isEqualTo(expected);
   }
 
@@ -90,20 +94,20 @@ class ValuesTest {
         "", "-1", "10X", "1e", "1mi", "k", "1..5", " 1m", "1m ", "1  m", "1,5m", "0x10", "NaN",
         "inf", "1e300"
       })
-  void whatIsNoMemoryIsRefused(String text) {
-    assertThatThrownBy(() -> ByteSize.parse(text)).hasMessageContaining("amount of memory");
+  void rejectsInvalidSizes(String text) {
+    assertThatThrownBy(() -> ByteSize.parse(text)).hasMessageContaining("invalid size");
   }
 
   @ParameterizedTest
   @CsvSource({"0.5,500000000", "2,2000000000", "1/4,250000000", ".001,1000000", "1e-1,100000000"})
-  void cpusAreCountedInBillionths(String text, long expected) throws InvalidValue {
+  void parsesCpusAsNanoCpus(String text, long expected) throws InvalidValueException {
     assertThat(Cpus.parseNanos(text)).isEqualTo(expected);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"abc", "", "0.5 ", "1e9999", "1/0", "1/3", "0.0000000001"})
-  void whatIsNoNumberOfCpusIsRefused(String text) {
-    assertThatThrownBy(() -> Cpus.parseNanos(text)).isInstanceOf(InvalidValue.class);
+  void rejectsInvalidCpuCounts(String text) {
+    assertThatThrownBy(() -> Cpus.parseNanos(text)).isInstanceOf(InvalidValueException.class);
   }
 
   @ParameterizedTest
@@ -125,7 +129,7 @@ class ValuesTest {
     "8000-8001:80-81,'[8000:80/tcp, 8001:81/tcp]'",
     "8000-8001:80,'[8000:80/tcp, 8001:80/tcp]'"
   })
-  void portsHaveAShortForm(String text, String expected) throws InvalidValue {
+  void parsesShortPortSyntax(String text, String expected) throws InvalidValueException {
     PortSpec spec = PortSpec.parse(text);
     List<String> ports =
         spec.ports().stream()
@@ -155,8 +159,8 @@ class ValuesTest {
         "80:80:80:80",
         "99999999999:1"
       })
-  void whatIsNoPortIsRefused(String text) {
-    assertThatThrownBy(() -> PortSpec.parse(text)).isInstanceOf(InvalidValue.class);
+  void rejectsInvalidPorts(String text) {
+    assertThatThrownBy(() -> PortSpec.parse(text)).isInstanceOf(InvalidValueException.class);
   }
 
   @ParameterizedTest
@@ -178,20 +182,21 @@ class ValuesTest {
         "#x y | []",
         "`` | []",
       })
-  void commandsAreSplitAsAShellWould(String text, String expected) throws InvalidValue {
+  void splitsCommandsLikeShell(String text, String expected) throws InvalidValueException {
     assertThat(CommandLine.split(text)).hasToString(expected);
   }
 
   @Test
-  void commandsMayHaveSeveralLinesAndComments() throws InvalidValue {
+  void splitsCommandsWithLineBreaksAndComments() throws InvalidValueException {
     assertThat(CommandLine.split("a\n  --b=c d # why\n  e\n"))
         .containsExactly("a", "--b=c", "d", "e");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"a 'b", "a \"b", "a\\", "\"a\\"})
-  void incompleteCommandsAreRefused(String text) {
-    assertThatThrownBy(() -> CommandLine.split(text)).hasMessageContaining("the command ends");
+  void rejectsIncompleteCommands(String text) {
+    assertThatThrownBy(() -> CommandLine.split(text))
+        .hasMessageFindingMatch("the command (is missing a closing quote|ends with an incomplete)");
   }
 
   @ParameterizedTest
@@ -214,7 +219,7 @@ class ValuesTest {
     "a:b:c:d,bind a:b > c:d",
     "x,volume  > x"
   })
-  void mountsHaveAShortForm(String text, String expected) throws InvalidValue {
+  void parsesShortMountSyntax(String text, String expected) throws InvalidValueException {
     VolumeSpec spec = VolumeSpec.parse(text);
     String actual =
         (spec.bind() ? "bind " : "volume ")
@@ -229,8 +234,8 @@ class ValuesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "/a:", "vol::ro", ":/d", "vol:/b:ro:more"})
-  void whatIsNoMountIsRefused(String text) {
-    assertThatThrownBy(() -> VolumeSpec.parse(text)).isInstanceOf(InvalidValue.class);
+  void rejectsInvalidMounts(String text) {
+    assertThatThrownBy(() -> VolumeSpec.parse(text)).isInstanceOf(InvalidValueException.class);
   }
 
   @ParameterizedTest
@@ -248,11 +253,12 @@ class ValuesTest {
         + "a/b@sha256:0123456789012345678901234567890123456789012345678901234567890123",
     "a__b/c-_d,"
   })
-  void imagesGetTheirTag(String text, String expected) throws InvalidValue {
+  void normalizesImageReferences(String text, String expected) throws InvalidValueException {
     if (expected == null) {
-      assertThatThrownBy(() -> ImageReference.normalise(text)).isInstanceOf(InvalidValue.class);
+      assertThatThrownBy(() -> ImageReference.normalize(text))
+          .isInstanceOf(InvalidValueException.class);
     } else {
-      assertThat(ImageReference.normalise(text)).isEqualTo(expected);
+      assertThat(ImageReference.normalize(text)).isEqualTo(expected);
     }
   }
 
@@ -271,7 +277,8 @@ class ValuesTest {
         "a@sha256:1",
         "http://x/y"
       })
-  void whatIsNoImageIsRefused(String text) {
-    assertThatThrownBy(() -> ImageReference.normalise(text)).isInstanceOf(InvalidValue.class);
+  void rejectsInvalidImageReferences(String text) {
+    assertThatThrownBy(() -> ImageReference.normalize(text))
+        .isInstanceOf(InvalidValueException.class);
   }
 }

@@ -1,4 +1,4 @@
-/** Tests of this stage. */
+/** Tests of the parsers for individual Compose values. */
 @NullMarked
 package dev.skep.manifests.values;
 

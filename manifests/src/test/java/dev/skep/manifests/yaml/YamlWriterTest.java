@@ -20,7 +20,9 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.yaml.snakeyaml.Yaml;
 
 class YamlWriterTest {
-  /** What some reader takes for a number, a date, a boolean, nothing, or a sign of YAML. */
+  /**
+   * Strings that some YAML parser would read as a number, a date, a boolean, null or YAML syntax.
+   */
   private static final List<String> AMBIGUOUS =
       List.of(
               "yes No on OFF y N true False null Null ~ = << .inf -.INF .NaN .nan - -- --- ... ? : | >",
@@ -31,15 +33,20 @@ class YamlWriterTest {
           .flatMap(texts -> List.of(texts.split(" ")).stream())
           .toList();
 
-  /** Blanks and breaks, also those of YAML 1.1, control characters and signs. */
-  private static final List<String> PIECES =
+  /**
+   * Whitespace, line breaks (including those of YAML 1.1), control characters and YAML indicators.
+   */
+  private static final List<String> FRAGMENTS =
       List.of(
           "a", "b", "1", "é", "😀", " ", "  ", "\n", "\n\n", "\t", "\r", "\u0085", "\u00a0",
           "\u2028", "\u2029", "\ufeff", "\u0000", "\u007f", "\u009f", "-", "- ", ": ", " #", "|",
           "%", "---", "...", "\"", "'", "\\", "? ", "<<", "=");
 
-  /** A text in every place in which one can stand. */
-  private static Tree everywhere(String text) {
+  /**
+   * Returns a tree that contains the string in every possible position: as a key, a value and a
+   * list item.
+   */
+  private static Tree inEveryPosition(String text) {
     Tree value = Tree.of(text);
     Tree both = Tree.of(Map.of(text, value));
     return Tree.of(
@@ -56,8 +63,8 @@ class YamlWriterTest {
     };
   }
 
-  private static void assertEveryReaderReadsBack(String text) {
-    Tree tree = everywhere(text);
+  private static void assertRoundTripsInAllParsers(String text) {
+    Tree tree = inEveryPosition(text);
     String written = YamlWriter.write(tree);
     assertThat(new Yaml().<Object>load(written)).as("YAML 1.1: %s", written).isEqualTo(plain(tree));
     assertThat(new Load(LoadSettings.builder().build()).loadFromString(written))
@@ -65,32 +72,32 @@ class YamlWriterTest {
         .isEqualTo(plain(tree));
     Problems problems = new Problems();
     assertThat(new YamlReader(problems).read("own", written).map(YamlWriterTest::plain))
-        .as("%s: %s", problems.inOrder(List.of()), written)
+        .as("%s: %s", problems.inSourceOrder(List.of()), written)
         .contains(plain(tree));
   }
 
   @Test
-  void aTextStaysTextForReadersOfBothVersionsOfYaml() {
-    AMBIGUOUS.forEach(YamlWriterTest::assertEveryReaderReadsBack);
-    assertEveryReaderReadsBack("");
-    assertEveryReaderReadsBack("long ".repeat(300));
+  void ambiguousStringsRoundTripInBothYamlVersions() {
+    AMBIGUOUS.forEach(YamlWriterTest::assertRoundTripsInAllParsers);
+    assertRoundTripsInAllParsers("");
+    assertRoundTripsInAllParsers("long ".repeat(300));
   }
 
   @Test
-  void blanksBreaksAndSignsComeBackInAnyOrder() {
+  void randomStringsOfWhitespaceAndYamlIndicatorsRoundTrip() {
     Random random = new Random(14);
     List<String> texts = new ArrayList<>();
     for (int i = 0; i < 20_000; i++) {
       texts.add(
           IntStream.range(0, 1 + random.nextInt(6))
-              .mapToObj(_ -> PIECES.get(random.nextInt(PIECES.size())))
+              .mapToObj(_ -> FRAGMENTS.get(random.nextInt(FRAGMENTS.size())))
               .collect(Collectors.joining()));
     }
-    texts.forEach(YamlWriterTest::assertEveryReaderReadsBack);
+    texts.forEach(YamlWriterTest::assertRoundTripsInAllParsers);
   }
 
   @Test
-  void onlyWhatCouldBeMisreadIsInQuotes() {
+  void quotesOnlyAmbiguousStrings() {
     String json =
         """
         {"id":"x1","on":"yes","count":3,"image":"web:1","empty":"","number":"12","lines":"a\\nb","text":"x:\\n\\n  - y\\n","odd":"a \\nb",

@@ -1,4 +1,4 @@
-/** Tests of this stage. */
+/** Tests of reading and writing YAML. */
 @NullMarked
 package dev.skep.manifests.yaml;
 

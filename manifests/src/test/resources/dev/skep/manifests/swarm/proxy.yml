@@ -1,4 +1,4 @@
-# A reverse proxy that is told by labels where to send what.
+# A reverse proxy whose routes are configured with service labels.
 services:
   proxy:
     image: traefik:v3.1

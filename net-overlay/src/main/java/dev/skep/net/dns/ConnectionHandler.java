@@ -13,30 +13,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes questions from a connection. Answers go back as they are ready, which need not be the order
- * of the questions (RFC 7766 §7).
+ * Handles DNS queries on a TCP connection. Each response is sent as soon as it is ready, so
+ * responses may be out of order (RFC 7766 §7).
  */
 final class ConnectionHandler extends SimpleChannelInboundHandler<ByteBuf> {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionHandler.class);
 
   private final Responder responder;
-  private final Ipv4 asker;
+  private final Ipv4 client;
 
-  ConnectionHandler(Responder responder, Ipv4 asker) {
+  ConnectionHandler(Responder responder, Ipv4 client) {
     this.responder = responder;
-    this.asker = asker;
+    this.client = client;
   }
 
   @Override
   protected void channelRead0(ChannelHandlerContext context, ByteBuf message) {
     Channel channel = context.channel();
-    DnsQuery.read(message, Transport.TCP)
-        .ifPresent(query -> responder.respond(query, asker, answer -> send(channel, answer)));
+    DnsQuery.parse(message, Transport.TCP)
+        .ifPresent(query -> responder.respond(query, client, response -> send(channel, response)));
   }
 
-  /** Who asks on and on and does not take the answers is no client. */
-  private static void send(Channel channel, ByteBuf answer) {
-    channel.writeAndFlush(answer);
+  /**
+   * Sends a response, and closes the connection if the client keeps sending queries without reading
+   * the responses.
+   */
+  private static void send(Channel channel, ByteBuf response) {
+    channel.writeAndFlush(response);
     if (!channel.isWritable()) {
       channel.close();
     }
@@ -44,12 +47,12 @@ final class ConnectionHandler extends SimpleChannelInboundHandler<ByteBuf> {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    boolean theirs =
+    boolean isClientError =
         cause instanceof IOException
             || cause instanceof DecoderException
             || cause instanceof ReadTimeoutException;
-    if (!theirs) {
-      LOG.warn("a question of {} was not answered", asker, cause);
+    if (!isClientError) {
+      LOG.warn("failed to handle a DNS query from {}", client, cause);
     }
     context.close();
   }

@@ -12,7 +12,7 @@ import java.nio.ByteBuffer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Takes questions from datagrams, and sends each answer to where its question came from. */
+/** Handles DNS queries over UDP and sends each response to the source address of its query. */
 final class DatagramHandler extends SimpleChannelInboundHandler<DatagramPacket> {
   private static final Logger LOG = LoggerFactory.getLogger(DatagramHandler.class);
 
@@ -26,27 +26,30 @@ final class DatagramHandler extends SimpleChannelInboundHandler<DatagramPacket> 
   protected void channelRead0(ChannelHandlerContext context, DatagramPacket packet) {
     InetSocketAddress sender = packet.sender();
     Channel channel = context.channel();
-    DnsQuery.read(packet.content(), Transport.UDP)
+    DnsQuery.parse(packet.content(), Transport.UDP)
         .ifPresent(query ->
-            responder.respond(query, address(sender), answer -> send(channel, answer, sender)));
+            responder.respond(query, address(sender), response -> send(channel, response, sender)));
   }
 
-  /** Datagrams may be lost; answers that the kernel does not take at once may not pile up. */
-  private static void send(Channel channel, ByteBuf answer, InetSocketAddress asker) {
+  /**
+   * Sends a response, or drops it if the channel is not writable. UDP clients tolerate loss, and
+   * dropping prevents an unbounded backlog.
+   */
+  private static void send(Channel channel, ByteBuf response, InetSocketAddress client) {
     if (channel.isWritable()) {
-      channel.writeAndFlush(new DatagramPacket(answer, asker));
+      channel.writeAndFlush(new DatagramPacket(response, client));
     } else {
-      answer.release();
+      response.release();
     }
   }
 
-  /** The servers' sockets only speak IPv4. */
+  /** Returns the sender's IPv4 address. The listening sockets are IPv4-only. */
   static Ipv4 address(InetSocketAddress sender) {
     return new Ipv4(ByteBuffer.wrap(sender.getAddress().getAddress()).getInt());
   }
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    LOG.warn("a question to {} was not answered", context.channel().localAddress(), cause);
+    LOG.warn("failed to handle a DNS query on {}", context.channel().localAddress(), cause);
   }
 }

@@ -12,26 +12,27 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What has to be known of a message to answer it or to tell what it answers (RFC 1035 §4.1).
+ * The parts of a DNS message that are needed to respond to a query, or to match a response to its
+ * query (RFC 1035 §4.1).
  *
- * @param id by which an answer is matched
- * @param flags the second pair of bytes, with the response code in the lowest four bits
- * @param question null if there is none, several, or one that cannot be read
- * @param dnsClass of the question; 1 is the internet
- * @param section the question's bytes as they came, for the answer repeats them: clients may
- *     compare even the case
- * @param edns null if the sender does not speak it
+ * @param id the message ID, which matches a response to its query
+ * @param flags the second 16-bit word of the header, with the response code in the lowest four bits
+ * @param question the question, or null unless the message has exactly one valid question
+ * @param dnsClass the question's class; 1 is IN (Internet)
+ * @param questionSection the raw question section, which the response must echo exactly because
+ *     clients may compare it case-sensitively
+ * @param edns the sender's EDNS parameters, or null if it does not use EDNS
  */
 record DnsMessage(
     int id,
     int flags,
     @Nullable Question question,
     int dnsClass,
-    byte[] section,
+    byte[] questionSection,
     @Nullable Edns edns) {
-  static final int HEADER = 12;
+  static final int HEADER_BYTES = 12;
 
-  /** Flags (RFC 1035 §4.1.1). */
+  /** Header flags (RFC 1035 §4.1.1). */
   static final int RESPONSE = 0x8000;
 
   static final int AUTHORITATIVE = 0x0400;
@@ -39,25 +40,31 @@ record DnsMessage(
   static final int RECURSION_DESIRED = 0x0100;
   static final int RECURSION_AVAILABLE = 0x0080;
   static final int OPCODE = 0x7800;
-  private static final int CODE = 0x000f;
-
-  /** More records than a question ever has with it: EDNS and a signature are two. */
-  private static final int MAX_RECORDS = 8;
-
-  /** What everybody can receive in a datagram (RFC 1035 §2.3.4). */
-  static final int SMALLEST_LIMIT = 512;
+  private static final int RCODE_MASK = 0x000f;
 
   /**
-   * The sender's extensions (RFC 6891 §6.1.3).
+   * Maximum number of resource records accepted in a query. A normal query has at most two: an EDNS
+   * record and a signature.
+   */
+  private static final int MAX_RECORDS = 8;
+
+  /** The UDP message size, in bytes, that every client can receive (RFC 1035 §2.3.4). */
+  static final int MIN_UDP_PAYLOAD_BYTES = 512;
+
+  /**
+   * The sender's EDNS parameters (RFC 6891 §6.1.3).
    *
-   * @param size of the largest datagram that it can receive, in bytes
-   * @param version 0 is the only one there is
+   * @param size the largest UDP payload that the sender can receive, in bytes
+   * @param version the EDNS version; only version 0 is defined
    */
   record Edns(int size, int version) {}
 
-  /** Reads a message; empty if it is too short to be one. The buffer's position is left alone. */
-  static Optional<DnsMessage> read(ByteBuf bytes) {
-    if (bytes.readableBytes() < HEADER) {
+  /**
+   * Parses a message without changing the buffer's reader index. Returns empty if the buffer is
+   * shorter than a DNS header.
+   */
+  static Optional<DnsMessage> parse(ByteBuf bytes) {
+    if (bytes.readableBytes() < HEADER_BYTES) {
       return Optional.empty();
     }
     ByteBuf in = bytes.slice();
@@ -65,39 +72,40 @@ record DnsMessage(
     int flags = in.readUnsignedShort();
     int questions = in.readUnsignedShort();
     int records = in.readUnsignedShort() + in.readUnsignedShort() + in.readUnsignedShort();
-    DnsMessage unreadable = new DnsMessage(id, flags, null, 0, new byte[0], null);
+    DnsMessage malformed = new DnsMessage(id, flags, null, 0, new byte[0], null);
     if (questions != 1) {
-      return Optional.of(unreadable);
+      return Optional.of(malformed);
     }
     try {
-      // Cut off from the header, so that a name cannot point into it.
+      // Slice off the header so that a compression pointer cannot refer to it.
       ByteBuf body = in.slice();
-      DnsQuestion asked = DnsRecordDecoder.DEFAULT.decodeQuestion(body);
-      byte[] section = ByteBufUtil.getBytes(body, 0, body.readerIndex());
+      DnsQuestion decoded = DnsRecordDecoder.DEFAULT.decodeQuestion(body);
+      byte[] questionSection = ByteBufUtil.getBytes(body, 0, body.readerIndex());
       boolean response = (flags & RESPONSE) != 0;
       return Optional.of(
           new DnsMessage(
               id,
               flags,
-              new Question(asked.name(), asked.type()),
-              asked.dnsClass(),
-              section,
+              new Question(decoded.name(), decoded.type()),
+              decoded.dnsClass(),
+              questionSection,
               response ? null : edns(body, records)));
     } catch (Exception e) {
-      // The decoder throws whatever comes to it, such as IndexOutOfBoundsException.
-      return Optional.of(unreadable);
+      // The decoder throws various exceptions on malformed input, such as
+      // IndexOutOfBoundsException.
+      return Optional.of(malformed);
     }
   }
 
   private static @Nullable Edns edns(ByteBuf in, int records) throws Exception {
     if (records > MAX_RECORDS) {
-      throw new IllegalArgumentException("a question with " + records + " records");
+      throw new IllegalArgumentException("too many records in DNS query: " + records);
     }
     Edns found = null;
     for (int i = 0; i < records; i++) {
       DnsRecord record = DnsRecordDecoder.DEFAULT.decodeRecord(in);
       if (record == null) {
-        throw new IllegalArgumentException("the message ends within a record");
+        throw new IllegalArgumentException("truncated record in DNS message");
       }
       if (record.type().equals(DnsRecordType.OPT)) {
         int version = (int) (record.timeToLive() >> 16 & 0xff);
@@ -113,19 +121,19 @@ record DnsMessage(
   }
 
   DnsResponseCode code() {
-    return DnsResponseCode.valueOf(flags & CODE);
+    return DnsResponseCode.valueOf(flags & RCODE_MASK);
   }
 
-  /** Most bytes of a datagram that the sender can receive. */
-  int limit() {
-    return edns == null ? SMALLEST_LIMIT : Math.max(SMALLEST_LIMIT, edns.size());
+  /** Returns the largest UDP payload that the sender can receive, in bytes. */
+  int maxUdpPayloadSize() {
+    return edns == null ? MIN_UDP_PAYLOAD_BYTES : Math.max(MIN_UDP_PAYLOAD_BYTES, edns.size());
   }
 
-  /** Whether this message is a response to that question. */
-  boolean answers(DnsMessage asked) {
+  /** Returns whether this message is a response to the given query. */
+  boolean isResponseTo(DnsMessage query) {
     return isResponse()
         && question != null
-        && question.equals(asked.question)
-        && dnsClass == asked.dnsClass;
+        && question.equals(query.question)
+        && dnsClass == query.dnsClass;
   }
 }

@@ -3,29 +3,35 @@ package dev.skep.net.dns;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 
-/** A name as messages carry it: each label after its length, and an empty one at the end. */
+/**
+ * Encodes domain names in DNS wire format: a sequence of length-prefixed labels, terminated by an
+ * empty label.
+ */
 final class DnsName {
-  /** Most bytes of a label and of a whole name (RFC 1035 §2.3.4). */
-  private static final int MAX_LABEL = 63;
+  /** Maximum lengths of a label and of a complete name, in bytes (RFC 1035 §2.3.4). */
+  private static final int MAX_LABEL_BYTES = 63;
 
-  private static final int MAX_NAME = 255;
+  private static final int MAX_NAME_BYTES = 255;
 
   private DnsName() {}
 
-  /** Whether a message can carry the name; names of networks may be longer than that. */
-  static boolean fits(String name) {
+  /**
+   * Returns whether a name can be encoded in a DNS message. Network names can exceed the DNS length
+   * limits.
+   */
+  static boolean isEncodable(String name) {
     int length = 1;
     for (String label : name.split("\\.", -1)) {
       int bytes = label.getBytes(StandardCharsets.UTF_8).length;
-      if (bytes == 0 || bytes > MAX_LABEL) {
+      if (bytes == 0 || bytes > MAX_LABEL_BYTES) {
         return false;
       }
       length += 1 + bytes;
     }
-    return length <= MAX_NAME;
+    return length <= MAX_NAME_BYTES;
   }
 
-  /** Writes a name that {@link #fits}. */
+  /** Writes a name, which must satisfy {@link #isEncodable}. */
   static void write(String name, ByteBuf out) {
     for (String label : name.split("\\.", -1)) {
       byte[] bytes = label.getBytes(StandardCharsets.UTF_8);

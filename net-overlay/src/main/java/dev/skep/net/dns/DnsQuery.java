@@ -6,43 +6,46 @@ import io.netty.buffer.Unpooled;
 import java.util.Optional;
 
 /**
- * A question as it came in.
+ * A DNS query received from a client.
  *
- * @param message what it says
- * @param bytes of the whole message
- * @param transport by which it came, and by which it goes on if another server is to answer: who
- *     asks over TCP has seen a truncated answer, or expects one
+ * @param message the parsed message
+ * @param bytes the raw message
+ * @param transport the transport that the query arrived on. The query is forwarded over the same
+ *     transport, because a client that uses TCP expects a response too large for UDP.
  */
 record DnsQuery(DnsMessage message, byte[] bytes, Transport transport) {
-  /** How messages travel. */
+  /** The transport protocol of a DNS message. */
   enum Transport {
     UDP,
     TCP
   }
 
-  /** Reads a question; empty for anything else, such as an answer. */
-  static Optional<DnsQuery> read(ByteBuf bytes, Transport transport) {
-    return DnsMessage.read(bytes)
+  /** Parses a DNS query. Returns empty if the message is not a query. */
+  static Optional<DnsQuery> parse(ByteBuf bytes, Transport transport) {
+    return DnsMessage.parse(bytes)
         .filter(message -> !message.isResponse())
         .map(message -> new DnsQuery(message, ByteBufUtil.getBytes(bytes), transport));
   }
 
-  /** Most bytes of an answer that is written here. */
-  int limit() {
+  /** Returns the maximum size of a locally generated response to this query, in bytes. */
+  int maxResponseSize() {
     return transport == Transport.TCP
-        ? Reply.MAX_MESSAGE
-        : Math.min(message.limit(), Reply.MAX_DATAGRAM);
+        ? DnsResponseWriter.MAX_TCP_BYTES
+        : Math.min(message.maxUdpPayloadSize(), DnsResponseWriter.MAX_UDP_BYTES);
   }
 
-  /** A copy of the message under another id, for another server. */
-  ByteBuf under(int id) {
+  /** Returns a copy of the message with a different ID, for forwarding to an upstream server. */
+  ByteBuf copyWithId(int id) {
     return withId(bytes, id);
   }
 
-  /** Another server's answer for the asker, who knows the question by its own id. */
-  ByteBuf relayed(byte[] answer) {
-    boolean tooLong = transport == Transport.UDP && answer.length > message.limit();
-    return tooLong ? Reply.truncated(message) : withId(answer, message.id());
+  /**
+   * Prepares an upstream response for the client by restoring the original message ID. Returns a
+   * truncated response instead if it exceeds the client's UDP limit.
+   */
+  ByteBuf toClientResponse(byte[] response) {
+    boolean tooLong = transport == Transport.UDP && response.length > message.maxUdpPayloadSize();
+    return tooLong ? DnsResponseWriter.truncated(message) : withId(response, message.id());
   }
 
   private static ByteBuf withId(byte[] bytes, int id) {

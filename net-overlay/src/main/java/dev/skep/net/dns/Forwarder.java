@@ -15,80 +15,84 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**
- * Hands questions to the host's name servers. Everything happens on one event loop, so there are no
- * locks.
+ * Forwards DNS queries to the host's DNS servers. All work runs on one event loop, so no locking is
+ * needed.
  */
 final class Forwarder {
-  /** Questions that wait at a time, each with a socket of its own. */
-  private static final int MAX_WAITING = 1024;
+  /** Maximum number of pending upstream queries. Each one uses its own socket. */
+  private static final int MAX_PENDING = 1024;
 
   /**
-   * Questions that wait at a time for one container; a crawler needs many, and must leave some to
-   * the others.
+   * Maximum number of pending upstream queries per container. The limit is high enough for a web
+   * crawler but leaves capacity for other containers.
    */
-  static final int MAX_WAITING_EACH = 256;
+  static final int MAX_PENDING_PER_CLIENT = 256;
 
-  /** Answers that say more about the server than about the name, so another may know better. */
-  private static final Set<DnsResponseCode> REFUSALS =
+  /**
+   * Response codes that indicate a server failure rather than a lookup result. They cause the query
+   * to be retried on the next server.
+   */
+  private static final Set<DnsResponseCode> RETRYABLE_CODES =
       Set.of(DnsResponseCode.SERVFAIL, DnsResponseCode.REFUSED, DnsResponseCode.NOTIMP);
 
   private final EventLoop loop;
   private final Upstreams upstreams;
-  private final Duration patience;
+  private final Duration timeout;
   private final RandomGenerator random;
-  private final Share waiting = new Share(MAX_WAITING, MAX_WAITING_EACH);
+  private final ClientQuota pendingQuota = new ClientQuota(MAX_PENDING, MAX_PENDING_PER_CLIENT);
 
   /**
-   * Asks nobody yet.
+   * Creates a forwarder.
    *
-   * @param patience with one server, before the next is asked
-   * @param random for the ids of questions, which nobody may guess (RFC 5452 §9.2)
+   * @param timeout how long to wait for one server before trying the next
+   * @param random the source of query IDs, which must be unpredictable (RFC 5452 §9.2)
    */
-  Forwarder(EventLoop loop, Upstreams upstreams, Duration patience, RandomGenerator random) {
+  Forwarder(EventLoop loop, Upstreams upstreams, Duration timeout, RandomGenerator random) {
     this.loop = loop;
     this.upstreams = upstreams;
-    this.patience = patience;
+    this.timeout = timeout;
     this.random = random;
   }
 
   /**
-   * Asks one server after the other until one has an answer.
+   * Tries the upstream servers in order until one returns a usable response.
    *
-   * @return the answer as it came; empty if there was none, or if too many wait already
+   * @return the raw response, or empty if no server responded or too many queries are already
+   *     pending
    */
-  CompletionStage<Optional<byte[]>> ask(DnsQuery query, Ipv4 asker) {
-    Iterator<InetSocketAddress> servers = upstreams.inOrder(asker).iterator();
-    if (!waiting.take(asker)) {
+  CompletionStage<Optional<byte[]>> forward(DnsQuery query, Ipv4 client) {
+    Iterator<InetSocketAddress> servers = upstreams.orderedServers(client).iterator();
+    if (!pendingQuota.tryAcquire(client)) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    return next(query, servers, Optional.empty())
-        .whenComplete((answer, failure) -> waiting.giveBack(asker));
+    return tryNextServer(query, servers, Optional.empty())
+        .whenComplete((response, failure) -> pendingQuota.release(client));
   }
 
-  private CompletionStage<Optional<byte[]>> next(
-      DnsQuery query, Iterator<InetSocketAddress> servers, Optional<byte[]> refusal) {
+  private CompletionStage<Optional<byte[]>> tryNextServer(
+      DnsQuery query, Iterator<InetSocketAddress> servers, Optional<byte[]> lastErrorResponse) {
     if (!servers.hasNext()) {
-      return CompletableFuture.completedFuture(refusal);
+      return CompletableFuture.completedFuture(lastErrorResponse);
     }
     InetSocketAddress server = servers.next();
-    long since = upstreams.now();
-    return UpstreamCall.start(loop, server, query, random.nextInt(1 << Short.SIZE), patience)
-        .handle((answer, failure) -> {
+    long sentAt = upstreams.now();
+    return UpstreamQuery.start(loop, server, query, random.nextInt(1 << Short.SIZE), timeout)
+        .handle((response, failure) -> {
           if (failure != null) {
-            upstreams.wasSilent(server, since);
-            return next(query, servers, refusal);
+            upstreams.recordFailure(server, sentAt);
+            return tryNextServer(query, servers, lastErrorResponse);
           }
-          upstreams.answered(server);
-          return isRefusal(answer)
-              ? next(query, servers, Optional.of(answer))
-              : CompletableFuture.completedFuture(Optional.of(answer));
+          upstreams.recordResponse(server);
+          return isRetryable(response)
+              ? tryNextServer(query, servers, Optional.of(response))
+              : CompletableFuture.completedFuture(Optional.of(response));
         })
         .thenCompose(Function.identity());
   }
 
-  private static boolean isRefusal(byte[] answer) {
-    return DnsMessage.read(Unpooled.wrappedBuffer(answer))
-        .filter(message -> REFUSALS.contains(message.code()))
+  private static boolean isRetryable(byte[] response) {
+    return DnsMessage.parse(Unpooled.wrappedBuffer(response))
+        .filter(message -> RETRYABLE_CODES.contains(message.code()))
         .isPresent();
   }
 }

@@ -18,48 +18,51 @@ import java.nio.channels.DatagramChannel;
 import java.nio.channels.ServerSocketChannel;
 
 /**
- * An address on which questions are heard.
+ * The DNS server's UDP and TCP listening sockets for one address.
  *
- * @param datagrams the socket for UDP
- * @param connections the socket for TCP
+ * @param udpChannel the UDP socket
+ * @param tcpChannel the TCP server socket
  */
-record Listener(Channel datagrams, Channel connections) {
-  /** Seconds that a connection stays open without a question (RFC 7766 §6.2.3: a few). */
-  private static final int IDLE_SECONDS = 10;
+record Listener(Channel udpChannel, Channel tcpChannel) {
+  /** Idle timeout for TCP connections, in seconds. RFC 7766 §6.2.3 recommends a few seconds. */
+  private static final int IDLE_TIMEOUT_SECONDS = 10;
 
-  /** The longest question over TCP, in bytes; a name has at most 255. */
-  private static final int MAX_QUESTION = 4096;
+  /** Maximum size of a query over TCP, in bytes. A domain name is at most 255 bytes long. */
+  private static final int MAX_QUERY_BYTES = 4096;
 
-  /** Bytes that may wait for a client to take them: two of the longest answers. */
-  private static final int MAX_UNSENT = 2 * Reply.MAX_MESSAGE;
+  /**
+   * Maximum number of bytes buffered for a client. This is enough for two responses of maximum
+   * size.
+   */
+  private static final int MAX_BUFFERED_BYTES = 2 * DnsResponseWriter.MAX_TCP_BYTES;
 
-  /** Connections at a time, on all addresses, and of one container. */
+  /** Maximum number of concurrent TCP connections, across all addresses and per container. */
   private static final int MAX_CONNECTIONS = 512;
 
-  private static final int MAX_CONNECTIONS_EACH = 64;
+  private static final int MAX_CONNECTIONS_PER_CLIENT = 64;
 
-  /** The connections that all listeners of a server may have together. */
-  static Share share() {
-    return new Share(MAX_CONNECTIONS, MAX_CONNECTIONS_EACH);
+  /** Creates the connection quota that all listeners of a server share. */
+  static ClientQuota connectionQuota() {
+    return new ClientQuota(MAX_CONNECTIONS, MAX_CONNECTIONS_PER_CLIENT);
   }
 
   /**
-   * Listens.
+   * Starts listening on an address.
    *
-   * @param loop of one thread, the only one that uses responder and share
-   * @throws IOException if the address is not there or is taken, for UDP or TCP
+   * @param loop a single-threaded event loop; no other thread may use the responder or the quota
+   * @throws IOException if the address does not exist or is already in use for UDP or TCP
    */
   static Listener open(
       EventLoopGroup loop,
-      Sockets sockets,
+      DnsSockets sockets,
       InetSocketAddress address,
       Responder responder,
-      Share share)
+      ClientQuota connectionQuota)
       throws IOException {
-    DatagramChannel udp = sockets.datagrams(address);
+    DatagramChannel udp = sockets.openUdp(address);
     ServerSocketChannel tcp;
     try {
-      tcp = sockets.connections(address);
+      tcp = sockets.openTcp(address);
     } catch (IOException | RuntimeException e) {
       udp.close();
       throw e;
@@ -77,12 +80,12 @@ record Listener(Channel datagrams, Channel connections) {
             .channelFactory(() -> new NioServerSocketChannel(tcp))
             .childOption(
                 ChannelOption.WRITE_BUFFER_WATER_MARK,
-                new WriteBufferWaterMark(Reply.MAX_MESSAGE, MAX_UNSENT))
+                new WriteBufferWaterMark(DnsResponseWriter.MAX_TCP_BYTES, MAX_BUFFERED_BYTES))
             .childHandler(
                 new ChannelInitializer<SocketChannel>() {
                   @Override
                   protected void initChannel(SocketChannel connection) {
-                    accept(connection, responder, share);
+                    accept(connection, responder, connectionQuota);
                   }
                 })
             .register()
@@ -90,25 +93,26 @@ record Listener(Channel datagrams, Channel connections) {
             .channel());
   }
 
-  private static void accept(SocketChannel connection, Responder responder, Share share) {
-    Ipv4 asker = DatagramHandler.address(connection.remoteAddress());
-    if (!share.take(asker)) {
+  private static void accept(
+      SocketChannel connection, Responder responder, ClientQuota connectionQuota) {
+    Ipv4 client = DatagramHandler.address(connection.remoteAddress());
+    if (!connectionQuota.tryAcquire(client)) {
       connection.close();
       return;
     }
-    connection.closeFuture().addListener(closed -> share.giveBack(asker));
+    connection.closeFuture().addListener(closed -> connectionQuota.release(client));
     connection
         .pipeline()
         .addLast(
-            new ReadTimeoutHandler(IDLE_SECONDS),
-            Framing.reader(MAX_QUESTION),
-            Framing.writer(),
-            new ConnectionHandler(responder, asker));
+            new ReadTimeoutHandler(IDLE_TIMEOUT_SECONDS),
+            TcpFraming.decoder(MAX_QUERY_BYTES),
+            TcpFraming.encoder(),
+            new ConnectionHandler(responder, client));
   }
 
-  /** Lets go of the address; connections that are open may end what they have begun. */
+  /** Stops listening. Established connections stay open so that pending queries can complete. */
   void close() {
-    datagrams.close().syncUninterruptibly();
-    connections.close().syncUninterruptibly();
+    udpChannel.close().syncUninterruptibly();
+    tcpChannel.close().syncUninterruptibly();
   }
 }

@@ -4,18 +4,18 @@ import io.netty.handler.codec.dns.DnsRecordType;
 import java.util.Locale;
 
 /**
- * What somebody asks the name server. Names that differ only in case are the same name (RFC 4343).
+ * The question section of a DNS query. Names are case-insensitive (RFC 4343).
  *
- * @param name in lower case and without the dot of the root at its end; empty for the root itself
- * @param type of the records that are asked for
+ * @param name the queried name in lower case, without the trailing dot; empty for the root
+ * @param type the requested record type
  */
 public record Question(String name, DnsRecordType type) {
   public Question {
-    name = canonical(name);
+    name = canonicalize(name);
   }
 
-  /** The form in which names are compared. */
-  static String canonical(String name) {
+  /** Returns the canonical form of a name: lower case, without the trailing dot. */
+  static String canonicalize(String name) {
     String lower = name.toLowerCase(Locale.ROOT);
     return lower.endsWith(".") ? lower.substring(0, lower.length() - 1) : lower;
   }

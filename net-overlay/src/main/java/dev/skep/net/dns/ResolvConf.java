@@ -16,65 +16,71 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The name servers that a {@code resolv.conf} lists, in its order (resolv.conf(5)). The file is
- * read again whenever it has changed, as it does when a host changes networks; while it cannot be
- * read, the last ones stay. For one thread.
+ * Supplies the DNS servers listed in a {@code resolv.conf} file, in file order (resolv.conf(5)).
+ * The file is reloaded when it changes, for example when the host moves to another network. If it
+ * cannot be read, the previous servers remain in use. Not thread-safe.
  */
 public final class ResolvConf implements Supplier<List<InetSocketAddress>> {
-  /** Where every Linux host has it. */
-  public static final Path OF_THE_HOST = Path.of("/etc/resolv.conf");
+  /** The standard location of the file on Linux. */
+  public static final Path HOST_PATH = Path.of("/etc/resolv.conf");
 
-  /** As many as the C library uses (MAXNS in resolv.h); further ones are ignored there as well. */
+  /**
+   * Maximum number of servers to use. The C library also ignores any further entries (MAXNS in
+   * resolv.h).
+   */
   private static final int MAX_SERVERS = 3;
 
   private static final int PORT = 53;
   private static final Logger LOG = LoggerFactory.getLogger(ResolvConf.class);
 
   private final Path file;
-  private @Nullable Version version;
+  private @Nullable FileStamp version;
   private List<InetSocketAddress> servers = List.of();
 
-  /** Tells one content of the file from the next without reading it. */
-  private record Version(@Nullable Object key, long modified, long size) {}
+  /** File attributes that are used to detect changes without reading the file. */
+  private record FileStamp(@Nullable Object key, long modified, long size) {}
 
-  /** Reads this file when asked for the first time. */
+  /** Creates a supplier that reads the file on first use. */
   public ResolvConf(Path file) {
     this.file = file;
   }
 
   @Override
   public List<InetSocketAddress> get() {
-    Version now = version();
-    if (!now.equals(version)) {
-      version = now;
+    FileStamp current = version();
+    if (!current.equals(version)) {
+      version = current;
       read();
     }
     return servers;
   }
 
-  private Version version() {
+  private FileStamp version() {
     try {
-      BasicFileAttributes is = Files.readAttributes(file, BasicFileAttributes.class);
-      return new Version(is.fileKey(), is.lastModifiedTime().toMillis(), is.size());
+      BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
+      return new FileStamp(
+          attributes.fileKey(), attributes.lastModifiedTime().toMillis(), attributes.size());
     } catch (IOException e) {
-      return new Version(null, 0, -1);
+      return new FileStamp(null, 0, -1);
     }
   }
 
   private void read() {
-    // Comments may be in any encoding, and this one has a character for each byte.
+    // Comments can be in any encoding. ISO 8859-1 maps every byte to a character, so decoding never
+    // fails.
     try (Stream<String> lines = Files.lines(file, StandardCharsets.ISO_8859_1)) {
       servers = servers(lines);
     } catch (IOException | java.io.UncheckedIOException e) {
-      LOG.warn("cannot read the host's name servers from {}; {} stay in use", file, servers, e);
+      LOG.warn(
+          "cannot read the host's DNS servers from {}; continuing to use {}", file, servers, e);
     }
   }
 
   static List<InetSocketAddress> servers(Stream<String> lines) {
     return lines
         .map(line -> line.split("\\s+"))
-        .filter(words -> words.length > 1 && words[0].equals("nameserver"))
-        .flatMap(words -> address(words[1]).stream())
+        .filter(fields -> fields.length > 1 && fields[0].equals("nameserver"))
+        .flatMap(fields -> address(fields[1]).stream())
         .limit(MAX_SERVERS)
         .map(address -> new InetSocketAddress(address, PORT))
         .toList();

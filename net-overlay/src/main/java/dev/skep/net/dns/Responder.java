@@ -12,64 +12,72 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Answers a question, whichever way it came: from the names, or with what another server says. Runs
- * on the event loop.
+ * Responds to DNS queries on any transport, either from the cluster's records or by forwarding them
+ * upstream. Runs on the event loop.
  *
- * @param random for the order of addresses: most clients take the first, and every task shall get
- *     its part of them
+ * @param random used to shuffle the addresses in a response. Most clients use the first address, so
+ *     shuffling spreads the load across tasks.
  */
-record Responder(Supplier<Names> names, Forwarder forwarder, RandomGenerator random) {
-  private static final int INTERNET = 1;
+record Responder(Supplier<DnsRecords> records, Forwarder forwarder, RandomGenerator random) {
+  private static final int CLASS_IN = 1;
 
   /**
-   * Answers exactly once, now or later.
+   * Sends exactly one response to a query, either immediately or asynchronously.
    *
-   * @param reply takes the answer, and has to release it
+   * @param reply receives the response and must release the buffer
    */
-  void respond(DnsQuery query, Ipv4 asker, Consumer<ByteBuf> reply) {
+  void respond(DnsQuery query, Ipv4 client, Consumer<ByteBuf> reply) {
     DnsMessage message = query.message();
     Question question = message.question();
     if ((message.flags() & DnsMessage.OPCODE) != 0) {
-      reply.accept(Reply.of(message, DnsResponseCode.NOTIMP));
+      reply.accept(DnsResponseWriter.of(message, DnsResponseCode.NOTIMP));
     } else if (question == null) {
-      reply.accept(Reply.of(message, DnsResponseCode.FORMERR));
+      reply.accept(DnsResponseWriter.of(message, DnsResponseCode.FORMERR));
     } else if (message.edns() != null && message.edns().version() != 0) {
-      reply.accept(Reply.badVersion(message));
-    } else if (message.dnsClass() != INTERNET || isTransfer(question.type())) {
-      reply.accept(Reply.of(message, DnsResponseCode.REFUSED));
+      reply.accept(DnsResponseWriter.badVersion(message));
+    } else if (message.dnsClass() != CLASS_IN || isZoneTransfer(question.type())) {
+      reply.accept(DnsResponseWriter.of(message, DnsResponseCode.REFUSED));
     } else {
-      switch (names.get().resolve(question, asker)) {
-        case Answer.Empty.ELSEWHERE -> forward(query, asker, reply);
-        case Answer answer -> reply.accept(written(query, answer));
+      switch (records.get().resolve(question, client)) {
+        case DnsAnswer.NoRecords.FORWARD -> forward(query, client, reply);
+        case DnsAnswer response -> reply.accept(encode(query, response));
       }
     }
   }
 
-  /** Whole zones are not given away, and would take more than one message. */
-  private static boolean isTransfer(DnsRecordType type) {
+  /**
+   * Returns whether the type requests a zone transfer. Transfers are rejected because they would
+   * expose the whole zone and need multiple messages.
+   */
+  private static boolean isZoneTransfer(DnsRecordType type) {
     return type.equals(DnsRecordType.AXFR) || type.equals(DnsRecordType.IXFR);
   }
 
-  private void forward(DnsQuery query, Ipv4 asker, Consumer<ByteBuf> reply) {
+  private void forward(DnsQuery query, Ipv4 client, Consumer<ByteBuf> reply) {
     forwarder
-        .ask(query, asker)
-        .thenAccept(answer ->
+        .forward(query, client)
+        .thenAccept(response ->
             reply.accept(
-                answer
-                    .map(query::relayed)
-                    .orElseGet(() -> Reply.of(query.message(), DnsResponseCode.SERVFAIL))));
+                response
+                    .map(query::toClientResponse)
+                    .orElseGet(
+                        () -> DnsResponseWriter.of(query.message(), DnsResponseCode.SERVFAIL))));
   }
 
-  private ByteBuf written(DnsQuery query, Answer answer) {
+  private ByteBuf encode(DnsQuery query, DnsAnswer response) {
     DnsMessage message = query.message();
-    return switch (answer) {
-      case Answer.Addresses found ->
-          Reply.addresses(message, shuffled(found.addresses()), query.limit());
-      case Answer.HostName found -> Reply.hostName(message, found.name());
-      case Answer.Empty.NO_DATA -> Reply.nothing(message, DnsResponseCode.NOERROR);
-      case Answer.Empty.NO_SUCH_NAME -> Reply.nothing(message, DnsResponseCode.NXDOMAIN);
-      case Answer.Empty.REFUSED -> Reply.of(message, DnsResponseCode.REFUSED);
-      case Answer.Empty.ELSEWHERE -> throw new IllegalArgumentException("another server's to say");
+    return switch (response) {
+      case DnsAnswer.Addresses found ->
+          DnsResponseWriter.addresses(
+              message, shuffled(found.addresses()), query.maxResponseSize());
+      case DnsAnswer.HostName found -> DnsResponseWriter.hostName(message, found.name());
+      case DnsAnswer.NoRecords.NO_DATA ->
+          DnsResponseWriter.negative(message, DnsResponseCode.NOERROR);
+      case DnsAnswer.NoRecords.NXDOMAIN ->
+          DnsResponseWriter.negative(message, DnsResponseCode.NXDOMAIN);
+      case DnsAnswer.NoRecords.REFUSED -> DnsResponseWriter.of(message, DnsResponseCode.REFUSED);
+      case DnsAnswer.NoRecords.FORWARD ->
+          throw new IllegalArgumentException("a forwarded query has no local response");
     };
   }
 

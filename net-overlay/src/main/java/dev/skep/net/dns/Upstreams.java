@@ -13,65 +13,69 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * In which order the name servers are asked: as they are listed, but those that were silent a
- * moment ago come last, so that not every question waits for a dead one. For one thread.
+ * Determines the order in which upstream DNS servers are tried. The configured order is used,
+ * except that servers that recently failed to respond come last, so that a dead server does not
+ * delay every query. Not thread-safe.
  */
 final class Upstreams {
-  /** How long a silent one comes last; the order that the host's owner chose has a meaning. */
-  private static final Duration AVOIDED = Duration.ofSeconds(30);
+  /**
+   * How long an unresponsive DNS server stays at the end of the list before the configured order is
+   * restored.
+   */
+  private static final Duration PENALTY_DURATION = Duration.ofSeconds(30);
 
   private static final Logger LOG = LoggerFactory.getLogger(Upstreams.class);
 
-  private final Function<Ipv4, List<InetSocketAddress>> listed;
-  private final LongSupplier nanos;
-  private final Map<InetSocketAddress, Long> silent = new HashMap<>();
-  private final Map<InetSocketAddress, Long> heard = new HashMap<>();
+  private final Function<Ipv4, List<InetSocketAddress>> configuredServers;
+  private final LongSupplier clock;
+  private final Map<InetSocketAddress, Long> lastFailureAt = new HashMap<>();
+  private final Map<InetSocketAddress, Long> lastResponseAt = new HashMap<>();
 
   /**
-   * Begins with no server known to be silent.
+   * Creates an instance that initially treats all servers as responsive.
    *
-   * @param listed the servers for an asker
-   * @param nanos a clock that only goes forward, as {@link System#nanoTime}
+   * @param configuredServers returns the configured servers for a client
+   * @param clock a monotonic clock, such as {@link System#nanoTime}
    */
-  Upstreams(Function<Ipv4, List<InetSocketAddress>> listed, LongSupplier nanos) {
-    this.listed = listed;
-    this.nanos = nanos;
+  Upstreams(Function<Ipv4, List<InetSocketAddress>> configuredServers, LongSupplier clock) {
+    this.configuredServers = configuredServers;
+    this.clock = clock;
   }
 
-  List<InetSocketAddress> inOrder(Ipv4 asker) {
-    List<InetSocketAddress> servers = listed.apply(asker);
-    long now = nanos.getAsLong();
-    silent.values().removeIf(since -> now - since > AVOIDED.toNanos());
-    heard.values().removeIf(since -> now - since > AVOIDED.toNanos());
-    return silent.isEmpty()
+  List<InetSocketAddress> orderedServers(Ipv4 client) {
+    List<InetSocketAddress> servers = configuredServers.apply(client);
+    long now = clock.getAsLong();
+    lastFailureAt.values().removeIf(since -> now - since > PENALTY_DURATION.toNanos());
+    lastResponseAt.values().removeIf(since -> now - since > PENALTY_DURATION.toNanos());
+    return lastFailureAt.isEmpty()
         ? servers
-        : servers.stream().sorted(Comparator.comparing(silent::containsKey)).toList();
+        : servers.stream().sorted(Comparator.comparing(lastFailureAt::containsKey)).toList();
   }
 
-  /** The time, for {@link #wasSilent}. */
+  /** Returns the current time, to be passed to {@link #recordFailure}. */
   long now() {
-    return nanos.getAsLong();
+    return clock.getAsLong();
   }
 
-  void answered(InetSocketAddress server) {
-    heard.put(server, nanos.getAsLong());
-    silent.remove(server);
+  void recordResponse(InetSocketAddress server) {
+    lastResponseAt.put(server, clock.getAsLong());
+    lastFailureAt.remove(server);
   }
 
   /**
-   * A server had no answer to a question. If it had one to another since, then the name is to
-   * blame, or whoever asks for names that nobody can find.
+   * Records that a server did not respond to a query. The failure is ignored if the server has
+   * since responded to another query, which shows that the problem is specific to the queried name.
    *
-   * @param since when it was asked
+   * @param sentAt the time at which the query was sent
    */
-  void wasSilent(InetSocketAddress server, long since) {
-    Long last = heard.get(server);
-    boolean lives = last != null && last - since >= 0;
-    if (!lives && silent.put(server, nanos.getAsLong()) == null) {
+  void recordFailure(InetSocketAddress server, long sentAt) {
+    Long last = lastResponseAt.get(server);
+    boolean isAlive = last != null && last - sentAt >= 0;
+    if (!isAlive && lastFailureAt.put(server, clock.getAsLong()) == null) {
       LOG.warn(
-          "name server {} does not answer; for {} s it is asked after the others",
+          "DNS server {} is not responding; trying the other servers first for {} s",
           server,
-          AVOIDED.toSeconds());
+          PENALTY_DURATION.toSeconds());
     }
   }
 }

@@ -16,35 +16,38 @@ import java.util.SequencedSet;
 import java.util.stream.Stream;
 
 /**
- * The names of one network.
+ * The DNS records of one network.
  *
- * <p>A name may have several bearers, such as two stacks that both call a service {@code db} on a
- * network they share: it then has the addresses of all, as in swarm. Services come first: a
- * container's name or hostname counts only where no service is called so, for {@code hostname: db}
- * in the service {@code db} must not lead past its virtual address.
+ * <p>Several services can share a name, for example when two stacks on the same network both have a
+ * service called {@code db}. As in Swarm, the name then resolves to the addresses of all of them.
+ * Service names take precedence over container names and hostnames, so that {@code hostname: db} in
+ * the service {@code db} does not bypass the virtual IP.
  */
 final class Zone {
-  /** Before a service's name: the addresses of its tasks, whether or not it has a virtual one. */
-  private static final String TASKS = "tasks.";
+  /**
+   * Prefix that makes a service name resolve to its task addresses, even if the service has a
+   * virtual IP.
+   */
+  private static final String TASKS_PREFIX = "tasks.";
 
   private final String network;
-  private final List<Cidr> blocks;
+  private final List<Cidr> subnets;
   private final List<Ipv4> gateways;
   private final boolean internal;
   private final Map<String, List<Ipv4>> names = new HashMap<>();
-  private final Map<Ipv4, String> owners = new HashMap<>();
+  private final Map<Ipv4, String> reverseRecords = new HashMap<>();
 
   Zone(Overlay overlay) {
-    this.network = Question.canonical(overlay.name());
-    this.blocks = overlay.subnets().stream().map(Network.Subnet::range).toList();
+    this.network = Question.canonicalize(overlay.name());
+    this.subnets = overlay.subnets().stream().map(Network.Subnet::range).toList();
     this.gateways = overlay.subnets().stream().map(Network.Subnet::gateway).toList();
     this.internal = overlay.internal();
-    // The network of the published ports only carries traffic; names on it would lead there those
-    // who share a better network with the service.
+    // The ingress network has no DNS records. It only carries published-port traffic, and clients
+    // that share another network with the service should use that network instead.
     if (!overlay.name().equals(Network.INGRESS)) {
-      containers(overlay.services()).forEach(this::put);
+      containerRecords(overlay.services()).forEach(this::put);
       services(overlay.services()).forEach(this::put);
-      overlay.services().forEach(this::own);
+      overlay.services().forEach(this::addReverseRecord);
     }
   }
 
@@ -56,23 +59,23 @@ final class Zone {
     Map<String, SequencedSet<Ipv4>> names = new HashMap<>();
     for (Service service : services) {
       List<Ipv4> serving =
-          service.tasks().stream().filter(Zone::serves).map(Backend::address).toList();
-      Ipv4 virtual = service.address();
-      List<Ipv4> addresses = virtual == null ? serving : List.of(virtual);
+          service.tasks().stream().filter(Zone::isServing).map(Backend::address).toList();
+      Ipv4 virtualIp = service.address();
+      List<Ipv4> addresses = virtualIp == null ? serving : List.of(virtualIp);
       Stream.concat(Stream.of(service.name()), service.aliases().stream())
           .forEach(name -> {
             add(names, name, addresses);
-            add(names, TASKS + name, serving);
+            add(names, TASKS_PREFIX + name, serving);
           });
     }
     return names;
   }
 
-  private static Map<String, SequencedSet<Ipv4>> containers(List<Service> services) {
+  private static Map<String, SequencedSet<Ipv4>> containerRecords(List<Service> services) {
     Map<String, SequencedSet<Ipv4>> names = new HashMap<>();
     for (Service service : services) {
       for (Backend task : service.tasks()) {
-        List<Ipv4> addresses = serves(task) ? List.of(task.address()) : List.of();
+        List<Ipv4> addresses = isServing(task) ? List.of(task.address()) : List.of();
         add(names, task.name(), addresses);
         if (!task.hostname().isEmpty()) {
           add(names, task.hostname(), addresses);
@@ -82,65 +85,67 @@ final class Zone {
     return names;
   }
 
-  private void own(Service service) {
-    service.tasks().forEach(task -> own(task.address(), task.name()));
+  private void addReverseRecord(Service service) {
+    service.tasks().forEach(task -> addReverseRecord(task.address(), task.name()));
     if (service.address() != null) {
-      own(service.address(), service.name());
+      addReverseRecord(service.address(), service.name());
     }
   }
 
-  private void own(Ipv4 address, String name) {
-    String full = name + "." + network;
-    if (DnsName.fits(full)) {
-      owners.put(address, full);
+  private void addReverseRecord(Ipv4 address, String name) {
+    String qualifiedName = name + "." + network;
+    if (DnsName.isEncodable(qualifiedName)) {
+      reverseRecords.put(address, qualifiedName);
     }
   }
 
-  private static boolean serves(Backend task) {
-    return task.state() == State.SERVES;
+  private static boolean isServing(Backend task) {
+    return task.state() == State.SERVING;
   }
 
   private static void add(
       Map<String, SequencedSet<Ipv4>> names, String name, List<Ipv4> addresses) {
     names
-        .computeIfAbsent(Question.canonical(name), absent -> new LinkedHashSet<>())
+        .computeIfAbsent(Question.canonicalize(name), absent -> new LinkedHashSet<>())
         .addAll(addresses);
   }
 
-  /** The name of the network, in the form in which names are compared. */
+  /** Returns the network name in canonical form. */
   String network() {
     return network;
   }
 
   /**
-   * The addresses of a name; none if nobody who bears it serves at the moment.
+   * Returns the IP addresses for a name. The list is empty if the name exists but none of its tasks
+   * is currently serving.
    *
-   * @return empty if nobody bears the name
+   * @return the addresses, or an empty optional if the name does not exist
    */
   Optional<List<Ipv4>> addresses(String name) {
     return Optional.ofNullable(names.get(name));
   }
 
   /**
-   * Whose address it is, with the network's name at its end. A task that is told to nobody any more
-   * is still named: whoever finds its address in a log wants to know.
+   * Returns the name for an address, qualified with the network name. Tasks that are no longer
+   * returned by forward lookups keep their reverse record, which helps to identify addresses found
+   * in logs.
    */
-  Optional<String> owner(Ipv4 address) {
-    return Optional.ofNullable(owners.get(address));
+  Optional<String> reverseLookup(Ipv4 address) {
+    return Optional.ofNullable(reverseRecords.get(address));
   }
 
-  /** Whether all these addresses are the network's. */
-  boolean holds(Cidr addresses) {
-    return blocks.stream().anyMatch(block -> block.contains(addresses));
+  /** Returns whether one of the network's subnets contains the whole address range. */
+  boolean contains(Cidr addresses) {
+    return subnets.stream().anyMatch(block -> block.contains(addresses));
   }
 
-  /** Whether an address is the node's own on the network. */
+  /** Returns whether an address is the node's gateway address on this network. */
   boolean isGateway(Ipv4 address) {
     return gateways.contains(address);
   }
 
-  /** Whether its containers reach other networks than the cluster's. */
-  boolean hasWayOut() {
+  /** Returns whether containers on this network can reach networks outside the cluster. */
+  boolean hasExternalAccess() {
     return !internal;
   }
 }

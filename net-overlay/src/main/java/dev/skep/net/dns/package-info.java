@@ -1,15 +1,20 @@
 /**
- * The names of the overlay networks: a small DNS server (RFC 1035) on each network's gateway
- * address, which Docker's own resolver in every container asks for what it does not know itself.
+ * DNS for overlay networks. A small DNS server (RFC 1035) listens on each network's gateway
+ * address. Docker's embedded resolver in each container forwards the queries that it cannot answer
+ * to this server.
  *
- * <p>{@link dev.skep.net.dns.Names} decides what an asker is told and has no effects; {@link
- * dev.skep.net.dns.NameServer} listens, and hands the questions that are not about the cluster to
- * the host's own name servers.
+ * <p>{@link dev.skep.net.dns.DnsRecords} resolves queries and has no side effects. {@link
+ * dev.skep.net.dns.DnsServer} handles the sockets and forwards queries for external names to the
+ * host's DNS servers.
  *
- * <p>What always holds: a container learns the names of its own networks and of no other; a name
- * that the cluster does not know is never denied here, only by those who are asked next; a message
- * that goes on to another server, and its answer, keep every byte except the id; whatever waits has
- * a bound, in total and for each asker.
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>A container can resolve names only on the networks that it is attached to.
+ *   <li>Unknown names are forwarded; only an upstream server returns NXDOMAIN for them.
+ *   <li>Forwarded queries and their responses are unchanged except for the message ID.
+ *   <li>Pending queries and connections are limited, both in total and per client.
+ * </ul>
  */
 @NullMarked
 package dev.skep.net.dns;

@@ -7,62 +7,67 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** Reads the attributes of a netlink message, by their types; unknown ones do no harm. */
+/**
+ * Parses the attributes of a netlink message and provides access to them by type. Unknown
+ * attributes are ignored.
+ */
 final class Attributes {
-  private static final int HEADER = 4;
-  private static final int TYPE = 0x3fff;
+  private static final int HEADER_BYTES = 4;
+  private static final int TYPE_MASK = 0x3fff;
 
   private final Map<Integer, byte[]> values = new HashMap<>();
 
-  /** Reads the attributes from an offset up to the end of the bytes. */
+  /** Parses the attributes from the given offset to the end of the buffer. */
   Attributes(ByteBuffer bytes, int start) {
-    int at = start;
-    while (at + HEADER <= bytes.limit()) {
-      int length = Short.toUnsignedInt(bytes.getShort(at));
-      if (length < HEADER || at + length > bytes.limit()) {
+    int offset = start;
+    while (offset + HEADER_BYTES <= bytes.limit()) {
+      int length = Short.toUnsignedInt(bytes.getShort(offset));
+      if (length < HEADER_BYTES || offset + length > bytes.limit()) {
         return;
       }
-      byte[] value = new byte[length - HEADER];
-      bytes.get(at + HEADER, value);
-      values.put(bytes.getShort(at + 2) & TYPE, value);
-      at += aligned(length);
+      byte[] value = new byte[length - HEADER_BYTES];
+      bytes.get(offset + HEADER_BYTES, value);
+      values.put(bytes.getShort(offset + 2) & TYPE_MASK, value);
+      offset += align(length);
     }
   }
 
-  /** Rounded up to the four bytes at which everything in a message begins. */
-  static int aligned(int length) {
-    return length + HEADER - 1 & -HEADER;
+  /** Rounds a length up to netlink's four-byte alignment. */
+  static int align(int length) {
+    return length + HEADER_BYTES - 1 & -HEADER_BYTES;
   }
 
   Optional<byte[]> bytes(int type) {
     return Optional.ofNullable(values.get(type));
   }
 
-  /** A number of two or four bytes; 0 if there is none. */
-  int number(int type) {
-    return bytes(type).map(Attributes::number).orElse(0);
+  /** Returns a 16-bit or 32-bit integer attribute, or 0 if it is absent. */
+  int integer(int type) {
+    return bytes(type).map(Attributes::integer).orElse(0);
   }
 
-  private static int number(byte[] value) {
+  private static int integer(byte[] value) {
     ByteBuffer bytes = buffer(value);
     return value.length == Short.BYTES ? Short.toUnsignedInt(bytes.getShort(0)) : bytes.getInt(0);
   }
 
-  /** A port, which is in the network's byte order; 0 if there is none. */
+  /** Returns a port attribute, which is stored in network byte order, or 0 if it is absent. */
   int port(int type) {
     return bytes(type)
         .map(value -> Short.toUnsignedInt(ByteBuffer.wrap(value).getShort(0)))
         .orElse(0);
   }
 
-  /** A text without the zero that ends it; empty if there is none. */
-  String text(int type) {
+  /** Returns a NUL-terminated string attribute, or an empty string if it is absent. */
+  String string(int type) {
     return bytes(type)
         .map(value -> new String(value, 0, value.length - 1, StandardCharsets.UTF_8))
         .orElse("");
   }
 
-  /** The attributes within one; none if there is no such. */
+  /**
+   * Returns the attributes nested in an attribute. The result is empty if the attribute is absent.
+   */
   Attributes nested(int type) {
     return new Attributes(buffer(bytes(type).orElse(new byte[0])), 0);
   }

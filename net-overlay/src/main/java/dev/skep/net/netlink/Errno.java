@@ -2,43 +2,46 @@ package dev.skep.net.netlink;
 
 import java.util.Arrays;
 
-/** Why the kernel refuses, by the names of errno(3). */
+/** Kernel error codes, named as in errno(3). */
 public enum Errno {
-  EPERM(1, "not permitted; this needs root, or CAP_NET_ADMIN and CAP_SYS_ADMIN"),
-  ENOENT(2, "there is no such thing"),
-  ESRCH(3, "there is no such thing"),
+  EPERM(1, "operation not permitted; requires root, or CAP_NET_ADMIN and CAP_SYS_ADMIN"),
+  ENOENT(2, "not found"),
+  ESRCH(3, "not found"),
   EINTR(4, "interrupted"),
   ENXIO(6, "no such device or address"),
-  EBADF(9, "not an open file"),
-  EAGAIN(11, "no answer in time"),
+  EBADF(9, "bad file descriptor"),
+  EAGAIN(11, "timed out"),
   ENOMEM(12, "out of memory"),
-  EACCES(13, "access denied"),
-  EBUSY(16, "in use"),
-  EEXIST(17, "exists already"),
-  ENODEV(19, "there is no such device"),
-  EINVAL(22, "invalid"),
+  EACCES(13, "permission denied"),
+  EBUSY(16, "device or resource busy"),
+  EEXIST(17, "already exists"),
+  ENODEV(19, "no such device"),
+  EINVAL(22, "invalid argument"),
   ENOSPC(28, "no space left"),
   ERANGE(34, "out of range"),
-  EPROTONOSUPPORT(93, "the kernel does not know this protocol"),
-  EOPNOTSUPP(95, "the kernel does not support this"),
-  EAFNOSUPPORT(97, "the kernel does not support this kind of address"),
-  EADDRINUSE(98, "the address is in use"),
-  EADDRNOTAVAIL(99, "the address is not one of this host"),
-  ENETDOWN(100, "the network is down"),
-  ENETUNREACH(101, "the network is unreachable"),
-  ENOBUFS(105, "the receive buffer is full"),
-  /** Any other; {@link KernelException#number} tells which. */
-  OTHER(0, "refused");
+  EPROTONOSUPPORT(93, "protocol not supported by the kernel"),
+  EOPNOTSUPP(95, "operation not supported by the kernel"),
+  EAFNOSUPPORT(97, "address family not supported by the kernel"),
+  EADDRINUSE(98, "address already in use"),
+  EADDRNOTAVAIL(99, "address not available on this host"),
+  ENETDOWN(100, "network is down"),
+  ENETUNREACH(101, "network is unreachable"),
+  ENOBUFS(105, "no buffer space available"),
+  /** Any other error. {@link KernelException#number} returns the numeric code. */
+  OTHER(0, "rejected by the kernel");
 
   private final int number;
-  private final String meaning;
+  private final String description;
 
-  Errno(int number, String meaning) {
+  Errno(int number, String description) {
     this.number = number;
-    this.meaning = meaning;
+    this.description = description;
   }
 
-  /** The error with the number that Linux gives it (asm-generic/errno.h). */
+  /**
+   * Returns the constant for a Linux error number (asm-generic/errno.h), or {@link #OTHER} if there
+   * is none.
+   */
   static Errno of(int number) {
     return Arrays.stream(values())
         .filter(known -> known != OTHER && known.number == number)
@@ -46,8 +49,8 @@ public enum Errno {
         .orElse(OTHER);
   }
 
-  /** In a few words, for people. */
-  String meaning() {
-    return meaning;
+  /** Returns a short human-readable description. */
+  String description() {
+    return description;
   }
 }

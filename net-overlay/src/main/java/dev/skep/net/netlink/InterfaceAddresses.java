@@ -4,7 +4,7 @@ import dev.skep.api.value.Ipv4;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** What can be asked about the IPv4 addresses of devices, and the routes (linux/if_addr.h). */
+/** Builds netlink requests for IPv4 interface addresses and routes (linux/if_addr.h). */
 public final class InterfaceAddresses {
   private static final int RTM_NEWADDR = 20;
   private static final int RTM_DELADDR = 21;
@@ -22,49 +22,52 @@ public final class InterfaceAddresses {
   private static final int RT_SCOPE_UNIVERSE = 0;
   private static final int RTN_UNICAST = 1;
 
-  /** The length of struct ifaddrmsg, and where in it the prefix and the device are. */
-  private static final int FIXED = 8;
+  /** Size of struct ifaddrmsg, in bytes. */
+  private static final int ADDRESS_HEADER_BYTES = 8;
 
-  /** The length of struct rtmsg. */
-  private static final int ROUTE_FIXED = 12;
+  /** Size of struct rtmsg, in bytes. */
+  private static final int ROUTE_HEADER_BYTES = 12;
 
-  private static final int PREFIX = 1;
-  private static final int INDEX = 4;
+  private static final int PREFIX_OFFSET = 1;
+  private static final int INDEX_OFFSET = 4;
 
   private InterfaceAddresses() {}
 
   /**
-   * An address of a device.
+   * An address that is assigned to a device.
    *
-   * @param link index of the device
-   * @param address itself
-   * @param prefix how many of its bits are those of the network that the device leads to; 32 for an
-   *     address that leads nowhere
+   * @param link the device index
+   * @param address the IPv4 address
+   * @param prefix the prefix length of the attached subnet; 32 for a host address without a subnet
+   *     route
    */
-  public record Assigned(int link, Ipv4 address, int prefix) {
-    /** The address as people write it: {@code 10.0.0.5/24}. */
+  public record InterfaceAddress(int link, Ipv4 address, int prefix) {
+    /** Returns the address in CIDR notation, such as {@code 10.0.0.5/24}. */
     @Override
     public String toString() {
       return address + "/" + prefix;
     }
   }
 
-  /** All IPv4 addresses of the namespace. */
-  public static NetlinkQuery<Assigned> all() {
+  /** Returns a query for all IPv4 addresses in the namespace. */
+  public static NetlinkQuery<InterfaceAddress> list() {
     return NetlinkQuery.of(
-        "list the addresses",
+        "list IP addresses",
         RTM_GETADDR,
         new NetlinkBody().int8(AF_INET).int8(0).int16(0).int32(0),
-        InterfaceAddresses::read);
+        InterfaceAddresses::parse);
   }
 
-  private static Optional<Assigned> read(ByteBuffer body) {
-    Attributes attributes = new Attributes(body, FIXED);
+  private static Optional<InterfaceAddress> parse(ByteBuffer body) {
+    Attributes attributes = new Attributes(body, ADDRESS_HEADER_BYTES);
     return attributes
         .bytes(IFA_LOCAL)
         .or(() -> attributes.bytes(IFA_ADDRESS))
         .map(bytes ->
-            new Assigned(body.getInt(INDEX), ipv4(bytes), Byte.toUnsignedInt(body.get(PREFIX))));
+            new InterfaceAddress(
+                body.getInt(INDEX_OFFSET),
+                ipv4(bytes),
+                Byte.toUnsignedInt(body.get(PREFIX_OFFSET))));
   }
 
   static Ipv4 ipv4(byte[] bytes) {
@@ -75,17 +78,24 @@ public final class InterfaceAddresses {
     return ByteBuffer.allocate(Integer.BYTES).putInt(address.bits()).array();
   }
 
-  /** Gives a device an address; one that it has already is no error. */
-  public static NetlinkRequest add(Assigned wanted) {
-    return NetlinkRequest.make("add the address " + wanted, RTM_NEWADDR, body(wanted)).orExisting();
+  /**
+   * Returns a request that adds an address to a device. It also succeeds if the device already has
+   * the address.
+   */
+  public static NetlinkRequest add(InterfaceAddress address) {
+    return NetlinkRequest.create("add address " + address, RTM_NEWADDR, body(address))
+        .ignoreExisting();
   }
 
-  /** Takes an address from a device; one that is gone is no error. */
-  public static NetlinkRequest remove(Assigned found) {
-    return NetlinkRequest.delete("remove the address " + found, RTM_DELADDR, body(found));
+  /**
+   * Returns a request that removes an address from a device. It also succeeds if the address does
+   * not exist.
+   */
+  public static NetlinkRequest remove(InterfaceAddress address) {
+    return NetlinkRequest.delete("remove address " + address, RTM_DELADDR, body(address));
   }
 
-  private static NetlinkBody body(Assigned address) {
+  private static NetlinkBody body(InterfaceAddress address) {
     return new NetlinkBody()
         .int8(AF_INET)
         .int8(address.prefix())
@@ -95,20 +105,22 @@ public final class InterfaceAddresses {
         .attribute(IFA_ADDRESS, bytes(address.address()));
   }
 
-  /** The gateways of the routes for what no other route leads anywhere. */
+  /** Returns a query for the gateways of all default routes. */
   public static NetlinkQuery<Ipv4> defaultGateways() {
     return NetlinkQuery.of(
-        "list the routes",
+        "list routes",
         RTM_GETROUTE,
         new NetlinkBody().int8(AF_INET).int8(0).int16(0).int32(0).int32(0),
         body ->
-            body.get(PREFIX) == 0
-                ? new Attributes(body, ROUTE_FIXED).bytes(RTA_GATEWAY).map(InterfaceAddresses::ipv4)
+            body.get(PREFIX_OFFSET) == 0
+                ? new Attributes(body, ROUTE_HEADER_BYTES)
+                    .bytes(RTA_GATEWAY)
+                    .map(InterfaceAddresses::ipv4)
                 : Optional.empty());
   }
 
-  /** Sends what no other route leads anywhere to a gateway (struct rtmsg of linux/rtnetlink.h). */
-  public static NetlinkRequest defaultRoute(Ipv4 gateway) {
+  /** Returns a request that sets the default route (struct rtmsg in linux/rtnetlink.h). */
+  public static NetlinkRequest setDefaultRoute(Ipv4 gateway) {
     NetlinkBody body = new NetlinkBody().int8(AF_INET).int8(0).int8(0).int8(0);
     body.int8(RT_TABLE_MAIN).int8(RTPROT_STATIC).int8(RT_SCOPE_UNIVERSE).int8(RTN_UNICAST).int32(0);
     return NetlinkRequest.replace(

@@ -1,35 +1,37 @@
 package dev.skep.net.netlink;
 
 /**
- * The kernel refused something. The message names what was asked, and says why in its own words.
+ * Thrown when the kernel rejects an operation. The message describes the operation and includes the
+ * kernel's reason.
  */
 public final class KernelException extends RuntimeException {
   private final int number;
 
   /**
-   * A refusal.
+   * Creates the exception.
    *
-   * @param asked what was to be done, as it reads after "cannot"
-   * @param number the error number, positive (errno(3))
-   * @param words what the kernel added (NLMSGERR_ATTR_MSG in linux/netlink.h); empty if nothing
+   * @param operation the failed operation, as a verb phrase that follows "cannot" in the message
+   * @param number the positive error number (errno(3))
+   * @param kernelMessage the kernel's extended error message (NLMSGERR_ATTR_MSG in
+   *     linux/netlink.h), or an empty string
    */
-  public KernelException(String asked, int number, String words) {
-    super("cannot " + asked + ": " + reason(number, words));
+  public KernelException(String operation, int number, String kernelMessage) {
+    super("cannot " + operation + ": " + reason(number, kernelMessage));
     this.number = number;
   }
 
-  private static String reason(int number, String words) {
+  private static String reason(int number, String kernelMessage) {
     Errno errno = Errno.of(number);
     String name = errno == Errno.OTHER ? "errno " + number : errno.name();
-    return (words.isEmpty() ? errno.meaning() : words) + " (" + name + ")";
+    return (kernelMessage.isEmpty() ? errno.description() : kernelMessage) + " (" + name + ")";
   }
 
-  /** Why, by name. */
+  /** Returns the symbolic error code. */
   public Errno errno() {
     return Errno.of(number);
   }
 
-  /** Why, by number: positive, as in asm-generic/errno.h. */
+  /** Returns the positive error number, as defined in asm-generic/errno.h. */
   public int number() {
     return number;
   }

@@ -15,8 +15,8 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.VarHandle;
 
 /**
- * The system calls that Java has no other way to make. The names are those of the manual pages
- * (section 2), the numbers those of Linux on x86-64 and AArch64.
+ * Bindings for system calls that the JDK does not expose. Names follow section 2 of the man pages.
+ * Constants have the values for Linux on x86-64 and AArch64.
  */
 public final class Libc {
   private static final int AF_NETLINK = 16;
@@ -30,20 +30,21 @@ public final class Libc {
   private static final StructLayout STATE = Linker.Option.captureStateLayout();
   private static final VarHandle ERRNO = STATE.varHandle(PathElement.groupElement("errno"));
 
-  private static final MethodHandle SOCKET = of("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
+  private static final MethodHandle SOCKET =
+      downcall("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
   private static final MethodHandle SETSOCKOPT =
-      of("setsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
+      downcall("setsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
   private static final MethodHandle SEND =
-      of("send", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
+      downcall("send", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
   private static final MethodHandle RECV =
-      of("recv", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
-  private static final MethodHandle KILL = of("kill", JAVA_INT, JAVA_INT, JAVA_INT);
-  private static final MethodHandle CLOSE = of("close", JAVA_INT, JAVA_INT);
-  private static final MethodHandle SETNS = of("setns", JAVA_INT, JAVA_INT, JAVA_INT);
-  private static final MethodHandle UNSHARE = of("unshare", JAVA_INT, JAVA_INT);
+      downcall("recv", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
+  private static final MethodHandle KILL = downcall("kill", JAVA_INT, JAVA_INT, JAVA_INT);
+  private static final MethodHandle CLOSE = downcall("close", JAVA_INT, JAVA_INT);
+  private static final MethodHandle SETNS = downcall("setns", JAVA_INT, JAVA_INT, JAVA_INT);
+  private static final MethodHandle UNSHARE = downcall("unshare", JAVA_INT, JAVA_INT);
   private static final MethodHandle MOUNT =
-      of("mount", JAVA_INT, ADDRESS, ADDRESS, ADDRESS, JAVA_LONG, ADDRESS);
-  private static final MethodHandle UMOUNT = of("umount2", JAVA_INT, ADDRESS, JAVA_INT);
+      downcall("mount", JAVA_INT, ADDRESS, ADDRESS, ADDRESS, JAVA_LONG, ADDRESS);
+  private static final MethodHandle UMOUNT = downcall("umount2", JAVA_INT, ADDRESS, JAVA_INT);
   private static final MethodHandle OPEN =
       LINKER.downcallHandle(
           LINKER.defaultLookup().findOrThrow("open"),
@@ -53,54 +54,58 @@ public final class Libc {
 
   private Libc() {}
 
-  private static MethodHandle of(String name, MemoryLayout result, MemoryLayout... parameters) {
+  private static MethodHandle downcall(
+      String name, MemoryLayout result, MemoryLayout... parameters) {
     return LINKER.downcallHandle(
         LINKER.defaultLookup().findOrThrow(name),
         FunctionDescriptor.of(result, parameters),
         Linker.Option.captureCallState("errno"));
   }
 
-  /** A call of one of the functions; it is given the place for the error number. */
+  /** A native function call. It receives the memory segment in which errno is captured. */
   private interface Call {
-    long make(MemorySegment errno) throws Throwable;
+    long invoke(MemorySegment errno) throws Throwable;
   }
 
   /**
-   * Makes a call, again if a signal interrupted it.
+   * Invokes a native function, and retries if it is interrupted by a signal.
    *
-   * @throws KernelException if it answers with a negative number
+   * @throws KernelException if the function returns a negative value
    */
-  private static int call(String asked, Call call) {
+  private static int call(String operation, Call call) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment errno = arena.allocate(STATE);
       while (true) {
-        long result = call.make(errno);
+        long result = call.invoke(errno);
         if (result >= 0) {
           return (int) result;
         }
         int number = (int) ERRNO.get(errno, 0L);
         if (Errno.of(number) != Errno.EINTR) {
-          throw new KernelException(asked, number, "");
+          throw new KernelException(operation, number, "");
         }
       }
     } catch (RuntimeException | Error e) {
       throw e;
     } catch (Throwable e) {
-      throw new IllegalStateException(asked, e);
+      throw new IllegalStateException(operation, e);
     }
   }
 
   /**
-   * Sends a signal (signal(7)) to a process of this host.
+   * Sends a signal (signal(7)) to a local process.
    *
-   * @throws KernelException if there is no such process
+   * @throws KernelException if the process does not exist
    */
-  public static void kill(int process, int signal) {
-    call("send a signal", errno -> (int) KILL.invokeExact(errno, process, signal));
+  public static void kill(int pid, int signal) {
+    call("send a signal", errno -> (int) KILL.invokeExact(errno, pid, signal));
   }
 
-  /** A new netlink socket of a family (linux/netlink.h) in the calling thread's namespace. */
-  static int netlinkSocket(int family) {
+  /**
+   * Opens a netlink socket of the given family (linux/netlink.h) in the calling thread's network
+   * namespace.
+   */
+  static int openNetlinkSocket(int family) {
     return call(
         "open a netlink socket",
         errno -> (int) SOCKET.invokeExact(errno, AF_NETLINK, SOCK_RAW | CLOSE_ON_EXEC, family));
@@ -108,21 +113,22 @@ public final class Libc {
 
   static void setOption(int socket, int level, int option, MemorySegment value) {
     call(
-        "set option " + option + " of a netlink socket",
+        "set option " + option + " on a netlink socket",
         errno ->
             (int)
                 SETSOCKOPT.invokeExact(
                     errno, socket, level, option, value, (int) value.byteSize()));
   }
 
-  static void send(String asked, int socket, MemorySegment message) {
-    call(asked, errno -> (long) SEND.invokeExact(errno, socket, message, message.byteSize(), 0));
+  static void send(String operation, int socket, MemorySegment message) {
+    call(
+        operation, errno -> (long) SEND.invokeExact(errno, socket, message, message.byteSize(), 0));
   }
 
-  /** Receives into the buffer, and returns how many bytes of it are filled. */
-  static int receive(String asked, int socket, MemorySegment buffer) {
+  /** Receives data into the buffer and returns the number of bytes received. */
+  static int receive(String operation, int socket, MemorySegment buffer) {
     return call(
-        asked, errno -> (long) RECV.invokeExact(errno, socket, buffer, buffer.byteSize(), 0));
+        operation, errno -> (long) RECV.invokeExact(errno, socket, buffer, buffer.byteSize(), 0));
   }
 
   static int open(String path) {
@@ -132,32 +138,39 @@ public final class Libc {
     }
   }
 
-  /** Closes, whatever it answers: the number is free in any case (close(2)). */
-  static void close(int file) {
+  /**
+   * Closes a file descriptor. Errors are ignored because the descriptor is always released
+   * (close(2)).
+   */
+  static void close(int fd) {
     try (Arena arena = Arena.ofConfined()) {
-      int ignored = (int) CLOSE.invokeExact(arena.allocate(STATE), file);
+      int ignored = (int) CLOSE.invokeExact(arena.allocate(STATE), fd);
     } catch (Throwable e) {
       throw new IllegalStateException("close", e);
     }
   }
 
   /** Moves the calling thread into a network namespace. */
-  static void enterNamespace(String path, int file) {
+  static void enterNamespace(String path, int fd) {
     call(
-        "enter the network namespace " + path,
-        errno -> (int) SETNS.invokeExact(errno, file, CLONE_NEWNET));
+        "enter network namespace " + path,
+        errno -> (int) SETNS.invokeExact(errno, fd, CLONE_NEWNET));
   }
 
   /** Moves the calling thread into a new network namespace. */
-  static void newNamespace() {
-    call("make a network namespace", errno -> (int) UNSHARE.invokeExact(errno, CLONE_NEWNET));
+  static void unshareNetworkNamespace() {
+    call("create a network namespace", errno -> (int) UNSHARE.invokeExact(errno, CLONE_NEWNET));
   }
 
   static void bindMount(String source, String target) {
     mount(source, target, "none", MS_BIND, "");
   }
 
-  /** Calls mount(2); throws {@link KernelException} if the kernel refuses. */
+  /**
+   * Calls mount(2).
+   *
+   * @throws KernelException if the call fails
+   */
   public static void mount(String source, String target, String type, long flags, String options) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment from = arena.allocateFrom(source);

@@ -6,14 +6,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * A network device.
  *
- * @param index the kernel's number for it in its namespace
- * @param name unique in its namespace, at most 15 bytes
- * @param kind {@code bridge}, {@code vxlan}, {@code veth} and so on; empty for a real one
- * @param master index of the bridge that it is a port of; 0 if it is none
- * @param mtu the largest packet that it takes, in bytes
- * @param up whether it has been switched on
- * @param hardware its hardware address; null if it has none of six bytes
- * @param tunnel what a VXLAN device is for; null for others
+ * @param index the interface index, which is unique in the namespace
+ * @param name the device name, which is unique in the namespace and at most 15 bytes long
+ * @param kind the device type, such as {@code bridge}, {@code vxlan} or {@code veth}; empty for a
+ *     physical device
+ * @param master the index of the bridge that the device is attached to, or 0 if there is none
+ * @param mtu the MTU in bytes
+ * @param up whether the device is administratively up
+ * @param macAddress the MAC address, or null if the device has no six-byte hardware address
+ * @param tunnel the VXLAN settings, or null for other device types
  */
 public record Link(
     int index,
@@ -22,17 +23,17 @@ public record Link(
     int master,
     int mtu,
     boolean up,
-    @Nullable HardwareAddress hardware,
+    @Nullable MacAddress macAddress,
     @Nullable Tunnel tunnel) {
-  /** The kernel's name for VXLAN devices. */
+  /** The kernel's link type name for VXLAN devices. */
   public static final String VXLAN = "vxlan";
 
   /**
-   * One end of a VXLAN segment (RFC 7348).
+   * The settings of a VXLAN tunnel endpoint (RFC 7348).
    *
-   * @param vni the segment's number, 1 to 16777215
-   * @param local address of this host from which it sends; null if the kernel chooses
-   * @param port UDP port of both ends
+   * @param vni the VXLAN network identifier, from 1 to 16777215
+   * @param local the source address on this host, or null if the kernel selects it
+   * @param port the UDP port used by both endpoints
    */
   public record Tunnel(int vni, @Nullable InetAddress local, int port) {}
 }

@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** What can be asked about network devices (linux/if_link.h, rtnetlink(7)). */
+/** Builds netlink requests for network devices (linux/if_link.h, rtnetlink(7)). */
 public final class Links {
   private static final int RTM_NEWLINK = 16;
   private static final int RTM_DELLINK = 17;
@@ -31,35 +31,35 @@ public final class Links {
 
   private static final int IFF_UP = 1;
 
-  /** The length of struct ifinfomsg, and where in it the index and the flags are. */
-  private static final int FIXED = 16;
+  /** Size of struct ifinfomsg, and the offsets of its index and flags fields. */
+  private static final int HEADER_BYTES = 16;
 
-  private static final int INDEX = 4;
-  private static final int FLAGS = 8;
+  private static final int INDEX_OFFSET = 4;
+  private static final int FLAGS_OFFSET = 8;
 
   private Links() {}
 
-  /** All devices of the namespace. */
-  public static NetlinkQuery<Link> all() {
-    return NetlinkQuery.of("list the network devices", RTM_GETLINK, fixed(0, 0), Links::read);
+  /** Returns a query for all devices in the namespace. */
+  public static NetlinkQuery<Link> list() {
+    return NetlinkQuery.of("list network devices", RTM_GETLINK, header(0, 0), Links::parse);
   }
 
-  private static Optional<Link> read(ByteBuffer body) {
-    Attributes attributes = new Attributes(body, FIXED);
+  private static Optional<Link> parse(ByteBuffer body) {
+    Attributes attributes = new Attributes(body, HEADER_BYTES);
     Attributes info = attributes.nested(IFLA_LINKINFO);
-    String kind = info.text(IFLA_INFO_KIND);
+    String kind = info.string(IFLA_INFO_KIND);
     return Optional.of(
         new Link(
-            body.getInt(INDEX),
-            attributes.text(IFLA_IFNAME),
+            body.getInt(INDEX_OFFSET),
+            attributes.string(IFLA_IFNAME),
             kind,
-            attributes.number(IFLA_MASTER),
-            attributes.number(IFLA_MTU),
-            (body.getInt(FLAGS) & IFF_UP) != 0,
+            attributes.integer(IFLA_MASTER),
+            attributes.integer(IFLA_MTU),
+            (body.getInt(FLAGS_OFFSET) & IFF_UP) != 0,
             attributes
                 .bytes(IFLA_ADDRESS)
-                .filter(bytes -> bytes.length == HardwareAddress.LENGTH)
-                .map(HardwareAddress::of)
+                .filter(bytes -> bytes.length == MacAddress.LENGTH)
+                .map(MacAddress::of)
                 .orElse(null),
             kind.equals(Link.VXLAN) ? tunnel(info.nested(IFLA_INFO_DATA)) : null));
   }
@@ -70,46 +70,49 @@ public final class Links {
             .or(() -> data.bytes(IFLA_VXLAN_LOCAL6))
             .map(Links::address)
             .orElse(null);
-    return new Link.Tunnel(data.number(IFLA_VXLAN_ID), local, data.port(IFLA_VXLAN_PORT));
+    return new Link.Tunnel(data.integer(IFLA_VXLAN_ID), local, data.port(IFLA_VXLAN_PORT));
   }
 
   static InetAddress address(byte[] bytes) {
     try {
       return InetAddress.getByAddress(bytes);
     } catch (UnknownHostException e) {
-      throw new IllegalArgumentException("an address has 4 or 16 bytes, not " + bytes.length, e);
+      throw new IllegalArgumentException(
+          "an IP address must be 4 or 16 bytes long, but got " + bytes.length, e);
     }
   }
 
-  /** Makes a bridge and switches it on. */
-  public static NetlinkRequest bridge(String name, int mtu) {
-    NetlinkBody body = fixed(0, IFF_UP).attribute(IFLA_IFNAME, name).attribute(IFLA_MTU, mtu);
+  /** Returns a request that creates a bridge and brings it up. */
+  public static NetlinkRequest createBridge(String name, int mtuBytes) {
+    NetlinkBody body = header(0, IFF_UP).attribute(IFLA_IFNAME, name).attribute(IFLA_MTU, mtuBytes);
     body.nested(IFLA_LINKINFO, info -> info.attribute(IFLA_INFO_KIND, "bridge"));
-    return NetlinkRequest.make("make the bridge " + name, RTM_NEWLINK, body);
+    return NetlinkRequest.create("create bridge " + name, RTM_NEWLINK, body);
   }
 
   /**
-   * Makes a VXLAN device that is a port of a bridge, and switches it on. It learns nothing and
-   * floods nothing: it sends where {@link Neighbours} say, and answers for the hardware addresses
-   * that they name. All or nothing: what is refused leaves no device.
+   * Returns a request that creates a VXLAN device, attaches it to a bridge and brings it up. The
+   * device does not learn addresses or flood frames. It forwards according to the entries added
+   * with {@link Neighbors}, and answers ARP requests from those entries. The request is atomic: if
+   * it fails, no device is created.
    *
-   * @param bridge index of the bridge
+   * @param bridgeIndex the index of the bridge
    */
-  public static NetlinkRequest vxlan(String name, Link.Tunnel tunnel, int mtu, int bridge) {
+  public static NetlinkRequest createVxlan(
+      String name, Link.Tunnel tunnel, int mtuBytes, int bridgeIndex) {
     NetlinkBody body =
-        fixed(0, IFF_UP)
+        header(0, IFF_UP)
             .attribute(IFLA_IFNAME, name)
-            .attribute(IFLA_MTU, mtu)
-            .attribute(IFLA_MASTER, bridge);
+            .attribute(IFLA_MTU, mtuBytes)
+            .attribute(IFLA_MASTER, bridgeIndex);
     body.nested(
         IFLA_LINKINFO,
         info ->
             info.attribute(IFLA_INFO_KIND, Link.VXLAN)
                 .nested(IFLA_INFO_DATA, data -> write(tunnel, data)));
-    return NetlinkRequest.make(
-        "make the VXLAN device "
+    return NetlinkRequest.create(
+        "create VXLAN device "
             + name
-            + " for segment "
+            + " with VNI "
             + tunnel.vni()
             + " on UDP port "
             + tunnel.port(),
@@ -130,27 +133,27 @@ public final class Links {
   }
 
   /**
-   * The end of a pair of devices that is in another namespace.
+   * The end of a veth pair that is placed in another namespace.
    *
-   * @param name there
-   * @param hardware its hardware address; null if the kernel chooses
-   * @param namespace held open until the request has been answered
+   * @param name the device name in that namespace
+   * @param macAddress the MAC address, or null to let the kernel generate one
+   * @param namespace the target namespace, which must stay open until the request completes
    */
-  public record Peer(
-      String name, @Nullable HardwareAddress hardware, NetworkNamespace.Handle namespace) {}
+  public record VethPeer(
+      String name, @Nullable MacAddress macAddress, NetworkNamespace.Handle namespace) {}
 
   /**
-   * Makes a pair of devices, what goes into one comes out of the other (veth(4)), and switches on
-   * the near one.
+   * Returns a request that creates a veth pair (veth(4)) and brings up the local end.
    *
-   * @param name of the near end
-   * @param mtu of both
-   * @param bridge index of the bridge that the near end is a port of; 0 for none
+   * @param name the name of the local end
+   * @param mtuBytes the MTU of both ends
+   * @param bridgeIndex the index of the bridge to attach the local end to, or 0 for none
    */
-  public static NetlinkRequest pair(String name, int mtu, int bridge, Peer peer) {
-    NetlinkBody body = fixed(0, IFF_UP).attribute(IFLA_IFNAME, name).attribute(IFLA_MTU, mtu);
-    if (bridge != 0) {
-      body.attribute(IFLA_MASTER, bridge);
+  public static NetlinkRequest createVethPair(
+      String name, int mtuBytes, int bridgeIndex, VethPeer peer) {
+    NetlinkBody body = header(0, IFF_UP).attribute(IFLA_IFNAME, name).attribute(IFLA_MTU, mtuBytes);
+    if (bridgeIndex != 0) {
+      body.attribute(IFLA_MASTER, bridgeIndex);
     }
     body.nested(
         IFLA_LINKINFO,
@@ -158,60 +161,69 @@ public final class Links {
             info.attribute(IFLA_INFO_KIND, "veth")
                 .nested(
                     IFLA_INFO_DATA,
-                    data -> data.nested(VETH_INFO_PEER, far -> write(peer, mtu, far))));
-    return NetlinkRequest.make(
-        "make the pair of devices " + name + " and " + peer.name(), RTM_NEWLINK, body);
+                    data ->
+                        data.nested(VETH_INFO_PEER, peerBody -> write(peer, mtuBytes, peerBody))));
+    return NetlinkRequest.create(
+        "create veth pair " + name + " and " + peer.name(), RTM_NEWLINK, body);
   }
 
-  private static void write(Peer peer, int mtu, NetlinkBody far) {
-    writeFixed(far, 0, 0).attribute(IFLA_IFNAME, peer.name()).attribute(IFLA_MTU, mtu);
-    far.attribute(IFLA_NET_NS_FD, peer.namespace().file());
-    HardwareAddress hardware = peer.hardware();
-    if (hardware != null) {
-      far.attribute(IFLA_ADDRESS, hardware.toBytes());
+  private static void write(VethPeer peer, int mtuBytes, NetlinkBody peerBody) {
+    writeHeader(peerBody, 0, 0).attribute(IFLA_IFNAME, peer.name()).attribute(IFLA_MTU, mtuBytes);
+    peerBody.attribute(IFLA_NET_NS_FD, peer.namespace().fd());
+    MacAddress macAddress = peer.macAddress();
+    if (macAddress != null) {
+      peerBody.attribute(IFLA_ADDRESS, macAddress.toBytes());
     }
   }
 
-  /** Makes a device a port of a bridge, by its index; 0 frees it. */
-  public static NetlinkRequest join(Link link, int bridge) {
-    NetlinkBody body = fixed(link.index(), 0).attribute(IFLA_MASTER, bridge);
-    return NetlinkRequest.change(
-        "make " + link.name() + " a port of its bridge", RTM_NEWLINK, body);
+  /**
+   * Returns a request that attaches a device to the bridge with the given index. Index 0 detaches
+   * the device.
+   */
+  public static NetlinkRequest setMaster(Link link, int bridgeIndex) {
+    NetlinkBody body = header(link.index(), 0).attribute(IFLA_MASTER, bridgeIndex);
+    return NetlinkRequest.change("attach " + link.name() + " to its bridge", RTM_NEWLINK, body);
   }
 
-  /** Sets the largest packet that a device takes, in bytes. */
-  public static NetlinkRequest mtu(Link link, int mtu) {
+  /** Returns a request that sets the MTU of a device, in bytes. */
+  public static NetlinkRequest setMtu(Link link, int mtuBytes) {
     return NetlinkRequest.change(
-        "set the MTU of " + link.name() + " to " + mtu,
+        "set the MTU of " + link.name() + " to " + mtuBytes,
         RTM_NEWLINK,
-        fixed(link.index(), 0).attribute(IFLA_MTU, mtu));
+        header(link.index(), 0).attribute(IFLA_MTU, mtuBytes));
   }
 
-  /** Sets the hardware address of a device; neighbours that know another one are not told. */
-  public static NetlinkRequest hardware(Link link, HardwareAddress address) {
+  /**
+   * Returns a request that sets the MAC address of a device. Neighbors that have cached the old
+   * address are not notified.
+   */
+  public static NetlinkRequest setMacAddress(Link link, MacAddress address) {
     return NetlinkRequest.change(
-        "set the hardware address of " + link.name() + " to " + address,
+        "set the MAC address of " + link.name() + " to " + address,
         RTM_NEWLINK,
-        fixed(link.index(), 0).attribute(IFLA_ADDRESS, address.toBytes()));
+        header(link.index(), 0).attribute(IFLA_ADDRESS, address.toBytes()));
   }
 
-  /** Switches a device on. */
-  public static NetlinkRequest up(Link link) {
+  /** Returns a request that brings a device up. */
+  public static NetlinkRequest setUp(Link link) {
     return NetlinkRequest.change(
-        "switch " + link.name() + " on", RTM_NEWLINK, fixed(link.index(), IFF_UP));
+        "bring " + link.name() + " up", RTM_NEWLINK, header(link.index(), IFF_UP));
   }
 
-  /** Deletes a device, and with it the other end of a pair; one that is gone is no error. */
+  /**
+   * Returns a request that deletes a device, including the peer of a veth device. It also succeeds
+   * if the device does not exist.
+   */
   public static NetlinkRequest delete(Link link) {
-    return NetlinkRequest.delete("delete " + link.name(), RTM_DELLINK, fixed(link.index(), 0));
+    return NetlinkRequest.delete("delete " + link.name(), RTM_DELLINK, header(link.index(), 0));
   }
 
-  /** A struct ifinfomsg with its index and the flags that are to be set. */
-  private static NetlinkBody fixed(int index, int flags) {
-    return writeFixed(new NetlinkBody(), index, flags);
+  /** Returns a struct ifinfomsg with the given device index and the flags to set. */
+  private static NetlinkBody header(int index, int flags) {
+    return writeHeader(new NetlinkBody(), index, flags);
   }
 
-  private static NetlinkBody writeFixed(NetlinkBody body, int index, int flags) {
+  private static NetlinkBody writeHeader(NetlinkBody body, int index, int flags) {
     return body.int32(0).int32(index).int32(flags).int32(flags);
   }
 }

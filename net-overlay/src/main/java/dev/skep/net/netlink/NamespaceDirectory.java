@@ -9,17 +9,19 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Network namespaces that live without a process: each is mounted on a file of one directory, as
- * ip-netns(8) does it, and so is found again by whoever comes later.
+ * A directory of persistent network namespaces. As with ip-netns(8), each namespace is bind-mounted
+ * on a file, so it exists without a process and can be found again after a daemon restart.
  *
- * @param path of the directory; made when it is needed. It should lie on a tmpfs, since namespaces
- *     do not outlive the kernel
+ * @param path the directory, which is created on demand. It should be on a tmpfs, because
+ *     namespaces do not survive a reboot.
  */
 public record NamespaceDirectory(Path path) {
-  private static final String DEVICE = "unix:dev";
+  private static final String DEVICE_ATTRIBUTE = "unix:dev";
   private static final int EEXIST = 17;
 
-  /** The names of all that there are, and of files left behind by somebody who died half-way. */
+  /**
+   * Returns the names of all namespaces, including stale files left behind by a crashed process.
+   */
   public List<String> names() {
     if (!Files.isDirectory(path)) {
       return List.of();
@@ -31,28 +33,35 @@ public record NamespaceDirectory(Path path) {
     }
   }
 
-  /** The namespace of a name; empty if nothing is mounted there. */
+  /**
+   * Returns the namespace with the given name, or empty if no namespace is mounted under that name.
+   */
   public Optional<NetworkNamespace> find(String name) {
     Path file = path.resolve(name);
     return isNamespace(file) ? Optional.of(new NetworkNamespace(file)) : Optional.empty();
   }
 
-  /** What is mounted on the file is on another device than the directory; an empty file is not. */
+  /**
+   * Returns whether a namespace is bind-mounted on the file. This is detected by comparing the
+   * device numbers of the file and its directory.
+   */
   private boolean isNamespace(Path file) {
     try {
       return Files.exists(file)
-          && !Files.getAttribute(file, DEVICE).equals(Files.getAttribute(path, DEVICE));
+          && !Files.getAttribute(file, DEVICE_ATTRIBUTE)
+              .equals(Files.getAttribute(path, DEVICE_ATTRIBUTE));
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot look at the network namespace " + file, e);
+      throw new UncheckedIOException("cannot inspect network namespace " + file, e);
     }
   }
 
   /**
-   * Makes an empty one: its loopback device is down, and every setting has the kernel's default.
+   * Creates an empty namespace with the loopback device down and default kernel settings. Nothing
+   * is left behind on failure.
    *
-   * @throws KernelException if it is not permitted, or there is one already; then nothing is left
+   * @throws KernelException if the operation is not permitted or the namespace already exists
    */
-  public NetworkNamespace make(String name) {
+  public NetworkNamespace create(String name) {
     Path file = path.resolve(name);
     try {
       Files.createDirectories(path);
@@ -60,14 +69,15 @@ public record NamespaceDirectory(Path path) {
         Files.createFile(file);
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot make the file of the network namespace " + file, e);
+      throw new UncheckedIOException(
+          "cannot create the mount point for network namespace " + file, e);
     }
     if (isNamespace(file)) {
-      throw new KernelException("make the network namespace " + file, EEXIST, "");
+      throw new KernelException("create network namespace " + file, EEXIST, "");
     }
     try {
-      return NetworkNamespace.onThreadOfItsOwn(() -> {
-        Libc.newNamespace();
+      return NetworkNamespace.callOnNewThread(() -> {
+        Libc.unshareNetworkNamespace();
         Libc.bindMount("/proc/thread-self/ns/net", file.toString());
         return new NetworkNamespace(file);
       });
@@ -78,8 +88,8 @@ public record NamespaceDirectory(Path path) {
   }
 
   /**
-   * Removes one; does nothing if there is none. The kernel takes it apart, with the devices that
-   * are inside, once no process and no socket is in it any more.
+   * Removes a namespace if it exists. The kernel destroys the namespace and its devices once no
+   * process or socket uses it.
    */
   public void remove(String name) {
     Path file = path.resolve(name);
@@ -89,7 +99,7 @@ public record NamespaceDirectory(Path path) {
       }
       Files.deleteIfExists(file);
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot remove the network namespace " + file, e);
+      throw new UncheckedIOException("cannot remove network namespace " + file, e);
     }
   }
 }

@@ -7,74 +7,77 @@ import java.util.Arrays;
 import java.util.function.Consumer;
 
 /**
- * Writes what follows the header of a netlink message: a fixed part, then attributes, each with its
- * length and its type before it and padded to four bytes (linux/netlink.h). Numbers are in the
- * host's byte order unless a method says otherwise.
+ * Builds the payload of a netlink message: a family-specific header followed by attributes. Each
+ * attribute is prefixed with its length and type, and padded to four bytes (linux/netlink.h).
+ * Integers are written in host byte order unless stated otherwise.
  */
 final class NetlinkBody {
-  /** No request of this package comes near it; one that does is a fault and fails loudly. */
+  /**
+   * Buffer size in bytes. All requests in this package are much smaller, so an overflow indicates a
+   * bug and throws an exception.
+   */
   private static final int CAPACITY = 256;
 
-  private static final int HEADER = 4;
+  private static final int ALIGNMENT = 4;
   private static final int NESTED = 0x8000;
 
   private final ByteBuffer bytes = ByteBuffer.allocate(CAPACITY).order(ByteOrder.nativeOrder());
 
-  /** A byte of the fixed part. */
+  /** Appends an 8-bit header field. */
   NetlinkBody int8(int value) {
     bytes.put((byte) value);
     return this;
   }
 
-  /** Two bytes of the fixed part. */
+  /** Appends a 16-bit header field. */
   NetlinkBody int16(int value) {
     bytes.putShort((short) value);
     return this;
   }
 
-  /** Four bytes of the fixed part. */
+  /** Appends a 32-bit header field. */
   NetlinkBody int32(int value) {
     bytes.putInt(value);
     return this;
   }
 
-  /** An attribute of raw bytes. */
+  /** Appends a binary attribute. */
   NetlinkBody attribute(int type, byte[] value) {
     return write(type, body -> body.bytes.put(value));
   }
 
-  /** An attribute of one byte: 1 or 0. */
+  /** Appends a boolean attribute as one byte (1 or 0). */
   NetlinkBody attribute(int type, boolean value) {
     return write(type, body -> body.int8(value ? 1 : 0));
   }
 
-  /** An attribute of two bytes. */
+  /** Appends a 16-bit attribute. */
   NetlinkBody attribute(int type, short value) {
     return write(type, body -> body.int16(value));
   }
 
-  /** An attribute of four bytes. */
+  /** Appends a 32-bit attribute. */
   NetlinkBody attribute(int type, int value) {
     return write(type, body -> body.int32(value));
   }
 
-  /** An attribute with a text that a zero ends. */
+  /** Appends a NUL-terminated string attribute. */
   NetlinkBody attribute(int type, String value) {
     return write(
         type, body -> body.bytes.put(value.getBytes(StandardCharsets.UTF_8)).put((byte) 0));
   }
 
-  /** An attribute with a port, in the network's byte order. */
+  /** Appends a port attribute in network byte order. */
   NetlinkBody port(int type, int value) {
     return write(type, body -> body.int8(value >> Byte.SIZE).int8(value));
   }
 
-  /** An attribute that consists of attributes, and perhaps a fixed part before them. */
+  /** Appends a nested attribute. Its content may start with a fixed-size header. */
   NetlinkBody nested(int type, Consumer<NetlinkBody> content) {
     return write(type | NESTED, content);
   }
 
-  /** An attribute that consists of attributes which are written already. */
+  /** Appends a nested attribute whose content is already encoded. */
   NetlinkBody nested(int type, byte[] content) {
     return attribute(type | NESTED, content);
   }
@@ -84,7 +87,7 @@ final class NetlinkBody {
     int16(0).int16(type);
     content.accept(this);
     bytes.putShort(start, (short) (bytes.position() - start));
-    while (bytes.position() % HEADER != 0) {
+    while (bytes.position() % ALIGNMENT != 0) {
       int8(0);
     }
     return this;

@@ -5,25 +5,29 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A question for what the kernel has.
+ * A netlink request that reads kernel state.
  *
- * @param <T> what an answer tells
- * @param asked what is wanted, as it reads after "cannot"
- * @param type of the message
- * @param all whether it is for all of a kind; otherwise there is one answer
- * @param body what follows the header
- * @param read tells what one answer's body means; empty for what is of no interest
+ * @param <T> the type of each result
+ * @param operation the operation, as a verb phrase that follows "cannot" in error messages
+ * @param type the message type
+ * @param dump whether this is a dump request; otherwise the kernel sends a single response
+ * @param body the message payload
+ * @param parser parses the payload of one response, or returns empty to skip it
  */
 public record NetlinkQuery<T>(
-    String asked, int type, boolean all, byte[] body, Function<ByteBuffer, Optional<T>> read) {
+    String operation,
+    int type,
+    boolean dump,
+    byte[] body,
+    Function<ByteBuffer, Optional<T>> parser) {
   static <T> NetlinkQuery<T> of(
-      String asked, int type, NetlinkBody body, Function<ByteBuffer, Optional<T>> read) {
-    return new NetlinkQuery<>(asked, type, true, body.toBytes(), read);
+      String operation, int type, NetlinkBody body, Function<ByteBuffer, Optional<T>> parser) {
+    return new NetlinkQuery<>(operation, type, true, body.toBytes(), parser);
   }
 
-  /** A question with one answer. */
+  /** Creates a query that has a single response. */
   static <T> NetlinkQuery<T> single(
-      String asked, int type, NetlinkBody body, Function<ByteBuffer, Optional<T>> read) {
-    return new NetlinkQuery<>(asked, type, false, body.toBytes(), read);
+      String operation, int type, NetlinkBody body, Function<ByteBuffer, Optional<T>> parser) {
+    return new NetlinkQuery<>(operation, type, false, body.toBytes(), parser);
   }
 }

@@ -3,43 +3,44 @@ package dev.skep.net.netlink;
 import java.util.Set;
 
 /**
- * A change that the kernel is asked for.
+ * A netlink request that changes kernel state.
  *
- * @param asked what it does, as it reads after "cannot"
- * @param type of the message
- * @param flags besides those that every request has (linux/netlink.h)
- * @param body what follows the header
- * @param harmless refusals that mean that all is as it was asked for, such as {@link Errno#ENOENT}
- *     for what was to be deleted
+ * @param operation the operation, as a verb phrase that follows "cannot" in error messages
+ * @param type the message type
+ * @param flags the flags to set in addition to those common to all requests (linux/netlink.h)
+ * @param body the message payload
+ * @param ignoredErrors the errors that count as success, such as {@link Errno#ENOENT} for a
+ *     deletion
  */
-public record NetlinkRequest(String asked, int type, int flags, byte[] body, Set<Errno> harmless) {
-  /** The kernel shall make what does not exist, and refuse what does. */
+public record NetlinkRequest(
+    String operation, int type, int flags, byte[] body, Set<Errno> ignoredErrors) {
+  /** Flags that create an object and fail if it already exists (NLM_F_CREATE | NLM_F_EXCL). */
   static final int CREATE = 0x400 | 0x200;
 
-  /** The kernel shall make what does not exist, and change what does. */
+  /** Flags that create an object or replace the existing one (NLM_F_CREATE | NLM_F_REPLACE). */
   static final int REPLACE = 0x400 | 0x100;
 
-  static NetlinkRequest make(String asked, int type, NetlinkBody body) {
-    return new NetlinkRequest(asked, type, CREATE, body.toBytes(), Set.of());
+  static NetlinkRequest create(String operation, int type, NetlinkBody body) {
+    return new NetlinkRequest(operation, type, CREATE, body.toBytes(), Set.of());
   }
 
-  static NetlinkRequest replace(String asked, int type, NetlinkBody body) {
-    return new NetlinkRequest(asked, type, REPLACE, body.toBytes(), Set.of());
+  static NetlinkRequest replace(String operation, int type, NetlinkBody body) {
+    return new NetlinkRequest(operation, type, REPLACE, body.toBytes(), Set.of());
   }
 
-  static NetlinkRequest change(String asked, int type, NetlinkBody body) {
-    return new NetlinkRequest(asked, type, 0, body.toBytes(), Set.of());
+  static NetlinkRequest change(String operation, int type, NetlinkBody body) {
+    return new NetlinkRequest(operation, type, 0, body.toBytes(), Set.of());
   }
 
-  /** A copy that also succeeds if what is to be made exists already. */
-  NetlinkRequest orExisting() {
-    return new NetlinkRequest(asked, type, flags, body, Set.of(Errno.EEXIST));
+  /** Returns a copy of this request that also succeeds if the object already exists. */
+  NetlinkRequest ignoreExisting() {
+    return new NetlinkRequest(operation, type, flags, body, Set.of(Errno.EEXIST));
   }
 
-  /** A request to delete something, which may be gone already, alone or with its device. */
-  static NetlinkRequest delete(String asked, int type, NetlinkBody body) {
+  /** Creates a delete request that also succeeds if the object or its device no longer exists. */
+  static NetlinkRequest delete(String operation, int type, NetlinkBody body) {
     return new NetlinkRequest(
-        asked,
+        operation,
         type,
         0,
         body.toBytes(),

@@ -12,19 +12,22 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A connection to the kernel of one network namespace. Any thread may use it, one at a time.
+ * A netlink socket in one network namespace. It can be used from any thread, but not concurrently.
  *
- * <p>Everything is acknowledged: a call returns when the kernel has done what was asked, or refused
- * it.
+ * <p>All requests are acknowledged, so a call returns only after the kernel has applied or rejected
+ * them.
  */
 public final class NetlinkSocket implements AutoCloseable {
-  /** Which part of the kernel listens (linux/netlink.h). */
+  /** The netlink protocol family, which selects the kernel subsystem (linux/netlink.h). */
   public enum Family {
-    /** Devices, addresses, routes and neighbours (rtnetlink(7)). */
+    /** Devices, addresses, routes and neighbor entries (rtnetlink(7)). */
     ROUTE(0),
-    /** Tracked connections, among others. */
+    /** Netfilter subsystems, including connection tracking. */
     NETFILTER(12),
-    /** What has no family of its own, among others IPVS (linux/genetlink.h). */
+    /**
+     * Generic netlink, used by subsystems such as IPVS that have no dedicated family
+     * (linux/genetlink.h).
+     */
     GENERIC(16);
 
     private final int number;
@@ -35,18 +38,21 @@ public final class NetlinkSocket implements AutoCloseable {
   }
 
   /**
-   * How many requests go in one call. The kernel answers each at once into the receive buffer,
-   * which must hold them all; more at a time is not faster.
+   * Maximum number of requests per system call. The kernel acknowledges each request immediately,
+   * and all acknowledgments must fit in the receive buffer. Larger batches are not faster.
    */
-  private static final int BATCH = 256;
+  private static final int MAX_BATCH_SIZE = 256;
 
-  /** A dump that changed while it was read is asked for again; in the end a repair follows. */
-  private static final int DUMP_ATTEMPTS = 5;
+  /**
+   * Maximum number of attempts for a netlink dump that is interrupted by concurrent changes. If the
+   * last result is still inconsistent, a later reconciliation corrects any resulting errors.
+   */
+  private static final int MAX_DUMP_ATTEMPTS = 5;
 
-  private static final int RECEIVE_BUFFER = 4 << 20;
-  private static final int RECEIVED_AT_ONCE = 256 << 10;
+  private static final int SOCKET_BUFFER_BYTES = 4 << 20;
+  private static final int READ_BUFFER_BYTES = 256 << 10;
   private static final int ALIGNMENT = 8;
-  private static final int ANSWER_SECONDS = 10;
+  private static final int RECEIVE_TIMEOUT_SECONDS = 10;
 
   private static final int SOL_SOCKET = 1;
   private static final int SO_RCVTIMEO = 20;
@@ -63,15 +69,16 @@ public final class NetlinkSocket implements AutoCloseable {
   private int sequence;
 
   private NetlinkSocket(Family family) {
-    socket = Libc.netlinkSocket(family.number);
+    socket = Libc.openNetlinkSocket(family.number);
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment on = arena.allocateFrom(JAVA_INT, 1);
-      Libc.setOption(socket, SOL_NETLINK, NETLINK_EXT_ACK, on);
-      Libc.setOption(socket, SOL_NETLINK, NETLINK_CAP_ACK, on);
+      MemorySegment enabled = arena.allocateFrom(JAVA_INT, 1);
+      Libc.setOption(socket, SOL_NETLINK, NETLINK_EXT_ACK, enabled);
+      Libc.setOption(socket, SOL_NETLINK, NETLINK_CAP_ACK, enabled);
       Libc.setOption(
-          socket, SOL_SOCKET, SO_RCVBUFFORCE, arena.allocateFrom(JAVA_INT, RECEIVE_BUFFER));
-      // A struct timeval; the kernel answers at once, so this only ends the waiting for a lost one.
-      MemorySegment timeout = arena.allocateFrom(JAVA_LONG, ANSWER_SECONDS, 0);
+          socket, SOL_SOCKET, SO_RCVBUFFORCE, arena.allocateFrom(JAVA_INT, SOCKET_BUFFER_BYTES));
+      // This is a struct timeval. The kernel responds immediately, so the timeout only applies if a
+      // response is lost.
+      MemorySegment timeout = arena.allocateFrom(JAVA_LONG, RECEIVE_TIMEOUT_SECONDS, 0);
       Libc.setOption(socket, SOL_SOCKET, SO_RCVTIMEO, timeout);
     } catch (RuntimeException e) {
       close();
@@ -80,43 +87,44 @@ public final class NetlinkSocket implements AutoCloseable {
   }
 
   /**
-   * Opens one in a namespace.
+   * Opens a socket in the given namespace.
    *
-   * @throws KernelException if there is no such namespace, or it is not permitted
+   * @throws KernelException if the namespace does not exist or the operation is not permitted
    */
   public static NetlinkSocket open(NetworkNamespace namespace, Family family) {
     return namespace.call(() -> open(family));
   }
 
   /**
-   * Opens one in the namespace of the calling thread.
+   * Opens a socket in the calling thread's namespace.
    *
-   * @throws KernelException if the kernel has no such family, or the process no more files
+   * @throws KernelException if the kernel does not support the family or the process has run out of
+   *     file descriptors
    */
   public static NetlinkSocket open(Family family) {
     return new NetlinkSocket(family);
   }
 
-  /** Asks for changes, in their order. */
+  /** Executes the requests in order. */
   public void run(NetlinkRequest... requests) {
     run(List.of(requests));
   }
 
   /**
-   * Asks for changes, in their order.
+   * Executes the requests in order.
    *
-   * @throws KernelException with the first refusal; those that were sent together with it have been
-   *     tried nevertheless
+   * @throws KernelException for the first request that fails. The other requests in the same batch
+   *     are still attempted.
    */
   public void run(List<NetlinkRequest> requests) {
-    for (int from = 0; from < requests.size(); from += BATCH) {
-      runBatch(requests.subList(from, Math.min(from + BATCH, requests.size())));
+    for (int from = 0; from < requests.size(); from += MAX_BATCH_SIZE) {
+      runBatch(requests.subList(from, Math.min(from + MAX_BATCH_SIZE, requests.size())));
     }
   }
 
   private void runBatch(List<NetlinkRequest> batch) {
-    int first = sequence;
-    int size = batch.stream().mapToInt(request -> NetlinkMessage.around(request.body())).sum();
+    int firstSequence = sequence;
+    int size = batch.stream().mapToInt(request -> NetlinkMessage.totalLength(request.body())).sum();
     ByteBuffer message = ByteBuffer.allocate(size).order(ByteOrder.nativeOrder());
     for (NetlinkRequest request : batch) {
       NetlinkMessage.write(
@@ -126,87 +134,96 @@ public final class NetlinkSocket implements AutoCloseable {
           sequence++,
           request.body());
     }
-    send(batch.getFirst().asked(), message);
-    List<KernelException> refusals = new ArrayList<>();
-    int open = batch.size();
+    send(batch.getFirst().operation(), message);
+    List<KernelException> errors = new ArrayList<>();
+    int pending = batch.size();
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment buffer = arena.allocate(RECEIVED_AT_ONCE, ALIGNMENT);
-      while (open > 0) {
-        for (NetlinkMessage answer : receive(batch.getLast().asked(), buffer)) {
-          int index = answer.sequence() - first;
-          if (index >= 0 && index < batch.size() && answer.isVerdict()) {
-            open--;
-            refusal(batch.get(index), answer).ifPresent(refusals::add);
-          } // Others answer a request before, whose sender has given up.
+      MemorySegment buffer = arena.allocate(READ_BUFFER_BYTES, ALIGNMENT);
+      while (pending > 0) {
+        for (NetlinkMessage response : receive(batch.getLast().operation(), buffer)) {
+          int index = response.sequence() - firstSequence;
+          if (index >= 0 && index < batch.size() && response.isAck()) {
+            pending--;
+            toException(batch.get(index), response).ifPresent(errors::add);
+          } // Any other message is a late response to an earlier, abandoned request.
         }
       }
     }
-    if (!refusals.isEmpty()) {
-      throw refusals.getFirst();
+    if (!errors.isEmpty()) {
+      throw errors.getFirst();
     }
   }
 
-  private static Optional<KernelException> refusal(NetlinkRequest request, NetlinkMessage answer) {
-    int errno = answer.errno();
-    return errno == 0 || request.harmless().contains(Errno.of(errno))
+  private static Optional<KernelException> toException(
+      NetlinkRequest request, NetlinkMessage response) {
+    int errno = response.errno();
+    return errno == 0 || request.ignoredErrors().contains(Errno.of(errno))
         ? Optional.empty()
-        : Optional.of(new KernelException(request.asked(), errno, answer.words()));
+        : Optional.of(new KernelException(request.operation(), errno, response.errorMessage()));
   }
 
   /**
-   * All that the kernel has now of what is asked for.
+   * Runs a query and returns all of its results.
    *
-   * @throws KernelException if the kernel refuses
+   * @throws KernelException if the kernel rejects the query
    */
-  public <T> List<T> all(NetlinkQuery<T> query) {
+  public <T> List<T> query(NetlinkQuery<T> query) {
     for (int attempt = 1; ; attempt++) {
-      List<T> found = new ArrayList<>();
-      if (dump(query, found) || attempt == DUMP_ATTEMPTS) {
-        return found;
+      List<T> results = new ArrayList<>();
+      if (dump(query, results) || attempt == MAX_DUMP_ATTEMPTS) {
+        return results;
       }
     }
   }
 
-  /** Whether nothing changed meanwhile. */
-  private <T> boolean dump(NetlinkQuery<T> query, List<T> found) {
-    int mine = sequence++;
+  /**
+   * Runs a query once, without retrying. Returns false if the kernel state changed during the dump.
+   */
+  private <T> boolean dump(NetlinkQuery<T> query, List<T> results) {
+    int requestSequence = sequence++;
     ByteBuffer message =
-        ByteBuffer.allocate(NetlinkMessage.around(query.body())).order(ByteOrder.nativeOrder());
+        ByteBuffer.allocate(NetlinkMessage.totalLength(query.body()))
+            .order(ByteOrder.nativeOrder());
     NetlinkMessage.write(
-        message, query.type(), REQUEST | (query.all() ? DUMP : ACKNOWLEDGE), mine, query.body());
-    send(query.asked(), message);
+        message,
+        query.type(),
+        REQUEST | (query.dump() ? DUMP : ACKNOWLEDGE),
+        requestSequence,
+        query.body());
+    send(query.operation(), message);
     boolean consistent = true;
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment buffer = arena.allocate(RECEIVED_AT_ONCE, ALIGNMENT);
+      MemorySegment buffer = arena.allocate(READ_BUFFER_BYTES, ALIGNMENT);
       while (true) {
-        for (NetlinkMessage answer : receive(query.asked(), buffer)) {
-          if (answer.sequence() != mine) {
+        for (NetlinkMessage response : receive(query.operation(), buffer)) {
+          if (response.sequence() != requestSequence) {
             continue;
           }
-          consistent &= !answer.isInterrupted();
-          if (answer.isVerdict() || answer.isEnd()) {
-            if (answer.errno() != 0) {
-              throw new KernelException(query.asked(), answer.errno(), answer.words());
+          consistent &= !response.isInterrupted();
+          if (response.isAck() || response.isDone()) {
+            if (response.errno() != 0) {
+              throw new KernelException(
+                  query.operation(), response.errno(), response.errorMessage());
             }
             return consistent;
           }
-          query.read().apply(answer.body()).ifPresent(found::add);
+          query.parser().apply(response.body()).ifPresent(results::add);
         }
       }
     }
   }
 
-  private void send(String asked, ByteBuffer message) {
-    try (Arena sending = Arena.ofConfined()) {
-      MemorySegment copy = sending.allocate(message.capacity(), ALIGNMENT);
+  private void send(String operation, ByteBuffer message) {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment copy = arena.allocate(message.capacity(), ALIGNMENT);
       copy.copyFrom(MemorySegment.ofArray(message.array()));
-      Libc.send(asked, socket, copy);
+      Libc.send(operation, socket, copy);
     }
   }
 
-  private List<NetlinkMessage> receive(String asked, MemorySegment buffer) {
-    int length = Libc.receive(asked, socket, buffer);
-    return NetlinkMessage.read(
+  private List<NetlinkMessage> receive(String operation, MemorySegment buffer) {
+    int length = Libc.receive(operation, socket, buffer);
+    return NetlinkMessage.parse(
         buffer.asSlice(0, length).asByteBuffer().order(ByteOrder.nativeOrder()));
   }
 

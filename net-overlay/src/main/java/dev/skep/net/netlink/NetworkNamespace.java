@@ -6,74 +6,78 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
 /**
- * A network namespace (network_namespaces(7)), found by a file that stands for it: one below {@code
- * /run/netns}, say, or {@code /proc/PID/ns/net}.
+ * A network namespace (network_namespaces(7)), identified by a namespace file such as {@code
+ * /proc/PID/ns/net} or a file in {@code /run/netns}.
  *
- * @param path of that file
+ * @param path the path of the namespace file
  */
 public record NetworkNamespace(Path path) {
-  /** The namespace in which this program was started. */
-  public static final NetworkNamespace OWN = new NetworkNamespace(Path.of("/proc/self/ns/net"));
+  /** The namespace in which this process was started. */
+  public static final NetworkNamespace CURRENT = new NetworkNamespace(Path.of("/proc/self/ns/net"));
 
   /**
-   * Work to be done inside.
+   * An action to run inside a namespace.
    *
-   * @param <T> what comes of it
-   * @param <E> what it may throw
+   * @param <T> the result type
+   * @param <E> the exception type that the action may throw
    */
   @FunctionalInterface
-  public interface Work<T, E extends Exception> {
-    /** Does it. */
+  public interface Action<T, E extends Exception> {
+    /** Runs the action and returns its result. */
     T run() throws E;
   }
 
   /**
-   * Does some work inside, on a thread of its own that ends with it. Sockets and channels that are
-   * opened there stay in that namespace, and any thread may use them; processes that are started
-   * there inherit it; what is read and written below {@code /proc/sys/net} is its own.
+   * Runs an action inside this namespace on a dedicated, short-lived thread. Sockets and channels
+   * that the action opens stay in the namespace and can be used from any thread. Child processes
+   * inherit the namespace, and {@code /proc/sys/net} refers to its settings.
    *
-   * @throws KernelException if there is no such namespace
-   * @throws E as the work does
+   * @throws KernelException if the namespace does not exist
+   * @throws E if the action throws it
    */
-  public <T, E extends Exception> T call(Work<T, E> work) throws E {
-    return onThreadOfItsOwn(() -> {
+  public <T, E extends Exception> T call(Action<T, E> action) throws E {
+    return callOnNewThread(() -> {
       try (Handle namespace = open()) {
-        Libc.enterNamespace(path.toString(), namespace.file());
+        Libc.enterNamespace(path.toString(), namespace.fd());
       }
-      return work.run();
+      return action.run();
     });
   }
 
   /**
-   * Does some work inside that has no result, on a thread of its own that ends with it.
+   * Runs an action without a result inside this namespace, on a dedicated, short-lived thread.
    *
-   * @throws KernelException if there is no such namespace
+   * @throws KernelException if the namespace does not exist
    */
-  public void run(Runnable work) {
+  public void run(Runnable action) {
     boolean ignored =
         call(() -> {
-          work.run();
+          action.run();
           return true;
         });
   }
 
   /**
-   * Does some work in a new namespace, which ends with it: to try out what would do harm elsewhere.
+   * Runs an action in a new, temporary namespace. Use this to test operations without affecting the
+   * host.
    *
-   * @throws KernelException if it is not permitted
-   * @throws E as the work does
+   * @throws KernelException if creating a namespace is not permitted
+   * @throws E if the action throws it
    */
-  public static <T, E extends Exception> T callInNew(Work<T, E> work) throws E {
-    return onThreadOfItsOwn(() -> {
-      Libc.newNamespace();
-      return work.run();
+  public static <T, E extends Exception> T callInNewNamespace(Action<T, E> action) throws E {
+    return callOnNewThread(() -> {
+      Libc.unshareNetworkNamespace();
+      return action.run();
     });
   }
 
-  /** Of a platform thread: a virtual one would leave its carrier behind in the namespace. */
-  @SuppressWarnings("unchecked") // Callable throws what the work throws: E, or something unchecked.
-  static <T, E extends Exception> T onThreadOfItsOwn(Callable<T> work) throws E {
-    FutureTask<T> task = new FutureTask<>(work);
+  /**
+   * Runs an action on a new platform thread. A virtual thread would leave its carrier thread in the
+   * namespace.
+   */
+  @SuppressWarnings("unchecked") // The Callable only throws E or an unchecked exception.
+  static <T, E extends Exception> T callOnNewThread(Callable<T> action) throws E {
+    FutureTask<T> task = new FutureTask<>(action);
     Thread.ofPlatform().name("skep-namespace").daemon().start(task);
     boolean interrupted = false;
     try {
@@ -81,7 +85,10 @@ public record NetworkNamespace(Path path) {
         try {
           return task.get();
         } catch (InterruptedException e) {
-          interrupted = true; // The kernel's state would be half made; it takes milliseconds.
+          interrupted =
+              true; // Keep waiting, so that the kernel is not left partially configured. The action
+          // takes
+          // only milliseconds.
         }
       }
     } catch (ExecutionException e) {
@@ -97,23 +104,23 @@ public record NetworkNamespace(Path path) {
   }
 
   /**
-   * Opens the file that stands for it, for requests that name another namespace.
+   * Opens the namespace file, for use in requests that refer to another namespace.
    *
-   * @throws KernelException if there is none
+   * @throws KernelException if the file does not exist
    */
   public Handle open() {
     return new Handle(Libc.open(path.toString()));
   }
 
   /**
-   * A namespace held open; it lives at least as long.
+   * An open handle that keeps a namespace alive.
    *
-   * @param file the number of the open file
+   * @param fd the file descriptor
    */
-  public record Handle(int file) implements AutoCloseable {
+  public record Handle(int fd) implements AutoCloseable {
     @Override
     public void close() {
-      Libc.close(file);
+      Libc.close(fd);
     }
   }
 }

@@ -1,15 +1,17 @@
 /**
- * The kernel's network settings by netlink (RFC 3549), without a process of {@code ip} for each:
- * devices, addresses, routes, forwarding and neighbour entries, tracked connections, virtual
- * services, and the network namespaces that all of these live in.
+ * Configures kernel networking over netlink (RFC 3549) without spawning an {@code ip} process for
+ * each change. It covers devices, addresses, routes, forwarding and neighbor entries, connection
+ * tracking, IPVS services and network namespaces.
  *
- * <p>What to ask is data: {@link dev.skep.net.netlink.Links}, {@link
- * dev.skep.net.netlink.InterfaceAddresses}, {@link dev.skep.net.netlink.Neighbours}, {@link
- * dev.skep.net.netlink.Connections} and {@link dev.skep.net.netlink.VirtualServices} build a {@link
+ * <p>Requests are plain values. {@link dev.skep.net.netlink.Links}, {@link
+ * dev.skep.net.netlink.InterfaceAddresses}, {@link dev.skep.net.netlink.Neighbors}, {@link
+ * dev.skep.net.netlink.Conntrack} and {@link dev.skep.net.netlink.Ipvs} build a {@link
  * dev.skep.net.netlink.NetlinkRequest} or a {@link dev.skep.net.netlink.NetlinkQuery}, and a {@link
- * dev.skep.net.netlink.NetlinkSocket} puts it to the kernel. What always holds: whatever the kernel
- * refuses is a {@link dev.skep.net.netlink.KernelException} that names what was asked; a thread
- * that has entered another namespace ends there, so that no other work runs in the wrong one.
+ * dev.skep.net.netlink.NetlinkSocket} sends it to the kernel.
+ *
+ * <p>Every kernel error is reported as a {@link dev.skep.net.netlink.KernelException} that
+ * describes the failed operation. A thread that enters another namespace is never reused, so other
+ * work cannot run in the wrong namespace.
  */
 @NullMarked
 package dev.skep.net.netlink;

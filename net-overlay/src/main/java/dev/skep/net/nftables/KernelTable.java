@@ -11,14 +11,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A table as the kernel has it.
+ * The actual state of an nftables table in the kernel.
  *
- * @param counters the names of its counters
- * @param collections the elements of its sets and maps, by name
- * @param kinds whether each of them is a {@code set} or a {@code map}
- * @param chains their rules, by name
- * @param hooks where packets come into a chain, as in {@link Table.Chain}, and its policy if that
- *     is not to accept; chains that others jump to are left out
+ * @param counters the names of the counters
+ * @param collections the elements of each set and map, keyed by name
+ * @param kinds the kind of each collection, either {@code set} or {@code map}
+ * @param chains the rules of each chain, keyed by chain name
+ * @param hooks the hook declaration of each base chain, as in {@link Table.Chain}, including the
+ *     policy unless it is accept. Regular chains have no entry.
  */
 public record KernelTable(
     Set<String> counters,
@@ -28,7 +28,7 @@ public record KernelTable(
     Map<String, String> hooks) {
   private static final Pattern TABLE = Pattern.compile("table ip (\\S+) \\{.*");
   private static final Pattern BLOCK = Pattern.compile("\t(counter|set|map|chain) (\\S+) \\{.*");
-  private static final Pattern MARK = Pattern.compile("comment \"([^\"]*)\"");
+  private static final Pattern COMMENT = Pattern.compile("comment \"([^\"]*)\"");
   private static final Pattern HANDLE = Pattern.compile("# handle (\\d+)$");
   private static final Pattern SPACE = Pattern.compile("\\s+");
   private static final String ELEMENTS = "elements = {";
@@ -36,23 +36,23 @@ public record KernelTable(
   private static final String POLICY = "; policy accept;";
 
   /**
-   * A rule that there is.
+   * A rule in the kernel.
    *
-   * @param mark the comment that tells it from others; empty if it has none
-   * @param handle by which it can be deleted
+   * @param comment the comment that identifies the rule, or an empty string if it has none
+   * @param handle the rule handle, which is needed to delete the rule
    */
-  public record Rule(String mark, long handle) {}
+  public record Rule(String comment, long handle) {}
 
   private KernelTable() {
     this(new TreeSet<>(), new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), new TreeMap<>());
   }
 
-  /** Whether a collection is a {@code set} or a {@code map}. */
+  /** Returns the kind of a collection, either {@code set} or {@code map}. */
   String kind(String collection) {
     return kinds.getOrDefault(collection, "set");
   }
 
-  /** A table that holds exactly what is wanted. */
+  /** Returns the kernel state that results from applying the given table. */
   static KernelTable of(Table table) {
     KernelTable listing = new KernelTable();
     listing.counters.addAll(table.counters());
@@ -65,33 +65,39 @@ public record KernelTable(
     table
         .chains()
         .forEach((name, chain) -> {
-          listing.chains.put(name, chain.marks().stream().map(mark -> new Rule(mark, 0)).toList());
+          listing.chains.put(
+              name, chain.ruleComments().stream().map(comment -> new Rule(comment, 0)).toList());
           listing.hooks.put(name, chain.hook());
         });
     return listing;
   }
 
-  /** The marks of a chain's rules, in their order; none if there is no such chain. */
-  public List<String> marks(String chain) {
-    return chains.getOrDefault(chain, List.of()).stream().map(Rule::mark).toList();
+  /**
+   * Returns the identifying comments of a chain's rules in order, or an empty list if the chain
+   * does not exist.
+   */
+  public List<String> ruleComments(String chain) {
+    return chains.getOrDefault(chain, List.of()).stream().map(Rule::comment).toList();
   }
 
-  /** Where packets come into a chain; empty if others jump to it. */
+  /** Returns the hook declaration of a base chain, or an empty string for a regular chain. */
   String hook(String chain) {
     return hooks.getOrDefault(chain, "");
   }
 
-  /** The elements of a set or map; none if there is no such. */
+  /** Returns the elements of a set or map, or an empty set if it does not exist. */
   public Set<String> elements(String collection) {
     return collections.getOrDefault(collection, Set.of());
   }
 
-  /** Reads what {@code nft list} prints: the IPv4 tables by name. */
-  public static Map<String, KernelTable> read(String printed) {
+  /** Parses the output of {@code nft list} and returns the IPv4 tables by name. */
+  public static Map<String, KernelTable> parse(String output) {
     Map<String, KernelTable> tables = new TreeMap<>();
-    KernelTable table = new KernelTable(); // Takes what belongs to no IPv4 table, and is dropped.
+    KernelTable table =
+        new KernelTable(); // This initial table absorbs content that precedes the first IPv4 table,
+    // and is discarded.
     List<String> block = new ArrayList<>();
-    for (String line : printed.split("\n")) {
+    for (String line : output.split("\n")) {
       Matcher start = TABLE.matcher(line);
       if (start.matches()) {
         table = new KernelTable();
@@ -117,29 +123,33 @@ public record KernelTable(
       counters.add(name);
     } else if (first.group(1).equals("chain")) {
       chains.put(
-          name, content.stream().filter(KernelTable::isRule).map(KernelTable::rule).toList());
+          name, content.stream().filter(KernelTable::isRule).map(KernelTable::parseRule).toList());
       content.stream()
           .filter(line -> line.startsWith(HOOK))
           .forEach(line -> hooks.put(name, line.strip().replace(POLICY, "")));
     } else {
-      collections.put(name, readElements(String.join(" ", content)));
+      collections.put(name, parseElements(String.join(" ", content)));
       kinds.put(name, first.group(1));
     }
   }
 
-  /** The line before the rules says where packets come in. */
+  /**
+   * Returns whether a line of a chain is a rule, as opposed to the hook declaration or a blank
+   * line.
+   */
   private static boolean isRule(String line) {
     return !line.startsWith(HOOK) && !line.isBlank();
   }
 
-  private static Rule rule(String line) {
-    Matcher mark = MARK.matcher(line);
+  private static Rule parseRule(String line) {
+    Matcher comment = COMMENT.matcher(line);
     Matcher handle = HANDLE.matcher(line);
     return new Rule(
-        mark.find() ? mark.group(1) : "", handle.find() ? Long.parseLong(handle.group(1)) : 0);
+        comment.find() ? comment.group(1) : "",
+        handle.find() ? Long.parseLong(handle.group(1)) : 0);
   }
 
-  private static Set<String> readElements(String content) {
+  private static Set<String> parseElements(String content) {
     Set<String> elements = new HashSet<>();
     int start = content.indexOf(ELEMENTS);
     if (start >= 0) {

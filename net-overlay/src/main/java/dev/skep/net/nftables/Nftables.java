@@ -14,28 +14,36 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The host's libnftables (libnftables(3)), loaded when it is first needed. What is read and changed
- * belongs to the network namespace of the calling thread.
+ * A binding for the host's libnftables (libnftables(3)), which is loaded on first use. Commands
+ * apply to the network namespace of the calling thread.
  *
- * <p>Any thread may call; one call runs at a time, since the library keeps some of its tables for
- * the whole process.
+ * <p>This class is thread-safe. Calls are serialized because the library has process-wide state.
  */
 public final class Nftables {
   private static final String LIBRARY = "libnftables.so.1";
 
-  /** Protocols and priorities as numbers, so that what is read does not depend on the host. */
+  /**
+   * Output flags that print protocols and priorities as numbers, so that the output is the same on
+   * every host.
+   */
   private static final int NUMERIC = 1 << 7 | 1 << 8;
 
-  /** By which a rule can be deleted: printed as a comment after it. */
+  /**
+   * Output flag that prints each rule's handle as a trailing comment. The handle is needed to
+   * delete the rule.
+   */
   private static final int HANDLES = 1 << 3;
 
-  private static final int MAX_WORDS = 500;
+  private static final int MAX_ERROR_LENGTH = 500;
 
   private @Nullable Library library;
 
-  /** The functions that are used, found once. */
+  /** Handles for the library functions, which are looked up once. */
   private static final class Library {
-    /** Throws IllegalArgumentException if there is no such file. */
+    /**
+     * The library's symbol lookup. Creating it throws IllegalArgumentException if the library is
+     * not installed.
+     */
     private final SymbolLookup symbols = SymbolLookup.libraryLookup(LIBRARY, Arena.global());
 
     final MethodHandle create = function("nft_ctx_new", FunctionDescriptor.of(ADDRESS, JAVA_INT));
@@ -65,38 +73,39 @@ public final class Nftables {
       } catch (IllegalArgumentException e) {
         throw new NftablesException(
             LIBRARY
-                + " is not installed, which virtual addresses and published ports need:"
-                + " apt-get install libnftables1 (Debian, Ubuntu)");
+                + " is required for virtual IPs and published ports but is not installed; on Debian"
+                + " or Ubuntu, run 'apt-get install libnftables1'");
       }
     }
     return library;
   }
 
-  /** A table for IPv4 packets; empty if there is none of that name. */
+  /** Returns the IPv4 table with the given name, or empty if it does not exist. */
   public Optional<KernelTable> table(String name) {
     boolean exists = run("list tables ip").lines().anyMatch(("table ip " + name)::equals);
     return exists
-        ? Optional.ofNullable(KernelTable.read(run("list table ip " + name)).get(name))
+        ? Optional.ofNullable(KernelTable.parse(run("list table ip " + name)).get(name))
         : Optional.empty();
   }
 
   /**
-   * Runs commands as one transaction: all or none.
+   * Runs commands as one atomic transaction.
    *
-   * @param commands as nft(8) reads them from a file
-   * @return what they print, with the handles of rules
-   * @throws NftablesException if one is refused, or the host has no such library; then the message
-   *     says what to install
-   * @throws dev.skep.net.netlink.KernelException if the kernel has no netfilter
+   * @param commands the commands, in nft(8) script syntax
+   * @return the output of the commands, including rule handles
+   * @throws NftablesException if a command fails or the library is not installed. In the latter
+   *     case, the message names the package to install.
+   * @throws dev.skep.net.netlink.KernelException if the kernel does not support netfilter
    */
   public String run(String commands) {
     synchronized (Nftables.class) {
-      return runAlone(commands);
+      return runLocked(commands);
     }
   }
 
-  private String runAlone(String commands) {
-    // Where the library cannot open such a socket, it ends the whole process by exit(3).
+  private String runLocked(String commands) {
+    // Check first that a netfilter socket can be opened. If the library fails to open one, it
+    // terminates the process with exit(3).
     NetlinkSocket.open(NetlinkSocket.Family.NETFILTER).close();
     Library nft = library();
     try (Arena arena = Arena.ofConfined()) {
@@ -107,9 +116,9 @@ public final class Nftables {
                 | (int) nft.bufferErrors.invokeExact(context);
         nft.setFlags.invokeExact(context, NUMERIC | HANDLES);
         if ((int) nft.run.invokeExact(context, arena.allocateFrom(commands)) != 0) {
-          throw refusal(text((MemorySegment) nft.errors.invokeExact(context)));
+          throw toException(readString((MemorySegment) nft.errors.invokeExact(context)));
         }
-        return text((MemorySegment) nft.output.invokeExact(context));
+        return readString((MemorySegment) nft.output.invokeExact(context));
       } finally {
         nft.free.invokeExact(context);
       }
@@ -120,13 +129,17 @@ public final class Nftables {
     }
   }
 
-  /** The first complaint; it comes with the command, and a line that points at the place. */
-  private static NftablesException refusal(String words) {
-    String bounded = words.substring(0, Math.min(MAX_WORDS, words.length())).strip();
-    return new NftablesException("nftables refused the packet rules: " + bounded);
+  /**
+   * Creates an exception from the start of nft's error output, which contains the first error, the
+   * failed command and a line that marks the position.
+   */
+  private static NftablesException toException(String errorOutput) {
+    String truncated =
+        errorOutput.substring(0, Math.min(MAX_ERROR_LENGTH, errorOutput.length())).strip();
+    return new NftablesException("nftables rejected the rules: " + truncated);
   }
 
-  private static String text(MemorySegment start) {
+  private static String readString(MemorySegment start) {
     return start.reinterpret(Long.MAX_VALUE).getString(0);
   }
 }

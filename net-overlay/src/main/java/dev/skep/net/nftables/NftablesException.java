@@ -1,8 +1,10 @@
 package dev.skep.net.nftables;
 
-/** Packet rules could not be read or changed; the message has nft's own words. */
+/**
+ * Thrown when nftables rules cannot be read or changed. The message includes nft's error output.
+ */
 public final class NftablesException extends RuntimeException {
-  /** Says what was refused, for people. */
+  /** Creates an exception with a human-readable description of the failure. */
   public NftablesException(String message) {
     super(message);
   }

@@ -9,38 +9,39 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What a table for IPv4 packets shall hold. Names begin with a letter and go on with letters,
+ * The desired state of an nftables IPv4 table. Names must start with a letter, followed by letters,
  * digits, dots and hyphens (nft(8)).
  *
- * @param name of the table
- * @param counters named ones, to which rules and maps refer; as long as one stays in the table it
- *     counts on, whatever becomes of them
- * @param collections named sets and maps, by name
- * @param chains by name
+ * @param name the table name
+ * @param counters the named counters that rules and maps refer to. A counter keeps its value while
+ *     it is in the table, even if those rules and maps change.
+ * @param collections the named sets and maps, keyed by name
+ * @param chains the chains, keyed by name
  */
 public record Table(
     String name,
     SortedSet<String> counters,
-    SortedMap<String, Collection> collections,
+    SortedMap<String, NamedSet> collections,
     SortedMap<String, Chain> chains) {
   /**
-   * A named set or map. Rules refer to it by name, so its elements change without them: a rule that
-   * deals packets out in turn goes on where it was.
+   * A named nftables set or map. Rules refer to it by name, so its elements can change without
+   * replacing the rules. This preserves the round-robin position when backends change.
    *
-   * @param declaration as nft reads it between the braces, {@code type ipv4_addr} say
-   * @param map whether its elements have values
-   * @param elements as nft prints them: numbers for protocols, one space around {@code :} and
-   *     {@code .}
+   * @param declaration the declaration in nft syntax, without braces, such as {@code type
+   *     ipv4_addr}
+   * @param map whether this is a map instead of a set
+   * @param elements the elements exactly as nft prints them, with numeric protocols and one space
+   *     on each side of {@code :} and {@code .}
    */
-  public record Collection(boolean map, String declaration, Set<String> elements) {
-    /** A set. */
-    public static Collection set(String declaration, Set<String> elements) {
-      return new Collection(false, declaration, new LinkedHashSet<>(elements));
+  public record NamedSet(boolean map, String declaration, Set<String> elements) {
+    /** Creates a named set. */
+    public static NamedSet set(String declaration, Set<String> elements) {
+      return new NamedSet(false, declaration, new LinkedHashSet<>(elements));
     }
 
-    /** A map. */
-    public static Collection map(String declaration, List<String> elements) {
-      return new Collection(true, declaration, new LinkedHashSet<>(elements));
+    /** Creates a named map. */
+    public static NamedSet map(String declaration, List<String> elements) {
+      return new NamedSet(true, declaration, new LinkedHashSet<>(elements));
     }
 
     String kind() {
@@ -49,64 +50,67 @@ public record Table(
   }
 
   /**
-   * A list of rules.
+   * An nftables chain.
    *
-   * @param hook where packets come in, as nft reads it between the braces; empty for a chain that
-   *     others jump to
-   * @param rules as nft reads them, without comments
+   * @param hook the hook declaration of a base chain in nft syntax, without braces; empty for a
+   *     regular chain
+   * @param rules the rules in nft syntax, without comments
    */
   public record Chain(String hook, List<String> rules) {
     public Chain {
       rules = List.copyOf(rules);
     }
 
-    /** A chain that others jump to. */
+    /** Creates a regular chain, which has no hook and is used as a jump target. */
     public static Chain of(String... rules) {
       return new Chain("", List.of(rules));
     }
 
-    /** What tells the rules from others, in their order. */
-    List<String> marks() {
-      return rules.stream().map(Chain::mark).toList();
+    /** Returns the identifying comment of each rule, in order. */
+    List<String> ruleComments() {
+      return rules.stream().map(Chain::commentFor).toList();
     }
 
-    /** Follows from the text alone, so that every version of skep comes to the same. */
-    static String mark(String rule) {
+    /**
+     * Returns the comment that identifies a rule. It depends only on the rule's text, so it is
+     * stable across skep versions.
+     */
+    static String commentFor(String rule) {
       return "skep-" + Integer.toHexString(rule.hashCode());
     }
   }
 
-  /** A table that holds nothing yet. */
+  /** Creates an empty table. */
   public static Table empty(String name) {
     return new Table(name, new TreeSet<>(), new TreeMap<>(), new TreeMap<>());
   }
 
-  /** The elements of a set or map; none if there is no such. */
+  /** Returns the elements of a set or map, or an empty set if it does not exist. */
   public Set<String> elements(String collection) {
-    Collection found = collections.get(collection);
+    NamedSet found = collections.get(collection);
     return found == null ? Set.of() : found.elements();
   }
 
-  /** A copy that differs in one set. */
-  public Table withOther(String set, Collection content) {
-    SortedMap<String, Collection> changed = new TreeMap<>(collections);
+  /** Returns a copy of this table with one set replaced. */
+  public Table withReplacedSet(String set, NamedSet content) {
+    SortedMap<String, NamedSet> changed = new TreeMap<>(collections);
     changed.put(set, content);
     return new Table(name, counters, changed, chains);
   }
 
-  /** Adds a counter; for building only. */
+  /** Adds a counter in place. Use this method only while building the table. */
   public Table with(String counter) {
     counters.add(counter);
     return this;
   }
 
-  /** Adds a set or map; for building only. */
-  public Table with(String collection, Collection content) {
+  /** Adds a set or map in place. Use this method only while building the table. */
+  public Table with(String collection, NamedSet content) {
     collections.put(collection, content);
     return this;
   }
 
-  /** Adds a chain; for building only. */
+  /** Adds a chain in place. Use this method only while building the table. */
   public Table with(String chain, Chain content) {
     chains.put(chain, content);
     return this;

@@ -1,7 +1,7 @@
 package dev.skep.net.nftables;
 
 import dev.skep.net.nftables.Table.Chain;
-import dev.skep.net.nftables.Table.Collection;
+import dev.skep.net.nftables.Table.NamedSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -9,140 +9,149 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * What has to change in a table, as one transaction.
+ * A transaction that updates an nftables table.
  *
- * @param commands for {@link Nftables#run}; empty if nothing has to
- * @param differences how many names there are whose counter, set, map or chain is not as it should
- *     be
+ * @param commands the script for {@link Nftables#run}; empty if the table is up to date
+ * @param differences the number of counters, sets, maps and chains that differ from the desired
+ *     state, counted by distinct name
  */
 public record TableEdit(String commands, int differences) {
   /**
-   * The way from what there is to what shall be. Sets and maps that stay keep their identity, so
-   * rules that use them go on undisturbed. Only a chain's hook is its own for life: where one has
-   * another, the table is made anew.
+   * Computes the transaction that turns the actual table into the desired one. Existing sets and
+   * maps are updated in place, so rules that use them are not disrupted. A chain's hook cannot be
+   * changed, so the whole table is recreated if a hook differs.
    *
-   * @param found empty if there is no such table
+   * @param actual the actual table, or empty if it does not exist
    */
-  public static TableEdit between(Optional<KernelTable> found, Table wanted) {
-    int misplaced = found.map(table -> misplaced(table, wanted)).orElse(0);
-    if (misplaced > 0) {
-      return new TableEdit(replacing(wanted), misplaced);
+  public static TableEdit between(Optional<KernelTable> actual, Table desired) {
+    int hookMismatches = actual.map(table -> hookMismatches(table, desired)).orElse(0);
+    if (hookMismatches > 0) {
+      return new TableEdit(replaceCommands(desired), hookMismatches);
     }
-    Writer writer = new Writer(wanted.name());
-    if (found.isEmpty()) {
-      writer.line("add table ip " + wanted.name());
+    ScriptBuilder writer = new ScriptBuilder(desired.name());
+    if (actual.isEmpty()) {
+      writer.append("add table ip " + desired.name());
     }
-    return writer.edit(found.orElseGet(() -> KernelTable.of(Table.empty(wanted.name()))), wanted);
+    return writer.edit(
+        actual.orElseGet(() -> KernelTable.of(Table.empty(desired.name()))), desired);
   }
 
-  private static int misplaced(KernelTable found, Table wanted) {
+  private static int hookMismatches(KernelTable actual, Table desired) {
     return (int)
-        wanted.chains().entrySet().stream()
-            .filter(chain -> found.chains().containsKey(chain.getKey()))
-            .filter(chain -> !found.hook(chain.getKey()).equals(chain.getValue().hook()))
+        desired.chains().entrySet().stream()
+            .filter(chain -> actual.chains().containsKey(chain.getKey()))
+            .filter(chain -> !actual.hook(chain.getKey()).equals(chain.getValue().hook()))
             .count();
   }
 
-  /** The way from one that is as wanted to another. */
-  public static TableEdit between(Table former, Table wanted) {
-    return between(Optional.of(KernelTable.of(former)), wanted);
+  /** Computes the transaction that updates a previously applied table to the desired state. */
+  public static TableEdit between(Table previous, Table desired) {
+    return between(Optional.of(KernelTable.of(previous)), desired);
   }
 
-  /** The way that does not depend on what there is: the whole table anew. */
-  public static String replacing(Table wanted) {
-    String name = wanted.name();
-    return removing(name) + between(Optional.empty(), wanted).commands();
+  /** Returns commands that recreate the whole table, regardless of its current state. */
+  public static String replaceCommands(Table desired) {
+    String name = desired.name();
+    return removeCommands(name) + between(Optional.empty(), desired).commands();
   }
 
-  /** Removes a table, whether it exists or not. */
-  public static String removing(String table) {
+  /** Returns commands that remove a table. They also succeed if the table does not exist. */
+  public static String removeCommands(String table) {
     return "add table ip " + table + "\ndelete table ip " + table + "\n";
   }
 
-  /** Collects the commands. What is referred to is added first and deleted last. */
-  private static final class Writer {
+  /**
+   * Builds the nft script. Objects are added before they are referenced, and deleted only after all
+   * references to them have been removed.
+   */
+  private static final class ScriptBuilder {
     private final String table;
     private final StringBuilder commands = new StringBuilder();
-    private final SortedSet<String> different = new TreeSet<>();
+    private final SortedSet<String> changedNames = new TreeSet<>();
 
-    Writer(String table) {
+    ScriptBuilder(String table) {
       this.table = table;
     }
 
-    void line(String command) {
+    void append(String command) {
       commands.append(command).append('\n');
     }
 
-    /** A command about a part of the table, such as {@code add chain ip TABLE NAME}. */
-    void line(String verb, String kind, String name, String rest) {
-      line(verb + " " + kind + " ip " + table + " " + name + rest);
-      different.add(name);
+    /** Appends a command for an object in the table, such as {@code add chain ip TABLE NAME}. */
+    void append(String verb, String kind, String name, String suffix) {
+      append(verb + " " + kind + " ip " + table + " " + name + suffix);
+      changedNames.add(name);
     }
 
-    TableEdit edit(KernelTable found, Table wanted) {
-      addMissing(found, wanted);
-      wanted.chains().forEach((name, chain) -> fill(name, chain, found.marks(name)));
-      wanted.collections().forEach((name, content) -> fill(name, content, found.elements(name)));
-      deleteUnwanted(found, wanted);
-      return new TableEdit(commands.toString(), different.size());
+    TableEdit edit(KernelTable actual, Table desired) {
+      addMissing(actual, desired);
+      desired
+          .chains()
+          .forEach((name, chain) -> syncContent(name, chain, actual.ruleComments(name)));
+      desired
+          .collections()
+          .forEach((name, content) -> syncContent(name, content, actual.elements(name)));
+      deleteObsolete(actual, desired);
+      return new TableEdit(commands.toString(), changedNames.size());
     }
 
-    private void addMissing(KernelTable found, Table wanted) {
-      without(wanted.counters(), found.counters())
-          .forEach(name -> line("add", "counter", name, ""));
-      wanted
+    private void addMissing(KernelTable actual, Table desired) {
+      difference(desired.counters(), actual.counters())
+          .forEach(name -> append("add", "counter", name, ""));
+      desired
           .collections()
           .forEach((name, content) -> {
-            if (!found.collections().containsKey(name)) {
-              line("add", content.kind(), name, " { " + content.declaration() + "; }");
+            if (!actual.collections().containsKey(name)) {
+              append("add", content.kind(), name, " { " + content.declaration() + "; }");
             }
           });
-      wanted
+      desired
           .chains()
           .forEach((name, chain) -> {
-            if (!found.chains().containsKey(name)) {
-              line(
+            if (!actual.chains().containsKey(name)) {
+              append(
                   "add", "chain", name, chain.hook().isEmpty() ? "" : " { " + chain.hook() + "; }");
             }
           });
     }
 
-    private void fill(String name, Chain wanted, List<String> found) {
-      if (wanted.marks().equals(found)) {
+    private void syncContent(String name, Chain desired, List<String> actual) {
+      if (desired.ruleComments().equals(actual)) {
         return;
       }
-      line("flush", "chain", name, "");
-      for (String rule : wanted.rules()) {
-        line("add", "rule", name, " " + rule + " comment \"" + Chain.mark(rule) + "\"");
+      append("flush", "chain", name, "");
+      for (String rule : desired.rules()) {
+        append("add", "rule", name, " " + rule + " comment \"" + Chain.commentFor(rule) + "\"");
       }
     }
 
-    private void fill(String name, Collection wanted, Set<String> found) {
-      if (wanted.elements().equals(found)) {
+    private void syncContent(String name, NamedSet desired, Set<String> actual) {
+      if (desired.elements().equals(actual)) {
         return;
       }
-      line("flush", wanted.kind(), name, "");
-      if (!wanted.elements().isEmpty()) {
-        line("add", "element", name, " { " + String.join(", ", wanted.elements()) + " }");
+      append("flush", desired.kind(), name, "");
+      if (!desired.elements().isEmpty()) {
+        append("add", "element", name, " { " + String.join(", ", desired.elements()) + " }");
       }
     }
 
     /**
-     * Rules and maps may jump to chains, rules use maps, and maps counters: all are emptied before
-     * any goes.
+     * Deletes obsolete objects. Rules and maps can jump to chains, rules use maps, and maps use
+     * counters, so all of them are flushed before any is deleted.
      */
-    private void deleteUnwanted(KernelTable found, Table wanted) {
-      List<String> chains = without(found.chains().keySet(), wanted.chains().keySet());
-      List<String> collections = without(found.kinds().keySet(), wanted.collections().keySet());
-      chains.forEach(name -> line("flush", "chain", name, ""));
-      collections.forEach(name -> line("flush", found.kind(name), name, ""));
-      chains.forEach(name -> line("delete", "chain", name, ""));
-      collections.forEach(name -> line("delete", found.kind(name), name, ""));
-      without(found.counters(), wanted.counters())
-          .forEach(name -> line("delete", "counter", name, ""));
+    private void deleteObsolete(KernelTable actual, Table desired) {
+      List<String> chains = difference(actual.chains().keySet(), desired.chains().keySet());
+      List<String> collections =
+          difference(actual.kinds().keySet(), desired.collections().keySet());
+      chains.forEach(name -> append("flush", "chain", name, ""));
+      collections.forEach(name -> append("flush", actual.kind(name), name, ""));
+      chains.forEach(name -> append("delete", "chain", name, ""));
+      collections.forEach(name -> append("delete", actual.kind(name), name, ""));
+      difference(actual.counters(), desired.counters())
+          .forEach(name -> append("delete", "counter", name, ""));
     }
 
-    private static List<String> without(Set<String> names, Set<String> others) {
+    private static List<String> difference(Set<String> names, Set<String> others) {
       return names.stream().filter(name -> !others.contains(name)).toList();
     }
   }

@@ -1,15 +1,15 @@
 /**
- * Packet rules by nftables (nft(8)): {@link dev.skep.net.nftables.Nftables} runs commands with the
- * host's libnftables, without a process of {@code nft} for each.
+ * Manages nftables rules (nft(8)). {@link dev.skep.net.nftables.Nftables} runs commands through the
+ * host's libnftables, without spawning an {@code nft} process for each one.
  *
- * <p>A {@link dev.skep.net.nftables.Table} says what a table shall hold; a {@link
- * dev.skep.net.nftables.KernelTable} is what the kernel has; {@link
- * dev.skep.net.nftables.TableEdit} is the difference as one transaction. What always holds: each
- * rule carries a mark that follows from its text, so rules are compared without knowing how this
- * version of nft prints them; packets see the table as it was or as it shall be, and nothing
- * between.
+ * <p>{@link dev.skep.net.nftables.Table} is the desired state of a table, {@link
+ * dev.skep.net.nftables.KernelTable} is its actual state, and {@link
+ * dev.skep.net.nftables.TableEdit} is the transaction that reconciles the two. Each rule has a
+ * comment with a hash of its text, so rules can be compared regardless of how the installed nft
+ * version prints them. Updates are atomic: packets see either the old table or the new one.
  *
- * <p>libnftables is under the GPL: it is loaded from the host when it is there, never shipped.
+ * <p>libnftables is licensed under the GPL, so it is loaded from the host and never distributed
+ * with skep.
  */
 @NullMarked
 package dev.skep.net.nftables;

@@ -1,17 +1,17 @@
 package dev.skep.net.overlay;
 
-import dev.skep.api.session.NodeNetworks.MeshPort;
+import dev.skep.api.session.NodeNetworks.IngressPort;
 import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.session.NodeNetworks.Service;
-import dev.skep.net.ServiceConnections;
+import dev.skep.net.ServiceConnectionCount;
 import dev.skep.net.netlink.NamespaceDirectory;
 import dev.skep.net.netlink.NetlinkSocket;
 import dev.skep.net.netlink.NetlinkSocket.Family;
 import dev.skep.net.netlink.NetworkNamespace;
-import dev.skep.net.netlink.PacketRules;
+import dev.skep.net.netlink.NftablesNetlink;
 import dev.skep.net.nftables.Table;
 import dev.skep.net.nftables.Table.Chain;
-import dev.skep.net.nftables.Table.Collection;
+import dev.skep.net.nftables.Table.NamedSet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,25 +22,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The packet rules by which a balancer counts the connections to each service, whoever deals them
- * out. The kernel asks rules that translate addresses about the first packet of a connection alone,
- * so the others cost nothing. IPVS' own counts would need a thread for each network
- * (run_estimation).
+ * The nftables rules that count connections per service in a load balancer, in both IPVS and
+ * nftables mode. NAT chains are evaluated only for the first packet of a connection, so later
+ * packets have no overhead. IPVS statistics are not used because they need one kernel thread per
+ * network (run_estimation).
  *
- * <p>A counter is an object of its own, not a part of a rule: it goes on when rules are replaced.
+ * <p>The counters are named objects, so they keep their values when the rules are replaced.
  */
 final class ConnectionCounters {
-  private static final String ADDRESSES = "counters-of-addresses";
-  private static final String PUBLISHED = "counters-of-ports";
+  private static final String ADDRESSES = "vip-counters";
+  private static final String PUBLISHED = "port-counters";
 
-  /** Before the rules at -100 that choose a task: after these no other is asked. */
-  private static final int FIRST = -102;
+  /**
+   * Priority of the counting chain. It must run before the DNAT chain (priority -100), because no
+   * further NAT chain is evaluated once a backend has been selected.
+   */
+  private static final int PRIORITY = -102;
 
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionCounters.class);
 
   private ConnectionCounters() {}
 
-  /** Adds the counters of all services that the balancer answers for. */
+  /** Adds a counter for each service that has a virtual IP or a published port. */
   static Table addTo(Table table, Overlay overlay) {
     List<String> addresses = new ArrayList<>();
     List<String> published = new ArrayList<>();
@@ -49,70 +52,73 @@ final class ConnectionCounters {
       if (service.address() != null) {
         addresses.add(service.address() + " : \"" + name + "\"");
       }
-      for (MeshPort port : service.ports()) {
-        published.add(BalancerRules.key(port) + " : \"" + name + "\"");
+      for (IngressPort port : service.ports()) {
+        published.add(LoadBalancerRules.portKey(port) + " : \"" + name + "\"");
       }
       if (service.address() != null || !service.ports().isEmpty()) {
         table.with(name);
       }
     }
     return table
-        .with(ADDRESSES, Collection.map("type ipv4_addr : counter", addresses))
-        .with(PUBLISHED, Collection.map("type inet_proto . inet_service : counter", published))
-        .with("counting", counting());
+        .with(ADDRESSES, NamedSet.map("type ipv4_addr : counter", addresses))
+        .with(PUBLISHED, NamedSet.map("type inet_proto . inet_service : counter", published))
+        .with("count-connections", countingChain());
   }
 
   private static String name(Service service) {
     return "connections-" + service.id();
   }
 
-  private static Chain counting() {
+  private static Chain countingChain() {
     return new Chain(
-        "type nat hook prerouting priority " + FIRST,
+        "type nat hook prerouting priority " + PRIORITY,
         List.of(
             "iifname \"%s\" counter name meta l4proto . th dport map @%s"
-                .formatted(BalancerPlan.INGRESS, PUBLISHED),
+                .formatted(LoadBalancerPlan.INGRESS_DEVICE, PUBLISHED),
             "meta l4proto { tcp, udp, sctp } counter name ip daddr map @" + ADDRESSES));
   }
 
   /**
-   * What has been counted for the services of some networks. A network whose balancer is not there
-   * yet, or not any more, is left out.
+   * Reads the connection counts of the services on the given networks. Networks without a load
+   * balancer namespace are skipped.
    */
-  static List<ServiceConnections> read(NamespaceDirectory balancers, List<Overlay> overlays) {
-    return ofEach(
+  static List<ServiceConnectionCount> read(NamespaceDirectory namespaces, List<Overlay> overlays) {
+    return collect(
         overlays,
         overlay ->
-            balancers.find(Integer.toString(overlay.vni())).stream()
-                .flatMap(balancer -> read(balancer, overlay)));
+            namespaces.find(Integer.toString(overlay.vni())).stream()
+                .flatMap(namespace -> read(namespace, overlay)));
   }
 
-  /** One network that cannot be looked at does not cost what is known of the others. */
-  static List<ServiceConnections> ofEach(
-      List<Overlay> overlays, Function<Overlay, Stream<ServiceConnections>> look) {
-    List<ServiceConnections> all = new ArrayList<>();
+  /**
+   * Collects the counts of each network. A failure on one network does not affect the results for
+   * the others.
+   */
+  static List<ServiceConnectionCount> collect(
+      List<Overlay> overlays, Function<Overlay, Stream<ServiceConnectionCount>> reader) {
+    List<ServiceConnectionCount> all = new ArrayList<>();
     for (Overlay overlay : overlays) {
       try {
-        all.addAll(look.apply(overlay).toList());
+        all.addAll(reader.apply(overlay).toList());
       } catch (RuntimeException e) {
-        // Most often it was taken apart at this moment.
-        LOG.debug("the connections on network {} cannot be told", overlay.name(), e);
+        // The usual cause is that the network is being removed concurrently.
+        LOG.debug("cannot read the connection counters of network {}", overlay.name(), e);
       }
     }
     return List.copyOf(all);
   }
 
-  private static Stream<ServiceConnections> read(NetworkNamespace balancer, Overlay overlay) {
-    Map<String, Long> counted;
-    try (NetlinkSocket kernel = NetlinkSocket.open(balancer, Family.NETFILTER)) {
-      counted =
-          kernel.all(PacketRules.counters(BalancerRules.TABLE)).stream()
+  private static Stream<ServiceConnectionCount> read(NetworkNamespace namespace, Overlay overlay) {
+    Map<String, Long> counts;
+    try (NetlinkSocket kernel = NetlinkSocket.open(namespace, Family.NETFILTER)) {
+      counts =
+          kernel.query(NftablesNetlink.counters(LoadBalancerRules.TABLE)).stream()
               .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
     }
     return overlay.services().stream()
-        .filter(service -> !service.name().isEmpty() && counted.containsKey(name(service)))
+        .filter(service -> !service.name().isEmpty() && counts.containsKey(name(service)))
         .map(service ->
-            new ServiceConnections(
-                service.name(), overlay.name(), counted.getOrDefault(name(service), 0L)));
+            new ServiceConnectionCount(
+                service.name(), overlay.name(), counts.getOrDefault(name(service), 0L)));
   }
 }

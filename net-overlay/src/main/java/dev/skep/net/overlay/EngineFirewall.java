@@ -6,54 +6,59 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What the Docker Engine's packet filter must let through. The engine drops what it does not know
- * of, and nothing that others accept elsewhere changes that; but it leaves a chain to its users
- * (docs.docker.com, "Packet filtering and firewalls").
+ * Allows ingress traffic through the Docker Engine's firewall. The engine drops forwarded traffic
+ * that it does not recognize, and accept rules in other tables cannot override that. Rules are
+ * therefore added to the DOCKER-USER chain (see "Packet filtering and firewalls" on
+ * docs.docker.com).
  */
 final class EngineFirewall {
   static final String TABLE = "filter";
   static final String CHAIN = "DOCKER-USER";
 
-  private static final String PLACE = TABLE + " " + CHAIN;
+  private static final String TABLE_AND_CHAIN = TABLE + " " + CHAIN;
 
-  /** How the comments of skep's own rules begin; all others are left alone. */
-  private static final String OWN = "skep: ";
+  /** Comment prefix of the rules that skep manages. Other rules are never modified. */
+  private static final String COMMENT_PREFIX = "skep: ";
 
   private EngineFirewall() {}
 
   /**
-   * Lets through what goes to and comes from a device.
+   * Computes the rule changes needed to accept traffic to and from the given devices.
    *
-   * @param found the rules of the engine's chain for users
-   * @param devices whose packets shall pass
+   * @param actual the current rules in the DOCKER-USER chain
+   * @param devices the devices whose traffic is accepted
    */
-  static TableEdit passing(List<Rule> found, List<String> devices) {
-    List<Match> wanted =
+  static TableEdit allowDevices(List<Rule> actual, List<String> devices) {
+    List<Match> desired =
         devices.stream()
             .flatMap(
                 device -> Stream.of(new Match("iifname", device), new Match("oifname", device)))
             .toList();
-    List<String> present = found.stream().map(Rule::mark).toList();
+    List<String> present = actual.stream().map(Rule::comment).toList();
     Stream<String> inserted =
-        wanted.stream().filter(match -> !present.contains(match.mark())).map(Match::insertion);
-    List<String> marks = wanted.stream().map(Match::mark).toList();
+        desired.stream()
+            .filter(match -> !present.contains(match.comment()))
+            .map(Match::insertCommand);
+    List<String> desiredComments = desired.stream().map(Match::comment).toList();
     Stream<String> deleted =
-        found.stream()
-            .filter(rule -> rule.mark().startsWith(OWN) && !marks.contains(rule.mark()))
-            .map(rule -> "delete rule ip " + PLACE + " handle " + rule.handle());
+        actual.stream()
+            .filter(rule ->
+                rule.comment().startsWith(COMMENT_PREFIX)
+                    && !desiredComments.contains(rule.comment()))
+            .map(rule -> "delete rule ip " + TABLE_AND_CHAIN + " handle " + rule.handle());
     List<String> commands = Stream.concat(inserted, deleted).toList();
     return new TableEdit(String.join("\n", commands), commands.size());
   }
 
-  /** Which packets pass: those that come in, or go out, by a device. */
-  private record Match(String way, String device) {
-    String mark() {
-      return OWN + way + " " + device;
+  /** Matches packets by input or output device. */
+  private record Match(String selector, String device) {
+    String comment() {
+      return COMMENT_PREFIX + selector + " " + device;
     }
 
-    String insertion() {
+    String insertCommand() {
       return "insert rule ip %s %s \"%s\" counter accept comment \"%s\""
-          .formatted(PLACE, way, device, mark());
+          .formatted(TABLE_AND_CHAIN, selector, device, comment());
     }
   }
 }

@@ -10,54 +10,57 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What has to be done so that the node's own addresses answer for published ports. */
+/** Plans the changes that make published ports reachable on the node's own addresses. */
 final class IngressPlan {
   private IngressPlan() {}
 
   /**
-   * The setting by which packets from and to 127.0.0.1 may take the way to the balancer
-   * (ip-sysctl).
+   * Returns the sysctl that allows loopback (127.0.0.1) traffic to be routed to the load balancer
+   * (see ip-sysctl).
    */
-  static String routesLocalhost(int vni) {
+  static String routeLocalnetSysctl(int vni) {
     return "net/ipv4/conf/" + DeviceNames.ingress(vni) + "/route_localnet";
   }
 
   /**
-   * The steps in the node's own namespace.
+   * Returns the operations for the host namespace.
    *
-   * @param engine the rules of the chain that the Docker Engine leaves to its users; empty if there
-   *     is no such chain
+   * @param dockerUserRules the rules in the DOCKER-USER chain, or empty if that chain does not
+   *     exist
    */
-  static List<Step> steps(
-      Inventory node, Optional<List<Rule>> engine, Collection<Segment> segments) {
-    Optional<Segment> published = segments.stream().filter(Segment::isPublished).findFirst();
-    if (published.filter(segment -> isWithoutWay(segment, node)).isPresent()) {
-      return List.of(); // It is being made, or waits for its bridge.
+  static List<KernelOperation> operations(
+      NamespaceState node, Optional<List<Rule>> dockerUserRules, Collection<Segment> segments) {
+    Optional<Segment> published = segments.stream().filter(Segment::hasPublishedPorts).findFirst();
+    if (published.filter(segment -> isIngressDeviceMissing(segment, node)).isPresent()) {
+      return List
+          .of(); // The ingress device is still being created, or the bridge does not exist yet.
     }
-    List<Step> steps = new ArrayList<>();
+    List<KernelOperation> operations = new ArrayList<>();
     published.ifPresent(segment ->
-        BalancerPlan.addSettings(steps, node, Map.of(routesLocalhost(segment.vni()), "1")));
-    addRules(steps, node, published.map(segment -> IngressRules.of(segment, segments)));
+        LoadBalancerPlan.addSysctls(
+            operations, node, Map.of(routeLocalnetSysctl(segment.vni()), "1")));
+    addRules(operations, node, published.map(segment -> IngressRules.of(segment, segments)));
     List<String> devices =
         published.map(segment -> DeviceNames.ingress(segment.vni())).stream().toList();
-    engine
-        .map(rules -> EngineFirewall.passing(rules, devices))
+    dockerUserRules
+        .map(rules -> EngineFirewall.allowDevices(rules, devices))
         .filter(edit -> edit.differences() > 0)
-        .map(Step.EnginePasses::new)
-        .ifPresent(steps::add);
-    return steps;
+        .map(KernelOperation.UpdateEngineFirewall::new)
+        .ifPresent(operations::add);
+    return operations;
   }
 
-  private static boolean isWithoutWay(Segment segment, Inventory node) {
+  private static boolean isIngressDeviceMissing(Segment segment, NamespaceState node) {
     return node.link(DeviceNames.ingress(segment.vni())).isEmpty();
   }
 
-  private static void addRules(List<Step> steps, Inventory node, Optional<Table> wanted) {
-    if (wanted.isPresent()) {
-      TableEdit edit = TableEdit.between(node.rules(), wanted.get());
-      BalancerPlan.addRules(steps, edit, wanted.get());
+  private static void addRules(
+      List<KernelOperation> operations, NamespaceState node, Optional<Table> desired) {
+    if (desired.isPresent()) {
+      TableEdit edit = TableEdit.between(node.rules(), desired.get());
+      LoadBalancerPlan.addRules(operations, edit, desired.get());
     } else if (node.rules().isPresent()) {
-      steps.add(new Step.NoRules());
+      operations.add(new KernelOperation.RemoveRules());
     }
   }
 }

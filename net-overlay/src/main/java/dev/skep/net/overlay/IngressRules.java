@@ -11,61 +11,68 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The packet rules in the node's own namespace: what is sent to a published port, at whichever of
- * the node's addresses, goes to the balancer.
+ * Builds the nftables rules for the host namespace. They redirect traffic for a published port on
+ * any of the node's addresses to the load balancer.
  */
 final class IngressRules {
-  /** Before the Docker Engine's rules, which have -100 and 100. */
-  private static final int FIRST = -101;
+  /** Chain priorities, chosen to run before the Docker Engine's chains at -100 and 100. */
+  private static final int DNAT_PRIORITY = -101;
 
-  private static final int LAST = 99;
+  private static final int SNAT_PRIORITY = 99;
 
   private IngressRules() {}
 
   /**
-   * Containers ask the node's name server at the gateway of their network, also where a service has
-   * published the port of name servers.
+   * Rule that exempts DNS queries to a network's gateway, so that containers reach the node's DNS
+   * server even if a service publishes port 53.
    */
-  private static final String NAMES =
+  private static final String DNS_EXEMPTION_RULE =
       "meta l4proto { tcp, udp } th dport 53 ip daddr @gateways return";
 
   /**
-   * The table.
+   * Builds the table.
    *
    * @param segment the network whose services have published ports
-   * @param all the node's networks
+   * @param allSegments all networks on the node
    */
-  static Table of(Segment segment, Collection<Segment> all) {
+  static Table of(Segment segment, Collection<Segment> allSegments) {
     Set<String> ports =
         segment.overlay().services().stream()
             .map(Service::ports)
             .flatMap(List::stream)
-            .map(BalancerRules::key)
+            .map(LoadBalancerRules::portKey)
             .collect(Collectors.toSet());
     Set<String> gateways =
-        all.stream()
+        allSegments.stream()
             .flatMap(network -> network.overlay().subnets().stream())
             .map(subnet -> subnet.gateway().toString())
             .collect(Collectors.toSet());
-    String toBalancer =
-        "fib daddr type local meta l4proto . th dport @published dnat to " + BalancerPlan.FAR;
-    return Table.empty(BalancerRules.TABLE)
-        .with("published", Table.Collection.set("type inet_proto . inet_service", ports))
-        .with("gateways", Table.Collection.set("type ipv4_addr", gateways))
+    String dnatRule =
+        "fib daddr type local meta l4proto . th dport @published dnat to "
+            + LoadBalancerPlan.LOAD_BALANCER_ADDRESS;
+    return Table.empty(LoadBalancerRules.TABLE)
+        .with("published", Table.NamedSet.set("type inet_proto . inet_service", ports))
+        .with("gateways", Table.NamedSet.set("type ipv4_addr", gateways))
         .with(
             "prerouting",
-            new Chain("type nat hook prerouting priority " + FIRST, List.of(NAMES, toBalancer)))
-        .with("output", new Chain("type nat hook output priority " + FIRST, List.of(toBalancer)))
+            new Chain(
+                "type nat hook prerouting priority " + DNAT_PRIORITY,
+                List.of(DNS_EXEMPTION_RULE, dnatRule)))
+        .with(
+            "output",
+            new Chain("type nat hook output priority " + DNAT_PRIORITY, List.of(dnatRule)))
         .with(
             "postrouting",
-            new Chain("type nat hook postrouting priority " + LAST, returns(segment)));
+            new Chain(
+                "type nat hook postrouting priority " + SNAT_PRIORITY, masqueradeRules(segment)));
   }
 
   /**
-   * Others keep their address up to the balancer. Not so whom the balancer would answer by another
-   * way than this: the node itself, and containers on the same network.
+   * Returns the masquerade rules. A client's source address is normally preserved until the packet
+   * reaches the load balancer. Traffic from the host itself and from containers on the same network
+   * is masqueraded, because the replies would otherwise take a different route.
    */
-  private static List<String> returns(Segment segment) {
+  private static List<String> masqueradeRules(Segment segment) {
     String device = "oifname \"" + DeviceNames.ingress(segment.vni()) + "\"";
     List<String> rules = new ArrayList<>();
     rules.add(device + " fib saddr type local masquerade");

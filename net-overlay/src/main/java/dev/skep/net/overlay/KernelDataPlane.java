@@ -2,7 +2,7 @@ package dev.skep.net.overlay;
 
 import dev.skep.api.session.NodeNetworks;
 import dev.skep.net.DataPlane;
-import dev.skep.net.ServiceConnections;
+import dev.skep.net.ServiceConnectionCount;
 import dev.skep.net.netlink.NamespaceDirectory;
 import dev.skep.net.netlink.NetworkNamespace;
 import java.net.InetAddress;
@@ -16,94 +16,96 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The kernel's part of the node's networks. Works on a thread of its own. At most one call waits
- * while one is under way: a newer one takes its place, and both end with what came of the newer.
+ * The data plane that configures the node's networks in the kernel, on a dedicated thread. Calls
+ * that arrive during a reconciliation are coalesced: only the latest state is applied, and all of
+ * those calls complete with its result.
  *
- * <p>Needs root, and the host's libnftables. A network's bridge is not made here: the part of a
- * network that has none yet waits for it ({@link dev.skep.net.DeviceNames#bridge}).
+ * <p>Requires root and the host's libnftables. This class does not create bridges. A network is
+ * configured only after its bridge exists (see {@link dev.skep.net.DeviceNames#bridge}).
  */
 public final class KernelDataPlane implements DataPlane {
   private final Reconciler reconciler;
-  private final ExecutorService thread =
+  private final ExecutorService executor =
       Executors.newSingleThreadExecutor(
           Thread.ofPlatform().name("skep-data-plane").daemon().factory());
 
-  private final NamespaceDirectory balancers;
-  private @Nullable Request waiting;
+  private final NamespaceDirectory loadBalancerNamespaces;
+  private @Nullable Request pending;
 
-  /** What the kernel was last brought level with, or was to be. */
-  private volatile NodeNetworks shown = new NodeNetworks(0, 0, List.of());
+  /** The desired state of the most recent reconciliation, whether or not it succeeded. */
+  private volatile NodeNetworks lastDesired = new NodeNetworks(0, 0, List.of());
 
-  /** What is wanted, and whom to tell. */
-  private record Request(NodeNetworks wanted, CompletableFuture<Drift> done) {}
+  /** A pending reconciliation and the future that receives its result. */
+  private record Request(NodeNetworks desired, CompletableFuture<Drift> result) {}
 
   /**
-   * A data plane; changes nothing before it is asked to.
+   * Creates a data plane. It makes no changes until {@link #reconcile} is called.
    *
-   * @param node the namespace in which the Docker Engine makes its bridges
-   * @param namespaces a directory for the namespaces of the balancers, on a tmpfs; no other node
-   *     may have it, and nobody may empty it when this program ends (as systemd does with a {@code
-   *     RuntimeDirectory}), for balancers go on without it
+   * @param node the namespace in which the Docker Engine creates its bridges
+   * @param namespaces the directory for the load balancer namespaces. It must be on a tmpfs and
+   *     must not be shared with another node. It must also survive a daemon exit, unlike a systemd
+   *     {@code RuntimeDirectory}, because the load balancers keep running.
    * @param local the node's address for traffic between nodes
-   * @param balancing what {@link NetworkSupport#balancing} found; what another left is changed
-   *     over, and its connections go on as far as the kernel can
+   * @param mode the mode detected by {@link NetworkSupport#loadBalancerMode}. Configuration left by
+   *     another mode is converted, and existing connections are preserved where the kernel allows
+   *     it.
    */
   public KernelDataPlane(
-      NetworkNamespace node, Path namespaces, InetAddress local, Balancing balancing) {
-    this.balancers = new NamespaceDirectory(namespaces);
-    this.reconciler = new Reconciler(node, balancers, local, balancing);
+      NetworkNamespace node, Path namespaces, InetAddress local, LoadBalancerMode mode) {
+    this.loadBalancerNamespaces = new NamespaceDirectory(namespaces);
+    this.reconciler = new Reconciler(node, loadBalancerNamespaces, local, mode);
   }
 
   /**
-   * The largest packet that containers on a network may send, in bytes: what the user chose, or
-   * what fits into a packet between the nodes. The network's bridge needs the same ({@code
-   * com.docker.network.driver.mtu}), or large packets vanish.
+   * Returns the MTU of a network in bytes. This is the configured value, or else the largest size
+   * that the underlay can carry. The network's bridge must use the same MTU ({@code
+   * com.docker.network.driver.mtu}), or large packets are dropped.
    */
   public int mtu(NodeNetworks.Overlay overlay) {
     return reconciler.mtu(overlay);
   }
 
   /**
-   * How many connections this node's balancers have met, by service and network. Asks the kernel,
-   * which takes a moment for each network; for any thread.
+   * Returns the connection counts of this node's load balancers, by service and network. This
+   * method is thread-safe, and blocks briefly while it queries the kernel for each network.
    */
-  public List<ServiceConnections> connections() {
-    return ConnectionCounters.read(balancers, shown.overlays());
+  public List<ServiceConnectionCount> connectionCounts() {
+    return ConnectionCounters.read(loadBalancerNamespaces, lastDesired.overlays());
   }
 
   @Override
-  public synchronized CompletionStage<Drift> reconcile(NodeNetworks wanted) {
-    if (thread.isShutdown()) {
+  public synchronized CompletionStage<Drift> reconcile(NodeNetworks desired) {
+    if (executor.isShutdown()) {
       return CompletableFuture.failedStage(
           new IllegalStateException("the data plane has been closed"));
     }
-    if (waiting == null) {
-      waiting = new Request(wanted, new CompletableFuture<>());
-      thread.execute(this::reconcileWaiting);
+    if (pending == null) {
+      pending = new Request(desired, new CompletableFuture<>());
+      executor.execute(this::reconcilePending);
     } else {
-      waiting = new Request(wanted, waiting.done());
+      pending = new Request(desired, pending.result());
     }
-    return waiting.done().minimalCompletionStage();
+    return pending.result().minimalCompletionStage();
   }
 
-  private synchronized Request take() {
-    Request next = Objects.requireNonNull(waiting);
-    waiting = null;
+  private synchronized Request takePending() {
+    Request next = Objects.requireNonNull(pending);
+    pending = null;
     return next;
   }
 
-  private void reconcileWaiting() {
-    Request next = take();
-    shown = next.wanted();
+  private void reconcilePending() {
+    Request next = takePending();
+    lastDesired = next.desired();
     try {
-      next.done().complete(reconciler.reconcile(next.wanted()));
+      next.result().complete(reconciler.reconcile(next.desired()));
     } catch (RuntimeException | Error e) {
-      next.done().completeExceptionally(e);
+      next.result().completeExceptionally(e);
     }
   }
 
   @Override
   public void close() {
-    thread.close();
+    executor.close();
   }
 }

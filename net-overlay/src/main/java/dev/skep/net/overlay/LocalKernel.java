@@ -1,22 +1,22 @@
 package dev.skep.net.overlay;
 
 import dev.skep.net.DeviceNames;
-import dev.skep.net.netlink.Connections;
-import dev.skep.net.netlink.HardwareAddress;
+import dev.skep.net.netlink.Conntrack;
 import dev.skep.net.netlink.InterfaceAddresses;
+import dev.skep.net.netlink.Ipvs;
+import dev.skep.net.netlink.Ipvs.Destination;
+import dev.skep.net.netlink.Ipvs.Service;
 import dev.skep.net.netlink.Links;
-import dev.skep.net.netlink.Neighbours;
-import dev.skep.net.netlink.Neighbours.Forwarding;
-import dev.skep.net.netlink.Neighbours.Neighbour;
+import dev.skep.net.netlink.MacAddress;
+import dev.skep.net.netlink.Neighbors;
+import dev.skep.net.netlink.Neighbors.FdbEntry;
+import dev.skep.net.netlink.Neighbors.Neighbor;
 import dev.skep.net.netlink.NetlinkSocket;
 import dev.skep.net.netlink.NetlinkSocket.Family;
 import dev.skep.net.netlink.NetworkNamespace;
-import dev.skep.net.netlink.VirtualServices;
-import dev.skep.net.netlink.VirtualServices.Destination;
-import dev.skep.net.netlink.VirtualServices.Service;
 import dev.skep.net.nftables.KernelTable;
 import dev.skep.net.nftables.Nftables;
-import dev.skep.net.nftables.TableView;
+import dev.skep.net.nftables.TableCache;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -29,73 +29,73 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * The network namespace of the thread that makes it: looks at what there is, and does one step
- * after the other. It decides nothing.
+ * Reads kernel state and executes operations in one network namespace, which is that of the
+ * creating thread. This class contains no planning logic.
  */
 final class LocalKernel implements AutoCloseable {
-  private static final Path SETTINGS = Path.of("/proc/sys");
+  private static final Path SYSCTL_ROOT = Path.of("/proc/sys");
 
-  /** Is there as long as the module is loaded. */
-  private static final Path IPVS = Path.of("/proc/thread-self/net/ip_vs");
+  /** This file exists while the IPVS module is loaded. */
+  private static final Path IPVS_PROC_FILE = Path.of("/proc/thread-self/net/ip_vs");
 
-  private final Balancers balancers;
+  private final LoadBalancerNamespaces loadBalancers;
   private final Nftables nftables;
-  private final TableView rules;
-  private final NetlinkSocket routes = NetlinkSocket.open(Family.ROUTE);
+  private final TableCache rules;
+  private final NetlinkSocket routeSocket = NetlinkSocket.open(Family.ROUTE);
 
   /**
-   * The kernel of the calling thread's namespace.
+   * Creates an instance for the calling thread's namespace.
    *
-   * @param rules of that namespace
+   * @param rules the cache of skep's nftables table in that namespace
    */
-  LocalKernel(Balancers balancers, Nftables nftables, TableView rules) {
-    this.balancers = balancers;
+  LocalKernel(LoadBalancerNamespaces loadBalancers, Nftables nftables, TableCache rules) {
+    this.loadBalancers = loadBalancers;
     this.nftables = nftables;
     this.rules = rules;
   }
 
   /**
-   * The kernel's own balancer in the namespace of a network's; empty if there is none and none is
-   * needed. Settings come with it, so they are to be looked at later.
+   * Reads the IPVS state of a load balancer namespace. Returns empty if IPVS is neither loaded nor
+   * needed. Loading IPVS adds sysctls, so call this method before reading them.
    */
-  Optional<VirtualServicesPlan.Found> ipvs(Balancing balancing) {
-    return balancing == Balancing.IPVS || Files.exists(IPVS)
+  Optional<IpvsPlan.IpvsState> ipvs(LoadBalancerMode mode) {
+    return mode == LoadBalancerMode.IPVS || Files.exists(IPVS_PROC_FILE)
         ? Optional.of(ipvs())
         : Optional.empty();
   }
 
-  private static VirtualServicesPlan.Found ipvs() {
+  private static IpvsPlan.IpvsState ipvs() {
     try (NetlinkSocket kernel = NetlinkSocket.open(Family.GENERIC)) {
-      VirtualServices ipvs = VirtualServices.of(kernel);
+      Ipvs ipvs = Ipvs.of(kernel);
       Map<Service, Map<Destination, Integer>> services = new HashMap<>();
-      for (Service service : kernel.all(ipvs.services())) {
+      for (Service service : kernel.query(ipvs.services())) {
         Map<Destination, Integer> destinations = new HashMap<>();
         kernel
-            .all(ipvs.destinations(service))
-            .forEach(found -> destinations.put(found.getKey(), found.getValue()));
+            .query(ipvs.destinations(service))
+            .forEach(entry -> destinations.put(entry.getKey(), entry.getValue()));
         services.put(service, destinations);
       }
-      return new VirtualServicesPlan.Found(ipvs, kernel.all(ipvs.timeouts()).getFirst(), services);
+      return new IpvsPlan.IpvsState(ipvs, kernel.query(ipvs.timeouts()).getFirst(), services);
     }
   }
 
-  Inventory look(Collection<String> settings) {
-    return new Inventory(
-        routes.all(Links.all()),
-        routes.all(InterfaceAddresses.all()),
-        routes.all(InterfaceAddresses.defaultGateways()),
-        routes.all(Neighbours.forwarding()).stream()
-            .collect(Collectors.groupingBy(Forwarding::link, Collectors.toSet())),
-        routes.all(Neighbours.permanent()).stream()
-            .collect(Collectors.groupingBy(Neighbour::link, Collectors.toSet())),
-        read(settings),
+  NamespaceState readState(Collection<String> sysctls) {
+    return new NamespaceState(
+        routeSocket.query(Links.list()),
+        routeSocket.query(InterfaceAddresses.list()),
+        routeSocket.query(InterfaceAddresses.defaultGateways()),
+        routeSocket.query(Neighbors.listFdbEntries()).stream()
+            .collect(Collectors.groupingBy(FdbEntry::link, Collectors.toSet())),
+        routeSocket.query(Neighbors.listPermanent()).stream()
+            .collect(Collectors.groupingBy(Neighbor::link, Collectors.toSet())),
+        readSysctls(sysctls),
         rules.read());
   }
 
-  private static Map<String, String> read(Collection<String> settings) {
+  private static Map<String, String> readSysctls(Collection<String> sysctls) {
     Map<String, String> values = new HashMap<>();
-    for (String setting : settings) {
-      Path file = SETTINGS.resolve(setting);
+    for (String setting : sysctls) {
+      Path file = SYSCTL_ROOT.resolve(setting);
       try {
         if (Files.exists(file)) {
           values.put(setting, Files.readString(file).strip());
@@ -107,67 +107,67 @@ final class LocalKernel implements AutoCloseable {
     return values;
   }
 
-  /** The rules of the chain that the Docker Engine leaves to its users; empty without a chain. */
-  Optional<List<KernelTable.Rule>> engineChain() {
-    String place = EngineFirewall.TABLE + " " + EngineFirewall.CHAIN;
-    return chain(nftables.run("list chains ip"))
-        .flatMap(exists -> chain(nftables.run("list chain ip " + place)));
+  /** Returns the rules in the DOCKER-USER chain, or empty if that chain does not exist. */
+  Optional<List<KernelTable.Rule>> readDockerUserRules() {
+    String tableAndChain = EngineFirewall.TABLE + " " + EngineFirewall.CHAIN;
+    return parseDockerUserRules(nftables.run("list chains ip"))
+        .flatMap(exists -> parseDockerUserRules(nftables.run("list chain ip " + tableAndChain)));
   }
 
-  private static Optional<List<KernelTable.Rule>> chain(String printed) {
-    return Optional.ofNullable(KernelTable.read(printed).get(EngineFirewall.TABLE))
+  private static Optional<List<KernelTable.Rule>> parseDockerUserRules(String output) {
+    return Optional.ofNullable(KernelTable.parse(output).get(EngineFirewall.TABLE))
         .flatMap(filter -> Optional.ofNullable(filter.chains().get(EngineFirewall.CHAIN)));
   }
 
-  void run(Step step) {
-    switch (step) {
-      case Step.Devices devices -> routes.run(devices.requests());
-      case Step.Entries entries -> routes.run(entries.requests());
-      case Step.MakeBalancer make -> make(make);
-      case Step.RemoveBalancer remove -> balancers.remove(remove.vni());
-      case Step.MakeIngress make -> make(make);
-      case Step.Settings settings -> settings.values().forEach(LocalKernel::write);
-      case Step.Rules change -> rules.change(change.edit(), change.wanted());
-      case Step.NoRules none -> rules.remove();
-      case Step.EnginePasses passes -> nftables.run(passes.edit().commands());
-      case Step.VirtualServices services -> change(services);
-      case Step.Forget forget -> forget(forget);
+  void run(KernelOperation operation) {
+    switch (operation) {
+      case KernelOperation.UpdateDevices devices -> routeSocket.run(devices.requests());
+      case KernelOperation.UpdateNeighbors entries -> routeSocket.run(entries.requests());
+      case KernelOperation.CreateLoadBalancer create -> create(create);
+      case KernelOperation.RemoveLoadBalancer remove -> loadBalancers.remove(remove.vni());
+      case KernelOperation.CreateIngress create -> create(create);
+      case KernelOperation.SetSysctls sysctls -> sysctls.values().forEach(LocalKernel::writeSysctl);
+      case KernelOperation.UpdateRules update -> rules.apply(update.edit(), update.desired());
+      case KernelOperation.RemoveRules none -> rules.remove();
+      case KernelOperation.UpdateEngineFirewall allow -> nftables.run(allow.edit().commands());
+      case KernelOperation.UpdateIpvs services -> update(services);
+      case KernelOperation.FlushConntrack flushConntrack -> flushConntrack(flushConntrack);
     }
   }
 
-  private void make(Step.MakeBalancer wanted) {
-    NetworkNamespace inside = balancers.make(wanted.vni());
-    try (NetworkNamespace.Handle there = inside.open()) {
-      HardwareAddress hardware = HardwareAddress.of(wanted.address());
-      routes.run(
-          Links.pair(
-              DeviceNames.balancer(wanted.vni()),
-              wanted.mtu(),
-              wanted.bridge(),
-              new Links.Peer(BalancerPlan.DEVICE, hardware, there)));
+  private void create(KernelOperation.CreateLoadBalancer operation) {
+    NetworkNamespace target = loadBalancers.create(operation.vni());
+    try (NetworkNamespace.Handle handle = target.open()) {
+      MacAddress macAddress = MacAddress.of(operation.address());
+      routeSocket.run(
+          Links.createVethPair(
+              DeviceNames.loadBalancer(operation.vni()),
+              operation.mtu(),
+              operation.bridge(),
+              new Links.VethPeer(LoadBalancerPlan.OVERLAY_DEVICE, macAddress, handle)));
     } catch (RuntimeException e) {
-      balancers.remove(wanted.vni());
+      loadBalancers.remove(operation.vni());
       throw e;
     }
   }
 
-  private void make(Step.MakeIngress wanted) {
-    balancers
-        .find(wanted.vni())
-        .ifPresent(inside -> {
-          try (NetworkNamespace.Handle there = inside.namespace().open()) {
-            routes.run(
-                Links.pair(
-                    DeviceNames.ingress(wanted.vni()),
-                    wanted.mtu(),
+  private void create(KernelOperation.CreateIngress operation) {
+    loadBalancers
+        .find(operation.vni())
+        .ifPresent(target -> {
+          try (NetworkNamespace.Handle handle = target.namespace().open()) {
+            routeSocket.run(
+                Links.createVethPair(
+                    DeviceNames.ingress(operation.vni()),
+                    operation.mtu(),
                     0,
-                    new Links.Peer(BalancerPlan.INGRESS, null, there)));
+                    new Links.VethPeer(LoadBalancerPlan.INGRESS_DEVICE, null, handle)));
           }
         });
   }
 
-  private static void write(String setting, String value) {
-    Path file = SETTINGS.resolve(setting);
+  private static void writeSysctl(String setting, String value) {
+    Path file = SYSCTL_ROOT.resolve(setting);
     try {
       Files.writeString(file, value);
     } catch (IOException e) {
@@ -175,20 +175,20 @@ final class LocalKernel implements AutoCloseable {
     }
   }
 
-  private static void change(Step.VirtualServices services) {
+  private static void update(KernelOperation.UpdateIpvs services) {
     try (NetlinkSocket kernel = NetlinkSocket.open(Family.GENERIC)) {
       kernel.run(services.requests());
     }
   }
 
-  private static void forget(Step.Forget forget) {
-    try (NetlinkSocket connections = NetlinkSocket.open(Family.NETFILTER)) {
-      int ignored = Connections.forget(connections, forget.backends());
+  private static void flushConntrack(KernelOperation.FlushConntrack flushConntrack) {
+    try (NetlinkSocket socket = NetlinkSocket.open(Family.NETFILTER)) {
+      int ignored = Conntrack.deleteByBackend(socket, flushConntrack.backends());
     }
   }
 
   @Override
   public void close() {
-    routes.close();
+    routeSocket.close();
   }
 }

@@ -4,7 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Network;
 import dev.skep.api.session.NodeNetworks.Backend;
-import dev.skep.api.session.NodeNetworks.MeshPort;
+import dev.skep.api.session.NodeNetworks.IngressPort;
 import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.session.NodeNetworks.Service;
 import dev.skep.api.value.Cidr;
@@ -12,6 +12,7 @@ import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
 import dev.skep.net.DeviceNames;
 import dev.skep.net.netlink.Errno;
+import dev.skep.net.netlink.Ipvs;
 import dev.skep.net.netlink.KernelException;
 import dev.skep.net.netlink.Link;
 import dev.skep.net.netlink.Links;
@@ -19,7 +20,6 @@ import dev.skep.net.netlink.NetlinkRequest;
 import dev.skep.net.netlink.NetlinkSocket;
 import dev.skep.net.netlink.NetlinkSocket.Family;
 import dev.skep.net.netlink.NetworkNamespace;
-import dev.skep.net.netlink.VirtualServices;
 import dev.skep.net.nftables.Nftables;
 import dev.skep.net.nftables.NftablesException;
 import dev.skep.net.nftables.TableEdit;
@@ -34,117 +34,131 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What a host lacks for the networks of a cluster, and what users will notice of it. Nothing is
- * guessed from versions: what the data plane does later is tried out, in a namespace that ends with
- * it where that is possible.
+ * Checks whether a host supports cluster networking, and describes the effect of any missing
+ * feature. The checks do not rely on version numbers. They perform the same operations as the data
+ * plane, in a temporary namespace where possible.
  */
 public final class NetworkSupport {
-  private static final Path FORWARDING = Path.of("/proc/sys/net/ipv4/ip_forward");
-  private static final Path OLD_TABLES = Path.of("/proc/thread-self/net/ip_tables_names");
+  private static final Path IP_FORWARD_SYSCTL = Path.of("/proc/sys/net/ipv4/ip_forward");
+  private static final Path LEGACY_IPTABLES_NAMES =
+      Path.of("/proc/thread-self/net/ip_tables_names");
 
-  /** Is there if the kernel was built with CONFIG_IP_VS_NFCT. */
-  private static final Path TRANSLATED = Path.of("/proc/sys/net/ipv4/vs/conntrack");
+  /** This file exists if the kernel was built with CONFIG_IP_VS_NFCT. */
+  private static final Path IPVS_CONNTRACK_SYSCTL = Path.of("/proc/sys/net/ipv4/vs/conntrack");
 
   private static final int MTU = 1400;
 
-  /** The highest there is, which a cluster gives away last (RFC 7348: 24 bits). */
-  private static final int TRIED_VNI = (1 << 24) - 1;
+  /**
+   * The VNI used for feature probes. It is the highest valid VNI (24 bits, RFC 7348), so a cluster
+   * allocates it last.
+   */
+  private static final int PROBE_VNI = (1 << 24) - 1;
 
   private NetworkSupport() {}
 
-  /** Whether this process may change the kernel's networks at all: root may, as a rule. */
+  /**
+   * Returns whether this process is allowed to change the kernel's network configuration, which
+   * normally requires root.
+   */
   public static boolean isPermitted() {
     try {
-      return NetworkNamespace.callInNew(() -> true);
+      return NetworkNamespace.callInNewNamespace(() -> true);
     } catch (KernelException e) {
       return false;
     }
   }
 
   /**
-   * Tries out what the data plane needs.
+   * Probes the features that the data plane needs.
    *
-   * @param node the namespace in which the Docker Engine makes its bridges
-   * @param balancing what {@link #balancing} found
-   * @return what is missing, each as sentences for the log: what, what follows, and the way out;
-   *     empty if networks will work
+   * @param node the namespace in which the Docker Engine creates its bridges
+   * @param loadBalancerMode the mode detected by {@link #loadBalancerMode}
+   * @return a log message for each missing feature that states the problem, its effect and the fix;
+   *     empty if networking is fully supported
    */
-  public static List<String> missing(NetworkNamespace node, Balancing balancing) {
+  public static List<String> findProblems(
+      NetworkNamespace node, LoadBalancerMode loadBalancerMode) {
     try {
       return Stream.of(
-              NetworkNamespace.callInNew(NetworkSupport::vxlan),
-              NetworkNamespace.callInNew(() -> packetRules(balancing)),
-              node.call(NetworkSupport::forwarding),
-              node.call(NetworkSupport::oldFilter))
+              NetworkNamespace.callInNewNamespace(NetworkSupport::checkVxlan),
+              NetworkNamespace.callInNewNamespace(() -> checkNftables(loadBalancerMode)),
+              node.call(NetworkSupport::checkIpForwarding),
+              node.call(NetworkSupport::checkLegacyIptables))
           .flatMap(Optional::stream)
           .toList();
     } catch (KernelException e) {
       return List.of(
-          "Networks of the cluster do not work here: " + e.getMessage() + ". Run skepd as root.");
+          "Cluster networking is unavailable on this node: "
+              + e.getMessage()
+              + ". Run skepd as root.");
     }
   }
 
   /**
-   * By what this host can deal connections out: IPVS where a service can be made, and its
-   * connections be translated together with packet rules.
+   * Detects the load balancer mode for this host. IPVS is selected if a virtual service can be
+   * created and the kernel supports conntrack for IPVS connections.
    */
-  public static Balancing balancing() {
+  public static LoadBalancerMode loadBalancerMode() {
     try {
-      return NetworkNamespace.callInNew(() -> {
+      return NetworkNamespace.callInNewNamespace(() -> {
         try (NetlinkSocket kernel = NetlinkSocket.open(Family.GENERIC)) {
-          kernel.run(VirtualServices.of(kernel).add(VirtualServices.Service.inTurn(1)));
-          return Files.exists(TRANSLATED) ? Balancing.IPVS : Balancing.NFTABLES;
+          kernel.run(Ipvs.of(kernel).add(Ipvs.Service.roundRobin(1)));
+          return Files.exists(IPVS_CONNTRACK_SYSCTL)
+              ? LoadBalancerMode.IPVS
+              : LoadBalancerMode.NFTABLES;
         }
       });
     } catch (KernelException e) {
-      return Balancing.NFTABLES;
+      return LoadBalancerMode.NFTABLES;
     }
   }
 
-  private static Optional<String> vxlan() {
+  private static Optional<String> checkVxlan() {
     try (NetlinkSocket kernel = NetlinkSocket.open(Family.ROUTE)) {
-      kernel.run(Links.bridge(DeviceNames.bridge(TRIED_VNI), MTU));
-      kernel.run(tunnel(kernel, Cluster.Spec.DATA_PATH_PORT));
+      kernel.run(Links.createBridge(DeviceNames.bridge(PROBE_VNI), MTU));
+      kernel.run(createProbeVxlan(kernel, Cluster.Spec.DEFAULT_DATA_PATH_PORT));
       return Optional.empty();
     } catch (KernelException e) {
       return Optional.of(
-          "Tasks reach none on other nodes, since this kernel makes no VXLAN devices ("
+          "Tasks cannot reach tasks on other nodes because the kernel cannot create VXLAN devices ("
               + e.getMessage()
-              + "). Load its module (modprobe vxlan), or use a kernel that has it.");
+              + "). Load the module with 'modprobe vxlan', or use a kernel with VXLAN support.");
     }
   }
 
-  private static NetlinkRequest tunnel(NetlinkSocket kernel, int port) {
+  private static NetlinkRequest createProbeVxlan(NetlinkSocket kernel, int port) {
     int bridge =
-        kernel.all(Links.all()).stream()
-            .filter(link -> link.name().equals(DeviceNames.bridge(TRIED_VNI)))
+        kernel.query(Links.list()).stream()
+            .filter(link -> link.name().equals(DeviceNames.bridge(PROBE_VNI)))
             .mapToInt(Link::index)
             .findFirst()
             .orElse(0);
-    return Links.vxlan(
-        DeviceNames.tunnel(TRIED_VNI), new Link.Tunnel(TRIED_VNI, null, port), MTU, bridge);
+    return Links.createVxlan(
+        DeviceNames.tunnel(PROBE_VNI), new Link.Tunnel(PROBE_VNI, null, port), MTU, bridge);
   }
 
-  /** The very rules that a balancer and a node get. */
-  private static Optional<String> packetRules(Balancing balancing) {
-    Segment segment = Segment.of(example(), new Link.Tunnel(TRIED_VNI, null, 0), MTU, balancing);
+  /** Tries to install the same nftables rules that the load balancer and the host use. */
+  private static Optional<String> checkNftables(LoadBalancerMode loadBalancerMode) {
+    Segment segment =
+        Segment.of(sampleOverlay(), new Link.Tunnel(PROBE_VNI, null, 0), MTU, loadBalancerMode);
     Nftables nftables = new Nftables();
     try {
       String ignored =
           nftables.run(
-              TableEdit.replacing(segment.rules())
-                  + TableEdit.replacing(IngressRules.of(segment, List.of(segment))));
+              TableEdit.replaceCommands(segment.rules())
+                  + TableEdit.replaceCommands(IngressRules.of(segment, List.of(segment))));
       return Optional.empty();
     } catch (NftablesException | KernelException e) {
       return Optional.of(
-          "Virtual addresses of services and published ports do not answer here: "
+          "Service virtual IPs and published ports are unavailable on this node: "
               + String.valueOf(e.getMessage()).lines().findFirst().orElse("")
-              + ". Where the kernel refuses, it lacks one of the modules nf_tables, nft_chain_nat,"
-              + " nft_numgen, nft_fib_ipv4, nft_masq and nf_conntrack.");
+              + ". If the kernel rejected the rules, check that the modules nf_tables,"
+              + " nft_chain_nat, nft_numgen, nft_fib_ipv4, nft_masq and nf_conntrack are"
+              + " available.");
     }
   }
 
-  private static Overlay example() {
+  private static Overlay sampleOverlay() {
     Cidr range = Cidr.parse("192.0.2.0/24");
     Ipv4 task = range.first().plus(9);
     Id id = new Id(0, 1);
@@ -154,12 +168,12 @@ public final class NetworkSupport {
             "example",
             List.of(),
             range.first().plus(2),
-            List.of(new MeshPort(Protocol.TCP, 80, 80)),
-            List.of(new Backend(id, "example", "", task, Backend.State.SERVES)));
+            List.of(new IngressPort(Protocol.TCP, 80, 80)),
+            List.of(new Backend(id, "example", "", task, Backend.State.SERVING)));
     return new Overlay(
         id,
         "example",
-        TRIED_VNI,
+        PROBE_VNI,
         List.of(Network.Subnet.of(range)),
         range.first().plus(3),
         false,
@@ -170,41 +184,42 @@ public final class NetworkSupport {
   }
 
   /**
-   * Whether others have the UDP port of the traffic between nodes, in words as above.
+   * Checks whether other software uses the VXLAN UDP port, and returns a log message if so.
    *
-   * <p>VXLAN devices share a port, if all are alike; Docker's swarm mode has such, in namespaces of
-   * its own. Where the port is taken, but a device can be made, there are others besides skep's.
+   * <p>VXLAN devices with compatible settings can share a port, and Docker Swarm creates such
+   * devices in its own namespaces. If the port is bound but a VXLAN device can still be created,
+   * the port must be in use by VXLAN devices that skep does not manage.
    */
-  public static Optional<String> taken(NetworkNamespace node, int port) {
-    return node.call(() -> taken(port));
+  public static Optional<String> checkPortConflict(NetworkNamespace node, int port) {
+    return node.call(() -> checkPortConflict(port));
   }
 
-  private static Optional<String> taken(int port) {
+  private static Optional<String> checkPortConflict(int port) {
     try (NetlinkSocket kernel = NetlinkSocket.open(Family.ROUTE)) {
-      List<Link> links = kernel.all(Links.all());
-      if (links.stream().anyMatch(link -> DeviceNames.owner(link.name()).isPresent())
+      List<Link> links = kernel.query(Links.list());
+      if (links.stream().anyMatch(link -> DeviceNames.parseVni(link.name()).isPresent())
           || isFree(port)) {
         return Optional.empty();
       }
       try {
-        kernel.run(tunnel(kernel, port));
+        kernel.run(createProbeVxlan(kernel, port));
       } catch (KernelException e) {
         return Optional.of(
-            ("Tasks reach none on other nodes, since another program has UDP port %s%s. `ss "
-                    + "-lunp sport = %s` shows which; end it, or make the cluster with another port "
-                    + "(skep swarm init --data-path-port).")
+            ("Tasks cannot reach tasks on other nodes because another process is using UDP port"
+                    + " %s%s. Find the process with `ss -lunp sport = %s` and stop it, or create the"
+                    + " cluster with a different port (skep swarm init --data-path-port).")
                 .formatted(
                     port, e.errno() == Errno.EADDRINUSE ? "" : " (" + e.getMessage() + ")", port));
       }
-      kernel.all(Links.all()).stream()
-          .filter(link -> link.name().equals(DeviceNames.tunnel(TRIED_VNI)))
+      kernel.query(Links.list()).stream()
+          .filter(link -> link.name().equals(DeviceNames.tunnel(PROBE_VNI)))
           .forEach(link -> kernel.run(Links.delete(link)));
       return Optional.of(
-          "Another swarm on this host, probably that of Docker, uses UDP port "
+          "Another swarm on this host, probably Docker Swarm, also uses UDP port "
               + port
-              + " too. A network whose number is taken there cannot be made here. Leave that swarm"
-              + " (docker swarm leave), or make the cluster with another port (skep swarm init"
-              + " --data-path-port).");
+              + ". Networks whose VNI is in use in that swarm cannot be created on this node. Leave"
+              + " that swarm (docker swarm leave), or create the cluster with a different port"
+              + " (skep swarm init --data-path-port).");
     }
   }
 
@@ -216,34 +231,36 @@ public final class NetworkSupport {
     }
   }
 
-  private static Optional<String> forwarding() {
+  private static Optional<String> checkIpForwarding() {
     try {
-      return Files.readString(FORWARDING).strip().equals("0")
+      return Files.readString(IP_FORWARD_SYSCTL).strip().equals("0")
           ? Optional.of(
-              "Published ports answer only on the node itself, and tasks reach nothing outside,"
-                  + " since this host forwards no packets. The Docker Engine switches that on when it"
-                  + " starts; otherwise: sysctl -w net.ipv4.ip_forward=1.")
+              "IP forwarding is disabled on this host, so published ports are reachable only from"
+                  + " the node itself and tasks cannot reach external networks. The Docker Engine"
+                  + " normally enables forwarding at startup. To enable it manually, run: sysctl -w"
+                  + " net.ipv4.ip_forward=1.")
           : Optional.empty();
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot read " + FORWARDING, e);
+      throw new UncheckedIOException("cannot read " + IP_FORWARD_SYSCTL, e);
     }
   }
 
-  /** The tables of iptables-legacy, which nftables neither shows nor changes. */
-  private static Optional<String> oldFilter() {
+  /** Checks for iptables-legacy tables, which nftables can neither read nor change. */
+  private static Optional<String> checkLegacyIptables() {
     try {
-      boolean old =
-          Files.exists(OLD_TABLES) && Files.readAllLines(OLD_TABLES).contains(EngineFirewall.TABLE);
-      return old
+      boolean usesLegacyIptables =
+          Files.exists(LEGACY_IPTABLES_NAMES)
+              && Files.readAllLines(LEGACY_IPTABLES_NAMES).contains(EngineFirewall.TABLE);
+      return usesLegacyIptables
           ? Optional.of(
-              "Published ports may answer only on the node itself, since this host's packet filter"
-                  + " is that of iptables-legacy, in which skep cannot make way. Use the other one"
-                  + " (update-alternatives --set iptables /usr/sbin/iptables-nft) and restart the host,"
-                  + " or make way by hand: iptables-legacy -I FORWARD -i skep-in+ -j ACCEPT, and the"
-                  + " same with -o.")
+              "Published ports may be reachable only from the node itself because this host uses"
+                  + " iptables-legacy, to which skep cannot add rules. Switch to iptables-nft"
+                  + " (update-alternatives --set iptables /usr/sbin/iptables-nft) and reboot, or"
+                  + " allow the traffic manually: run 'iptables-legacy -I FORWARD -i skep-in+ -j"
+                  + " ACCEPT', then repeat the command with -o instead of -i.")
           : Optional.empty();
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot read " + OLD_TABLES, e);
+      throw new UncheckedIOException("cannot read " + LEGACY_IPTABLES_NAMES, e);
     }
   }
 }

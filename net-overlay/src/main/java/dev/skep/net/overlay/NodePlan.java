@@ -2,14 +2,14 @@ package dev.skep.net.overlay;
 
 import dev.skep.api.value.Ipv4;
 import dev.skep.net.DeviceNames;
-import dev.skep.net.netlink.HardwareAddress;
 import dev.skep.net.netlink.InterfaceAddresses;
-import dev.skep.net.netlink.InterfaceAddresses.Assigned;
+import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
 import dev.skep.net.netlink.Link;
 import dev.skep.net.netlink.Links;
-import dev.skep.net.netlink.Neighbours;
-import dev.skep.net.netlink.Neighbours.Forwarding;
-import dev.skep.net.netlink.Neighbours.Neighbour;
+import dev.skep.net.netlink.MacAddress;
+import dev.skep.net.netlink.Neighbors;
+import dev.skep.net.netlink.Neighbors.FdbEntry;
+import dev.skep.net.netlink.Neighbors.Neighbor;
 import dev.skep.net.netlink.NetlinkRequest;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -22,167 +22,186 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What has to be done in the node's own namespace. What needs a device that is not there yet comes
- * up at the next look, when it is.
+ * Plans the changes needed in the host namespace. Changes that depend on a device that does not
+ * exist yet are planned in the next pass.
  *
- * @param balancers the networks that have a namespace for their balancer
+ * @param loadBalancerVnis the VNIs of the networks that have a load balancer namespace
  */
-record NodePlan(Inventory node, Set<Integer> balancers) {
-  /** The steps for one network; none as long as it has no bridge. */
-  List<Step> steps(Segment wanted) {
-    List<Step> steps = new ArrayList<>();
-    Optional<Link> bridge = node.link(DeviceNames.bridge(wanted.vni()));
+record NodePlan(NamespaceState node, Set<Integer> loadBalancerVnis) {
+  /** Returns the operations for one network, or an empty list if its bridge does not exist yet. */
+  List<KernelOperation> operations(Segment desired) {
+    List<KernelOperation> operations = new ArrayList<>();
+    Optional<Link> bridge = node.link(DeviceNames.bridge(desired.vni()));
     if (bridge.isEmpty()) {
-      return steps;
+      return operations;
     }
-    Optional<Link> balancer =
-        node.link(DeviceNames.balancer(wanted.vni()))
-            .filter(port -> balancers.contains(wanted.vni()));
-    if (balancer.isPresent()) {
-      addChanges(steps, balancer.get(), wanted.mtu(), bridge.get().index());
+    Optional<Link> loadBalancerPort =
+        node.link(DeviceNames.loadBalancer(desired.vni()))
+            .filter(port -> loadBalancerVnis.contains(desired.vni()));
+    if (loadBalancerPort.isPresent()) {
+      addLinkRepairs(operations, loadBalancerPort.get(), desired.mtu(), bridge.get().index());
     } else {
-      addBalancer(steps, wanted, bridge.get());
+      addLoadBalancer(operations, desired, bridge.get());
     }
-    addIngress(steps, wanted, balancer.isPresent());
-    addTunnel(steps, wanted, bridge.get());
-    return steps;
+    addIngress(operations, desired, loadBalancerPort.isPresent());
+    addTunnel(operations, desired, bridge.get());
+    return operations;
   }
 
   /**
-   * Comes last: where it fails, the services of this node still answer. A network that no other
-   * node has needs none, so a cluster of one node works without VXLAN.
+   * Adds the operations for the VXLAN device. This step comes last so that local services still
+   * work if it fails. A network without remote endpoints needs no VXLAN device, so a single-node
+   * cluster works without VXLAN support.
    */
-  private void addTunnel(List<Step> steps, Segment wanted, Link bridge) {
-    String name = DeviceNames.tunnel(wanted.vni());
-    Optional<Link> found = node.link(name).filter(link -> link.tunnel() != null);
-    boolean needed = !wanted.overlay().endpoints().isEmpty();
-    if (needed && found.isPresent() && wanted.tunnel().equals(found.get().tunnel())) {
-      addChanges(steps, found.get(), wanted.mtu(), bridge.index());
-      addEntries(steps, found.get(), wanted.remotes());
+  private void addTunnel(List<KernelOperation> operations, Segment desired, Link bridge) {
+    String name = DeviceNames.tunnel(desired.vni());
+    Optional<Link> existing = node.link(name).filter(link -> link.tunnel() != null);
+    boolean needed = !desired.overlay().endpoints().isEmpty();
+    if (needed && existing.isPresent() && desired.tunnel().equals(existing.get().tunnel())) {
+      addLinkRepairs(operations, existing.get(), desired.mtu(), bridge.index());
+      addEntries(operations, existing.get(), desired.remoteHosts());
       return;
     }
     List<NetlinkRequest> requests = new ArrayList<>();
-    found.map(Links::delete).ifPresent(requests::add);
+    existing.map(Links::delete).ifPresent(requests::add);
     if (needed) {
-      requests.add(Links.vxlan(name, wanted.tunnel(), wanted.mtu(), bridge.index()));
+      requests.add(Links.createVxlan(name, desired.tunnel(), desired.mtu(), bridge.index()));
     }
-    BalancerPlan.addRequests(steps, requests);
+    LoadBalancerPlan.addRequests(operations, requests);
   }
 
-  /** Whoever changed a device: it is switched on, and a port of its bridge with the right MTU. */
-  private static void addChanges(List<Step> steps, Link link, int mtu, int bridge) {
+  /** Repairs a device so that it is up, attached to its bridge and has the correct MTU. */
+  private static void addLinkRepairs(
+      List<KernelOperation> operations, Link link, int mtu, int bridge) {
     List<NetlinkRequest> requests = new ArrayList<>();
     if (link.mtu() != mtu) {
-      requests.add(Links.mtu(link, mtu));
+      requests.add(Links.setMtu(link, mtu));
     }
     if (link.master() != bridge) {
-      requests.add(Links.join(link, bridge));
+      requests.add(Links.setMaster(link, bridge));
     }
     if (!link.up()) {
-      requests.add(Links.up(link));
+      requests.add(Links.setUp(link));
     }
-    BalancerPlan.addRequests(steps, requests);
+    LoadBalancerPlan.addRequests(operations, requests);
   }
 
   /**
-   * The device answers for whom it knows as a neighbour, and drops what it has no forwarding entry
-   * for. So neighbours are added last, and removed first.
+   * Adds the missing FDB and neighbor entries. The VXLAN device answers ARP requests for every
+   * neighbor entry but drops frames that have no FDB entry, so neighbor entries are added last and
+   * removed first.
    */
-  private void addEntries(List<Step> steps, Link tunnel, Map<Ipv4, InetAddress> remotes) {
+  private void addEntries(
+      List<KernelOperation> operations, Link tunnel, Map<Ipv4, InetAddress> remotes) {
     List<NetlinkRequest> requests = new ArrayList<>();
-    without(forwarding(tunnel, remotes), node.forwarding(tunnel))
-        .forEach(entry -> requests.add(Neighbours.add(entry)));
-    without(neighbours(tunnel, remotes), node.neighbours(tunnel))
-        .forEach(entry -> requests.add(Neighbours.add(entry)));
+    difference(desiredFdbEntries(tunnel, remotes), node.fdbEntries(tunnel))
+        .forEach(entry -> requests.add(Neighbors.add(entry)));
+    difference(desiredNeighbors(tunnel, remotes), node.neighbors(tunnel))
+        .forEach(entry -> requests.add(Neighbors.add(entry)));
     if (!requests.isEmpty()) {
-      steps.add(new Step.Entries(requests));
+      operations.add(new KernelOperation.UpdateNeighbors(requests));
     }
   }
 
   /**
-   * What a network has no use for any more. To be done when its balancer sends nothing there: a
-   * client whose first packet is lost waits for a second.
+   * Returns the operations that remove a network's stale FDB and neighbor entries. Run them only
+   * after the load balancer has stopped using those addresses, because a lost SYN delays a client
+   * by one second.
    */
-  List<Step> removals(Segment wanted) {
-    Optional<Link> tunnel = node.link(DeviceNames.tunnel(wanted.vni()));
-    Map<Ipv4, InetAddress> remotes = wanted.remotes();
+  List<KernelOperation> staleEntryRemovals(Segment desired) {
+    Optional<Link> tunnel = node.link(DeviceNames.tunnel(desired.vni()));
+    Map<Ipv4, InetAddress> remotes = desired.remoteHosts();
     if (tunnel.isEmpty() || remotes.isEmpty()) {
-      return List.of(); // Without any the device has gone, and they with it.
+      return List
+          .of(); // Without remote endpoints, the VXLAN device is deleted along with its entries.
     }
-    Set<HardwareAddress> staying =
-        remotes.keySet().stream().map(HardwareAddress::of).collect(Collectors.toSet());
+    Set<MacAddress> remainingMacs =
+        remotes.keySet().stream().map(MacAddress::of).collect(Collectors.toSet());
     List<NetlinkRequest> requests = new ArrayList<>();
-    node.neighbours(tunnel.get()).stream()
+    node.neighbors(tunnel.get()).stream()
         .filter(entry -> !remotes.containsKey(entry.address()))
-        .forEach(entry -> requests.add(Neighbours.remove(entry)));
-    without(node.forwarding(tunnel.get()), forwarding(tunnel.get(), remotes))
+        .forEach(entry -> requests.add(Neighbors.remove(entry)));
+    difference(node.fdbEntries(tunnel.get()), desiredFdbEntries(tunnel.get(), remotes))
         .forEach(entry -> {
-          requests.add(Neighbours.remove(entry));
-          if (!staying.contains(entry.hardware())) {
-            // The next one with this address may be a container of this node.
-            requests.add(Neighbours.forget(entry));
+          requests.add(Neighbors.remove(entry));
+          if (!remainingMacs.contains(entry.macAddress())) {
+            // The address may be reused by a container on this node.
+            requests.add(Neighbors.removeFromBridge(entry));
           }
         });
-    return requests.isEmpty() ? List.of() : List.of(new Step.Entries(requests));
+    return requests.isEmpty() ? List.of() : List.of(new KernelOperation.UpdateNeighbors(requests));
   }
 
-  private static Set<Forwarding> forwarding(Link tunnel, Map<Ipv4, InetAddress> remotes) {
+  private static Set<FdbEntry> desiredFdbEntries(Link tunnel, Map<Ipv4, InetAddress> remotes) {
     return remotes.entrySet().stream()
-        .map(to -> new Forwarding(tunnel.index(), HardwareAddress.of(to.getKey()), to.getValue()))
+        .map(remote ->
+            new FdbEntry(tunnel.index(), MacAddress.of(remote.getKey()), remote.getValue()))
         .collect(Collectors.toSet());
   }
 
-  private static Set<Neighbour> neighbours(Link tunnel, Map<Ipv4, InetAddress> remotes) {
+  private static Set<Neighbor> desiredNeighbors(Link tunnel, Map<Ipv4, InetAddress> remotes) {
     return remotes.keySet().stream()
-        .map(address -> new Neighbour(tunnel.index(), address, HardwareAddress.of(address)))
+        .map(address -> new Neighbor(tunnel.index(), address, MacAddress.of(address)))
         .collect(Collectors.toSet());
   }
 
-  private static <T> List<T> without(Set<T> some, Set<T> others) {
-    return some.stream().filter(one -> !others.contains(one)).toList();
+  private static <T> List<T> difference(Set<T> elements, Set<T> others) {
+    return elements.stream().filter(element -> !others.contains(element)).toList();
   }
 
-  /** Half of it is of no use: what there is goes, and it is made whole. */
-  private void addBalancer(List<Step> steps, Segment wanted, Link bridge) {
-    int vni = wanted.vni();
-    Stream.of(DeviceNames.balancer(vni), DeviceNames.ingress(vni))
+  /** Creates the load balancer, after removing any parts of an incomplete one. */
+  private void addLoadBalancer(List<KernelOperation> operations, Segment desired, Link bridge) {
+    int vni = desired.vni();
+    Stream.of(DeviceNames.loadBalancer(vni), DeviceNames.ingress(vni))
         .flatMap(name -> node.link(name).stream())
-        .forEach(link -> steps.add(Step.Devices.of(Links.delete(link))));
-    if (balancers.contains(vni)) {
-      steps.add(new Step.RemoveBalancer(vni));
+        .forEach(link -> operations.add(KernelOperation.UpdateDevices.of(Links.delete(link))));
+    if (loadBalancerVnis.contains(vni)) {
+      operations.add(new KernelOperation.RemoveLoadBalancer(vni));
     }
-    steps.add(
-        new Step.MakeBalancer(vni, wanted.mtu(), bridge.index(), wanted.overlay().balancer()));
+    operations.add(
+        new KernelOperation.CreateLoadBalancer(
+            vni, desired.mtu(), bridge.index(), desired.overlay().loadBalancer()));
   }
 
-  /** Where the balancer is made anew, so is the way to it. */
-  private void addIngress(List<Step> steps, Segment wanted, boolean balancerStays) {
-    Optional<Link> found =
-        node.link(DeviceNames.ingress(wanted.vni())).filter(link -> balancerStays);
-    if (!wanted.isPublished()) {
-      found.map(Links::delete).map(Step.Devices::of).ifPresent(steps::add);
-    } else if (found.isEmpty()) {
-      steps.add(new Step.MakeIngress(wanted.vni(), wanted.mtu()));
+  /**
+   * Adds the operations for the ingress device, which must be recreated along with the load
+   * balancer.
+   */
+  private void addIngress(
+      List<KernelOperation> operations, Segment desired, boolean loadBalancerExists) {
+    Optional<Link> existing =
+        node.link(DeviceNames.ingress(desired.vni())).filter(link -> loadBalancerExists);
+    if (!desired.hasPublishedPorts()) {
+      existing.map(Links::delete).map(KernelOperation.UpdateDevices::of).ifPresent(operations::add);
+    } else if (existing.isEmpty()) {
+      operations.add(new KernelOperation.CreateIngress(desired.vni(), desired.mtu()));
     } else {
-      addChanges(steps, found.get(), wanted.mtu(), 0);
-      Assigned address = new Assigned(found.get().index(), BalancerPlan.NEAR, BalancerPlan.PREFIX);
-      if (!node.addresses(found.get()).contains(address)) {
-        steps.add(Step.Devices.of(InterfaceAddresses.add(address)));
+      addLinkRepairs(operations, existing.get(), desired.mtu(), 0);
+      InterfaceAddress address =
+          new InterfaceAddress(
+              existing.get().index(),
+              LoadBalancerPlan.HOST_ADDRESS,
+              LoadBalancerPlan.PREFIX_LENGTH);
+      if (!node.addresses(existing.get()).contains(address)) {
+        operations.add(KernelOperation.UpdateDevices.of(InterfaceAddresses.add(address)));
       }
     }
   }
 
-  /** Removes what belongs to networks that the node does not have any more. */
-  List<Step> leftovers(Collection<Segment> wanted) {
-    List<Step> steps = new ArrayList<>();
+  /**
+   * Returns the operations that remove the devices and namespaces of networks that are no longer
+   * assigned to this node.
+   */
+  List<KernelOperation> orphanRemovals(Collection<Segment> desired) {
+    List<KernelOperation> operations = new ArrayList<>();
     for (Link link : node.links()) {
-      DeviceNames.owner(link.name()).stream()
-          .filter(vni -> Segment.isUnwanted(vni, wanted))
-          .forEach(vni -> steps.add(Step.Devices.of(Links.delete(link))));
+      DeviceNames.parseVni(link.name()).stream()
+          .filter(vni -> Segment.isOrphaned(vni, desired))
+          .forEach(vni -> operations.add(KernelOperation.UpdateDevices.of(Links.delete(link))));
     }
-    balancers.stream()
-        .filter(vni -> Segment.isUnwanted(vni, wanted))
-        .forEach(vni -> steps.add(new Step.RemoveBalancer(vni)));
-    return steps;
+    loadBalancerVnis.stream()
+        .filter(vni -> Segment.isOrphaned(vni, desired))
+        .forEach(vni -> operations.add(new KernelOperation.RemoveLoadBalancer(vni)));
+    return operations;
   }
 }

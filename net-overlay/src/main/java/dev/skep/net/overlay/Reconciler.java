@@ -3,7 +3,7 @@ package dev.skep.net.overlay;
 import dev.skep.api.session.NodeNetworks;
 import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.net.DataPlane.Drift;
-import dev.skep.net.PartlyLevelException;
+import dev.skep.net.PartialSyncException;
 import dev.skep.net.netlink.InterfaceAddresses;
 import dev.skep.net.netlink.Links;
 import dev.skep.net.netlink.NamespaceDirectory;
@@ -11,126 +11,144 @@ import dev.skep.net.netlink.NetlinkSocket;
 import dev.skep.net.netlink.NetlinkSocket.Family;
 import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.nftables.Nftables;
-import dev.skep.net.nftables.TableView;
+import dev.skep.net.nftables.TableCache;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Looks, plans and acts until nothing is left to do. For one thread at a time. */
+/**
+ * Reads the kernel state, plans changes and applies them until the kernel matches the desired
+ * state. Not thread-safe.
+ */
 final class Reconciler {
   /**
-   * A new network takes three looks: its devices, what needs them, and one that finds all well.
-   * More than that is somebody who changes things as fast as we do; the next call goes on.
+   * Maximum number of passes per reconciliation. A new network needs three: one to create its
+   * devices, one to configure them, and one to verify the result. Reaching the limit means that
+   * another process keeps changing the configuration. Any remaining work is left to the next
+   * reconciliation.
    */
-  private static final int LOOKS = 6;
+  private static final int MAX_PASSES = 6;
 
   private final NetworkNamespace node;
   private final InetAddress local;
-  private final Balancing balancing;
+  private final LoadBalancerMode mode;
   private final Nftables nftables = new Nftables();
-  private final TableView rules = new TableView(nftables, BalancerRules.TABLE);
-  private final Balancers balancers;
+  private final TableCache rules = new TableCache(nftables, LoadBalancerRules.TABLE);
+  private final LoadBalancerNamespaces loadBalancers;
 
-  /** Only saves work; see {@link Segment#of}. */
-  private List<Segment> former = List.of();
+  /**
+   * The desired network configurations from the previous pass, cached so that unchanged parts can
+   * be reused. See {@link Segment#of}.
+   */
+  private List<Segment> previousSegments = List.of();
 
   Reconciler(
-      NetworkNamespace node, NamespaceDirectory balancers, InetAddress local, Balancing balancing) {
+      NetworkNamespace node,
+      NamespaceDirectory loadBalancers,
+      InetAddress local,
+      LoadBalancerMode mode) {
     this.node = node;
-    this.balancers = new Balancers(balancers, nftables);
+    this.loadBalancers = new LoadBalancerNamespaces(loadBalancers, nftables);
     this.local = local;
-    this.balancing = balancing;
+    this.mode = mode;
   }
 
-  /** The largest packet that a network has on this node, in bytes. */
+  /** Returns the MTU of a network on this node, in bytes. */
   int mtu(Overlay overlay) {
     try (NetlinkSocket routes = NetlinkSocket.open(node, Family.ROUTE)) {
       Underlay underlay =
-          Underlay.of(local, routes.all(Links.all()), routes.all(InterfaceAddresses.all()));
+          Underlay.of(local, routes.query(Links.list()), routes.query(InterfaceAddresses.list()));
       return Segment.mtu(overlay, underlay);
     }
   }
 
   /**
-   * Brings the kernel level.
+   * Brings the kernel in sync with the desired networks.
    *
-   * @throws PartlyLevelException with what could not be done, after the rest has been
+   * @throws PartialSyncException if some changes failed. All other changes have been applied.
    */
-  Drift reconcile(NodeNetworks wanted) {
+  Drift reconcile(NodeNetworks desired) {
     Drift repaired = new Drift(0, 0, 0);
-    for (int look = 1; ; look++) {
-      RepairReport round = new RepairReport();
-      Look seen = node.call(() -> levelNode(wanted, round));
-      seen.segments.forEach(segment -> levelBalancer(segment, round));
-      removeEntries(seen, round);
-      repaired = repaired.plus(round.repaired());
-      if (!round.leavesMore() || look == LOOKS) {
-        round.throwFailures();
+    for (int pass = 1; ; pass++) {
+      RepairReport report = new RepairReport();
+      DesiredHostState hostPass = node.call(() -> reconcileHost(desired, report));
+      hostPass.segments.forEach(segment -> reconcileLoadBalancer(segment, report));
+      removeStaleEntries(hostPass, report);
+      repaired = repaired.plus(report.repaired());
+      if (!report.needsAnotherPass() || pass == MAX_PASSES) {
+        report.throwIfFailed();
         return repaired;
       }
     }
   }
 
-  /** What the networks shall be on this node, and what its own namespace had of them. */
-  private record Look(List<Segment> segments, NodePlan plan) {}
+  /** The desired network configurations and the host namespace plan for one reconciliation pass. */
+  private record DesiredHostState(List<Segment> segments, NodePlan plan) {}
 
-  private Look levelNode(NodeNetworks wanted, RepairReport round) {
-    try (LocalKernel kernel = new LocalKernel(balancers, nftables, rules)) {
-      Inventory found = kernel.look(settings(wanted));
-      Underlay underlay = Underlay.of(local, found.links(), found.addresses());
-      List<Segment> segments = Segment.of(wanted, underlay, balancing, former);
-      former = segments;
-      NodePlan plan = new NodePlan(found, balancers.all());
-      round.attempt("what is left of former networks", kernel, () -> plan.leftovers(segments));
+  private DesiredHostState reconcileHost(NodeNetworks desired, RepairReport report) {
+    try (LocalKernel kernel = new LocalKernel(loadBalancers, nftables, rules)) {
+      NamespaceState actual = kernel.readState(sysctlsToRead(desired));
+      Underlay underlay = Underlay.of(local, actual.links(), actual.addresses());
+      List<Segment> segments = Segment.of(desired, underlay, mode, previousSegments);
+      previousSegments = segments;
+      NodePlan plan = new NodePlan(actual, loadBalancers.listVnis());
+      report.attempt("cleanup of removed networks", kernel, () -> plan.orphanRemovals(segments));
       for (Segment segment : segments) {
-        round.attempt(segment, kernel, () -> plan.steps(segment));
+        report.attempt(segment, kernel, () -> plan.operations(segment));
       }
-      round.attempt(
-          "the published ports",
+      report.attempt(
+          "published ports",
           kernel,
-          () -> IngressPlan.steps(found, kernel.engineChain(), segments));
-      return new Look(segments, plan);
+          () -> IngressPlan.operations(actual, kernel.readDockerUserRules(), segments));
+      return new DesiredHostState(segments, plan);
     }
   }
 
-  private static Set<String> settings(NodeNetworks wanted) {
-    return wanted.overlays().stream()
-        .map(overlay -> IngressPlan.routesLocalhost(overlay.vni()))
+  private static Set<String> sysctlsToRead(NodeNetworks desired) {
+    return desired.overlays().stream()
+        .map(overlay -> IngressPlan.routeLocalnetSysctl(overlay.vni()))
         .collect(Collectors.toSet());
   }
 
-  private void levelBalancer(Segment segment, RepairReport round) {
+  private void reconcileLoadBalancer(Segment segment, RepairReport report) {
     try {
-      balancers
+      loadBalancers
           .find(segment.vni())
-          .ifPresent(balancer ->
-              balancer
+          .ifPresent(loadBalancer ->
+              loadBalancer
                   .namespace()
                   .run(() -> {
                     try (LocalKernel kernel =
-                        new LocalKernel(balancers, nftables, balancer.rules())) {
-                      round.attempt(segment, kernel, () -> balancerSteps(kernel, segment));
+                        new LocalKernel(loadBalancers, nftables, loadBalancer.rules())) {
+                      report.attempt(segment, kernel, () -> planLoadBalancer(kernel, segment));
                     }
                   }));
     } catch (RuntimeException e) {
-      round.failed(segment, e); // As when a process has no more files to open; others go on.
+      report.recordFailure(
+          segment,
+          e); // This can happen when the process runs out of file descriptors. Continue with the
+      // other
+      // networks.
     }
   }
 
-  private List<Step> balancerSteps(LocalKernel kernel, Segment segment) {
-    Optional<VirtualServicesPlan.Found> ipvs = kernel.ipvs(balancing);
-    Inventory found = kernel.look(BalancerPlan.SETTINGS.keySet());
-    return new BalancerPlan(found, ipvs, segment).steps();
+  private List<KernelOperation> planLoadBalancer(LocalKernel kernel, Segment segment) {
+    Optional<IpvsPlan.IpvsState> ipvs = kernel.ipvs(mode);
+    NamespaceState actual = kernel.readState(LoadBalancerPlan.SYSCTLS.keySet());
+    return new LoadBalancerPlan(actual, ipvs, segment).operations();
   }
 
-  /** Comes last: no balancer sends anything to them any more. */
-  private void removeEntries(Look seen, RepairReport round) {
+  /**
+   * Removes stale FDB and neighbor entries. This runs last, after the load balancers have stopped
+   * sending traffic to those addresses.
+   */
+  private void removeStaleEntries(DesiredHostState hostPass, RepairReport report) {
     node.run(() -> {
-      try (LocalKernel kernel = new LocalKernel(balancers, nftables, rules)) {
-        for (Segment segment : seen.segments) {
-          round.attempt(segment, kernel, () -> seen.plan.removals(segment));
+      try (LocalKernel kernel = new LocalKernel(loadBalancers, nftables, rules)) {
+        for (Segment segment : hostPass.segments) {
+          report.attempt(segment, kernel, () -> hostPass.plan.staleEntryRemovals(segment));
         }
       }
     });

@@ -2,7 +2,7 @@ package dev.skep.net.overlay;
 
 import dev.skep.api.Id;
 import dev.skep.net.DataPlane.Drift;
-import dev.skep.net.PartlyLevelException;
+import dev.skep.net.PartialSyncException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -10,34 +10,37 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** What came of one look at the kernel: what was repaired, and what could not be. */
+/** Collects the repairs and failures of one reconciliation pass. */
 final class RepairReport {
   private final List<Failure> failures = new ArrayList<>();
   private Drift repaired = new Drift(0, 0, 0);
 
-  /** What was not done, and for which network; empty if for all together. */
-  private record Failure(String part, Optional<Id> network, RuntimeException cause) {
-    String words() {
-      return part + ": " + cause.getMessage();
+  /**
+   * A failed kernel operation. The network ID is empty if the failure affects configuration shared
+   * by all networks.
+   */
+  private record Failure(String component, Optional<Id> network, RuntimeException cause) {
+    String message() {
+      return component + ": " + cause.getMessage();
     }
   }
 
   /**
-   * Does the steps of one part that all networks share.
+   * Plans and executes the operations for a component shared by all networks.
    *
-   * @param part as it reads before "cannot"
+   * @param component the name of the component, used as the prefix of error messages
    */
-  void attempt(String part, LocalKernel kernel, Supplier<List<Step>> plan) {
-    attempt(part, Optional.empty(), kernel, plan);
+  void attempt(String component, LocalKernel kernel, Supplier<List<KernelOperation>> plan) {
+    attempt(component, Optional.empty(), kernel, plan);
   }
 
-  /** Does the steps of one network. */
-  void attempt(Segment segment, LocalKernel kernel, Supplier<List<Step>> plan) {
+  /** Plans and executes the operations for one network. */
+  void attempt(Segment segment, LocalKernel kernel, Supplier<List<KernelOperation>> plan) {
     attempt(name(segment), Optional.of(segment.overlay().id()), kernel, plan);
   }
 
-  /** Remembers that nothing could be done about a network. */
-  void failed(Segment segment, RuntimeException cause) {
+  /** Records that a network could not be reconciled. */
+  void recordFailure(Segment segment, RuntimeException cause) {
     failures.add(new Failure(name(segment), Optional.of(segment.overlay().id()), cause));
   }
 
@@ -45,16 +48,22 @@ final class RepairReport {
     return "network " + segment.overlay().name();
   }
 
-  /** In their order, up to the first that fails, as the plan itself may. Other parts go on. */
+  /**
+   * Executes the operations in order and stops at the first failure. A failure in planning or
+   * execution is recorded instead of thrown, so that other components are still reconciled.
+   */
   private void attempt(
-      String part, Optional<Id> network, LocalKernel kernel, Supplier<List<Step>> plan) {
+      String component,
+      Optional<Id> network,
+      LocalKernel kernel,
+      Supplier<List<KernelOperation>> plan) {
     try {
-      for (Step step : plan.get()) {
-        kernel.run(step);
-        repaired = repaired.plus(step.repairs());
+      for (KernelOperation operation : plan.get()) {
+        kernel.run(operation);
+        repaired = repaired.plus(operation.repairedDrift());
       }
     } catch (RuntimeException e) {
-      failures.add(new Failure(part, network, e));
+      failures.add(new Failure(component, network, e));
     }
   }
 
@@ -63,24 +72,27 @@ final class RepairReport {
   }
 
   /**
-   * Whether there are devices now that were not: what needs them can be planned at the next look.
+   * Returns whether devices were changed. If so, another pass is needed to plan the configuration
+   * that depends on them.
    */
-  boolean leavesMore() {
+  boolean needsAnotherPass() {
     return repaired.links() > 0;
   }
 
   /**
-   * Says what could not be done.
+   * Throws if any failure was recorded.
    *
-   * @throws PartlyLevelException if there is anything
+   * @throws PartialSyncException if at least one operation failed
    */
-  void throwFailures() {
+  void throwIfFailed() {
     if (!failures.isEmpty()) {
-      Map<Id, String> refused = new HashMap<>();
+      Map<Id, String> failedNetworks = new HashMap<>();
       failures.forEach(failure ->
-          failure.network().ifPresent(network -> refused.putIfAbsent(network, failure.words())));
+          failure
+              .network()
+              .ifPresent(network -> failedNetworks.putIfAbsent(network, failure.message())));
       Failure first = failures.getFirst();
-      throw new PartlyLevelException(first.words(), refused, first.cause());
+      throw new PartialSyncException(first.message(), failedNetworks, first.cause());
     }
   }
 }

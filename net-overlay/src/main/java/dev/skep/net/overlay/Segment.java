@@ -18,48 +18,56 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * One network as the node's kernel shall have it.
+ * The desired kernel configuration of one network on this node.
  *
- * @param overlay what the cluster says about it
- * @param tunnel its way to other nodes
- * @param mtu the largest packet on it, in bytes
- * @param dealing of its balancer; it follows from the overlay alone
+ * @param overlay the network as described by the cluster state
+ * @param tunnel the settings of the VXLAN tunnel to other nodes
+ * @param mtu the MTU in bytes
+ * @param loadBalancerConfig the load balancer configuration, which is derived only from the overlay
  */
-record Segment(Overlay overlay, Link.Tunnel tunnel, int mtu, Dealing dealing) {
-  /** An address of the balancer, with the length of its prefix. */
+record Segment(
+    Overlay overlay, Link.Tunnel tunnel, int mtu, LoadBalancerConfig loadBalancerConfig) {
+  /** An address of the load balancer and its prefix length. */
   record Address(Ipv4 address, int prefix) {}
 
-  static Segment of(Overlay overlay, Link.Tunnel tunnel, int mtu, Balancing balancing) {
-    return new Segment(overlay, tunnel, mtu, balancing.dealing(overlay, Optional.empty()));
+  static Segment of(Overlay overlay, Link.Tunnel tunnel, int mtu, LoadBalancerMode mode) {
+    return new Segment(overlay, tunnel, mtu, mode.buildConfig(overlay, Optional.empty()));
   }
 
   /**
-   * All of a node's networks as its kernel shall have them.
+   * Builds the desired configuration for all of a node's networks.
    *
-   * @param former what came of this before: what is as it was need not be written again
+   * @param previous the previous result, from which unchanged load balancer configuration is reused
    */
   static List<Segment> of(
-      NodeNetworks networks, Underlay underlay, Balancing balancing, Collection<Segment> former) {
+      NodeNetworks networks,
+      Underlay underlay,
+      LoadBalancerMode mode,
+      Collection<Segment> previous) {
     return networks.overlays().stream()
         .map(overlay ->
             new Segment(
                 overlay,
                 new Link.Tunnel(overlay.vni(), underlay.local(), networks.port()),
                 mtu(overlay, underlay),
-                dealing(overlay, balancing, former)))
+                loadBalancerConfig(overlay, mode, previous)))
         .toList();
   }
 
-  private static Dealing dealing(Overlay overlay, Balancing balancing, Collection<Segment> former) {
-    Optional<Segment> before =
-        former.stream().filter(segment -> segment.vni() == overlay.vni()).findFirst();
-    return before
+  private static LoadBalancerConfig loadBalancerConfig(
+      Overlay overlay, LoadBalancerMode mode, Collection<Segment> previous) {
+    Optional<Segment> previousSegment =
+        previous.stream().filter(segment -> segment.vni() == overlay.vni()).findFirst();
+    return previousSegment
         .filter(segment -> segment.overlay.equals(overlay))
-        .map(Segment::dealing)
-        .orElseGet(() -> balancing.dealing(overlay, before));
+        .map(Segment::loadBalancerConfig)
+        .orElseGet(() -> mode.buildConfig(overlay, previousSegment));
   }
 
-  /** What the user chose, or what the way between the nodes allows. */
+  /**
+   * Returns the configured MTU, or the largest MTU that the underlay supports if none is
+   * configured.
+   */
   static int mtu(Overlay overlay, Underlay underlay) {
     return overlay.mtu() == 0 ? underlay.mtu() : overlay.mtu();
   }
@@ -68,13 +76,13 @@ record Segment(Overlay overlay, Link.Tunnel tunnel, int mtu, Dealing dealing) {
     return overlay.vni();
   }
 
-  /** The packet rules of its balancer. */
+  /** Returns the nftables table of the network's load balancer. */
   Table rules() {
-    return dealing.rules();
+    return loadBalancerConfig.rules();
   }
 
-  /** Where each address is that other nodes have. */
-  Map<Ipv4, InetAddress> remotes() {
+  /** Returns a map from each remote overlay address to the address of its host. */
+  Map<Ipv4, InetAddress> remoteHosts() {
     return overlay.endpoints().stream()
         .collect(
             Collectors.toMap(
@@ -83,32 +91,35 @@ record Segment(Overlay overlay, Link.Tunnel tunnel, int mtu, Dealing dealing) {
                 (first, second) -> second));
   }
 
-  /** What the balancer answers for: its own address, and the virtual ones. */
-  Set<Address> balancerAddresses() {
+  /**
+   * Returns the addresses to assign to the load balancer: its own address and the services' virtual
+   * IPs.
+   */
+  Set<Address> loadBalancerAddresses() {
     int prefix =
         overlay.subnets().stream()
             .map(Network.Subnet::range)
-            .filter(range -> range.contains(overlay.balancer()))
+            .filter(range -> range.contains(overlay.loadBalancer()))
             .mapToInt(Cidr::prefix)
             .findFirst()
             .orElse(Integer.SIZE);
-    Stream<Address> virtual =
+    Stream<Address> virtualIps =
         overlay.services().stream()
             .flatMap(service -> Stream.ofNullable(service.address()))
             .map(address -> new Address(address, Integer.SIZE));
-    return Stream.concat(Stream.of(new Address(overlay.balancer(), prefix)), virtual)
+    return Stream.concat(Stream.of(new Address(overlay.loadBalancer(), prefix)), virtualIps)
         .collect(Collectors.toSet());
   }
 
-  /** Whether the node's own addresses lead to services on it. */
-  boolean isPublished() {
+  /** Returns whether any service on this network publishes a port on the node's addresses. */
+  boolean hasPublishedPorts() {
     return overlay.services().stream()
         .map(NodeNetworks.Service::ports)
         .anyMatch(ports -> !ports.isEmpty());
   }
 
-  /** Whether somebody's part belongs to none of them. */
-  static boolean isUnwanted(int vni, Collection<Segment> wanted) {
-    return wanted.stream().noneMatch(segment -> segment.vni() == vni);
+  /** Returns whether a VNI is not used by any desired network. */
+  static boolean isOrphaned(int vni, Collection<Segment> desired) {
+    return desired.stream().noneMatch(segment -> segment.vni() == vni);
   }
 }

@@ -1,21 +1,29 @@
 /**
- * The kernel's part of a node's networks: {@link dev.skep.net.overlay.KernelDataPlane} holds it
- * level with what the cluster wants.
+ * Configures a node's overlay networks in the kernel. {@link dev.skep.net.overlay.KernelDataPlane}
+ * keeps the configuration in sync with the cluster state.
  *
- * <p>For each network the node has a bridge, which the Docker Engine makes, and joins three devices
- * to it. A VXLAN device leads to the other nodes; it knows each address there, asks nobody and
- * floods nothing. The balancer is a namespace that answers for the services' virtual addresses and
- * deals connections out to their tasks in turn, by {@link dev.skep.net.overlay.Balancing IPVS or
- * packet rules}. Of the network with the published ports, a second device leads from the node
- * itself to the balancer, so that all of the node's addresses answer.
+ * <p>The Docker Engine creates a bridge for each network on the node, and this package adds up to
+ * three devices:
  *
- * <p>The way through the code: an {@link dev.skep.net.overlay.Inventory} is what a namespace has, a
- * {@link dev.skep.net.overlay.Segment} is what one network shall have, {@link
- * dev.skep.net.overlay.NodePlan} and {@link dev.skep.net.overlay.BalancerPlan} turn the difference
- * into {@link dev.skep.net.overlay.Step}s, and {@link dev.skep.net.overlay.LocalKernel} does them.
- * What always holds: planning is pure; nothing is remembered between two looks, so it does not
- * matter who changed what; a network that cannot be made holds up no other. What kernels do that
- * one would not expect is in docs/data-plane.md.
+ * <ul>
+ *   <li>A VXLAN device connects the bridge to other nodes. It has static entries for all remote
+ *       addresses, so it needs no learning or flooding.
+ *   <li>A veth pair connects the bridge to the load balancer. This is a namespace that holds the
+ *       services' virtual IPs and balances connections across their tasks round-robin, using {@link
+ *       dev.skep.net.overlay.LoadBalancerMode IPVS or nftables}.
+ *   <li>On the ingress network, a second veth pair connects the host to the load balancer, so that
+ *       published ports are reachable on all of the node's addresses.
+ * </ul>
+ *
+ * <p>{@link dev.skep.net.overlay.NamespaceState} is the actual state of a namespace, and {@link
+ * dev.skep.net.overlay.Segment} is the desired state of a network. {@link
+ * dev.skep.net.overlay.NodePlan} and {@link dev.skep.net.overlay.LoadBalancerPlan} turn the
+ * difference into a list of {@link dev.skep.net.overlay.KernelOperation} objects, which {@link
+ * dev.skep.net.overlay.LocalKernel} executes.
+ *
+ * <p>Planning has no side effects. Each pass starts from the actual kernel state, so external
+ * changes are repaired too. A failure on one network does not block the others. See
+ * docs/internals/data-plane.md for unexpected kernel behavior.
  */
 @NullMarked
 package dev.skep.net.overlay;

@@ -2,7 +2,7 @@ package dev.skep.net.ports;
 
 import dev.skep.api.model.Node;
 import dev.skep.api.session.NodeNetworks;
-import dev.skep.api.session.NodeNetworks.MeshPort;
+import dev.skep.api.session.NodeNetworks.IngressPort;
 import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.session.NodeNetworks.Service;
 import dev.skep.api.value.Protocol;
@@ -23,133 +23,149 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds the published ports of a node, and passes on what is wanted without those that another
- * program has. Such a port is tried again at every call.
+ * A data plane that binds a node's published ports and passes the desired state on to the
+ * underlying data plane. Ports that another process is using are omitted from that state, and are
+ * retried on every reconciliation.
  */
 public final class PublishedPorts implements DataPlane {
   private static final Logger LOG = LoggerFactory.getLogger(PublishedPorts.class);
 
-  /** For all ports together; a connection has some 32 KiB of buffers. */
+  /**
+   * Maximum number of relayed connections across all ports. Each connection uses about 32 KiB of
+   * buffers.
+   */
   private static final int MAX_CONNECTIONS = 1_024;
 
-  private final Semaphore room = new Semaphore(MAX_CONNECTIONS);
+  private final Semaphore connectionPermits = new Semaphore(MAX_CONNECTIONS);
   private final NetworkNamespace node;
   private final DataPlane kernel;
-  private final Map<Node.Port, Relay> held = new HashMap<>();
-  private volatile List<Node.Port> taken = List.of();
+  private final Map<Node.Port, Relay> relays = new HashMap<>();
+  private volatile List<Node.Port> conflictingPorts = List.of();
   private boolean closed;
 
   /**
-   * Holds nothing yet.
+   * Creates an instance that binds no ports until the first reconciliation.
    *
-   * @param node the namespace whose ports they are
-   * @param kernel gets what is wanted; closed with this
+   * @param node the namespace in which to bind the ports
+   * @param kernel the underlying data plane, which is closed when this one is closed
    */
   public PublishedPorts(NetworkNamespace node, DataPlane kernel) {
     this.node = node;
     this.kernel = kernel;
   }
 
-  /** The published ports that another program on this node has, in their order. */
-  public List<Node.Port> taken() {
-    return taken;
+  /**
+   * Returns the published ports that another process on this node is using, sorted by port number.
+   */
+  public List<Node.Port> conflictingPorts() {
+    return conflictingPorts;
   }
 
   @Override
-  public boolean isHeldUp() {
-    return !taken.isEmpty();
+  public boolean hasResourceConflict() {
+    return !conflictingPorts.isEmpty();
   }
 
   @Override
-  public synchronized CompletionStage<Drift> reconcile(NodeNetworks wanted) {
+  public synchronized CompletionStage<Drift> reconcile(NodeNetworks desired) {
     if (closed) {
-      return kernel.reconcile(wanted); // Which refuses; ports taken now would never be let go of.
+      return kernel.reconcile(
+          desired); // The closed data plane rejects the call. Ports bound now would never be
+      // released.
     }
     Set<Node.Port> ports =
-        wanted.overlays().stream()
+        desired.overlays().stream()
             .flatMap(overlay -> overlay.services().stream())
             .flatMap(service -> service.ports().stream())
             .map(PublishedPorts::port)
             .collect(Collectors.toSet());
-    held.entrySet()
+    relays
+        .entrySet()
         .removeIf(port -> {
-          boolean gone = !ports.contains(port.getKey());
-          if (gone) {
+          boolean unpublished = !ports.contains(port.getKey());
+          if (unpublished) {
             port.getValue().close();
           }
-          return gone;
+          return unpublished;
         });
-    Set<Node.Port> refused = new HashSet<>();
+    Set<Node.Port> conflicts = new HashSet<>();
     for (Node.Port port : ports) {
-      if (!held.containsKey(port) && !hold(port)) {
-        refused.add(port);
+      if (!relays.containsKey(port) && !tryBind(port)) {
+        conflicts.add(port);
       }
     }
-    tell(refused);
-    return kernel.reconcile(refused.isEmpty() ? wanted : without(wanted, refused));
+    reportConflicts(conflicts);
+    return kernel.reconcile(conflicts.isEmpty() ? desired : withoutPorts(desired, conflicts));
   }
 
-  private static Node.Port port(MeshPort port) {
+  private static Node.Port port(IngressPort port) {
     return new Node.Port(port.protocol(), port.published());
   }
 
-  /** Java has no sockets for SCTP without a library of the host, so those are nobody's. */
-  private boolean hold(Node.Port port) {
+  /**
+   * Binds a port and returns whether that succeeded. SCTP ports are not reserved, because Java
+   * needs a native library on the host for SCTP sockets.
+   */
+  private boolean tryBind(Node.Port port) {
     if (port.protocol() == Protocol.SCTP) {
       return true;
     }
     try {
-      held.put(
+      relays.put(
           port,
           port.protocol() == Protocol.TCP
-              ? TcpRelay.open(node, port.number(), room)
-              : UdpRelay.open(node, port.number(), room));
+              ? TcpRelay.open(node, port.number(), connectionPermits)
+              : UdpRelay.open(node, port.number(), connectionPermits));
       return true;
     } catch (IOException e) {
       return false;
     }
   }
 
-  private void tell(Set<Node.Port> refused) {
-    List<Node.Port> before = taken;
-    List<Node.Port> now =
-        refused.stream()
+  private void reportConflicts(Set<Node.Port> conflicts) {
+    List<Node.Port> previous = conflictingPorts;
+    List<Node.Port> current =
+        conflicts.stream()
             .sorted(Comparator.comparing(Node.Port::number).thenComparing(Node.Port::protocol))
             .toList();
-    for (Node.Port port : now) {
-      if (!before.contains(port)) {
+    for (Node.Port port : current) {
+      if (!previous.contains(port)) {
         LOG.warn(
-            "port {} is published, but another program on this host has it: `ss -{}anp sport = {}`"
-                + " shows which; end it, or publish another port",
+            "published port {} is in use by another process on this host; find the process with `ss"
+                + " -{}anp sport = {}` and stop it, or publish a different port",
             port,
             port.protocol() == Protocol.TCP ? "t" : "u",
             port.number());
       }
     }
-    taken = now;
+    conflictingPorts = current;
   }
 
-  private static NodeNetworks without(NodeNetworks wanted, Set<Node.Port> taken) {
+  private static NodeNetworks withoutPorts(NodeNetworks desired, Set<Node.Port> conflictingPorts) {
     List<Overlay> overlays = new ArrayList<>();
-    for (Overlay overlay : wanted.overlays()) {
+    for (Overlay overlay : desired.overlays()) {
       overlays.add(
           overlay.withServices(
-              overlay.services().stream().map(service -> without(service, taken)).toList()));
+              overlay.services().stream()
+                  .map(service -> withoutPorts(service, conflictingPorts))
+                  .toList()));
     }
-    return new NodeNetworks(wanted.revision(), wanted.port(), overlays);
+    return new NodeNetworks(desired.revision(), desired.port(), overlays);
   }
 
-  private static Service without(Service service, Set<Node.Port> taken) {
-    List<MeshPort> free =
-        service.ports().stream().filter(port -> !taken.contains(port(port))).toList();
-    return free.size() == service.ports().size() ? service : service.withPorts(free);
+  private static Service withoutPorts(Service service, Set<Node.Port> conflictingPorts) {
+    List<IngressPort> availablePorts =
+        service.ports().stream().filter(port -> !conflictingPorts.contains(port(port))).toList();
+    return availablePorts.size() == service.ports().size()
+        ? service
+        : service.withPorts(availablePorts);
   }
 
   @Override
   public synchronized void close() {
     closed = true;
-    held.values().forEach(Relay::close);
-    held.clear();
+    relays.values().forEach(Relay::close);
+    relays.clear();
     kernel.close();
   }
 }

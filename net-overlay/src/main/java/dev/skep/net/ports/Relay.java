@@ -5,37 +5,37 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 
 /**
- * A port that is held, and that answers over IPv6 by asking the same port over IPv4, where packet
- * rules lead to the tasks.
+ * Reserves a published port and relays its IPv6 traffic to the same port over IPv4, where the
+ * nftables rules route it to the tasks.
  */
 interface Relay extends AutoCloseable {
-  /** The port that the node's own name server has on the gateways' addresses, and shares. */
-  int NAMES = 53;
+  /** The DNS port, which is shared with the node's DNS server on the gateway addresses. */
+  int DNS_PORT = 53;
 
-  /** Far more than a thread needs to notice. */
-  Duration PATIENCE = Duration.ofSeconds(1);
+  /** Timeout for the listener thread to exit on shutdown. The thread normally exits much sooner. */
+  Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(1);
 
   /**
-   * Where the packet rules take over. Should they not be there, whoever is asked is this relay
-   * itself, which is why it answers nobody over IPv4.
+   * Returns the IPv4 address to relay to, which the nftables rules redirect to the load balancer.
+   * If those rules are missing, traffic loops back to the relay, so relays ignore IPv4 clients.
    */
-  static InetSocketAddress overIpv4(int port) {
+  static InetSocketAddress ipv4Target(int port) {
     return new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port);
   }
 
   /**
-   * Waits for the thread that listens, which was told to end: the port is free only then, and may
-   * be wanted again at once.
+   * Waits for the listener thread to exit after its socket was closed. The port is not released
+   * until the thread exits, and the caller may need to rebind it immediately.
    */
-  static void awaitEnd(Thread listening) {
+  static void awaitTermination(Thread listenerThread) {
     try {
-      listening.join(PATIENCE);
+      listenerThread.join(SHUTDOWN_TIMEOUT);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /** Lets go of the port; what is under way ends. */
+  /** Releases the port and closes all active connections. */
   @Override
   void close();
 }

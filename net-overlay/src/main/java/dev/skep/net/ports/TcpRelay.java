@@ -16,45 +16,52 @@ import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One port of TCP. Each direction of a connection ends by itself, when its sender closes it. */
+/**
+ * Relays one TCP port. Half-close is supported: each direction of a connection ends when its sender
+ * closes it.
+ */
 final class TcpRelay implements Relay {
-  private static final int CONNECT_MILLIS = 10_000;
+  private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
 
-  /** When the host has no more files to give, it has some soon. */
-  private static final long PAUSE_NANOS = 100_000_000;
+  /**
+   * Delay before retrying a failed accept. Running out of file descriptors is usually temporary.
+   */
+  private static final long ACCEPT_RETRY_DELAY_NANOS = 100_000_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(TcpRelay.class);
 
   private final NetworkNamespace node;
   private final ServerSocket listener;
-  private final Thread listening;
-  private final Semaphore room;
+  private final Thread listenerThread;
+  private final Semaphore connectionPermits;
   private final Set<Socket> connections = ConcurrentHashMap.newKeySet();
 
-  private TcpRelay(NetworkNamespace node, ServerSocket listener, Semaphore room) {
+  private TcpRelay(NetworkNamespace node, ServerSocket listener, Semaphore connectionPermits) {
     this.node = node;
-    this.room = room;
+    this.connectionPermits = connectionPermits;
     this.listener = listener;
-    this.listening =
-        Thread.ofVirtual().name("skep-port-" + listener.getLocalPort()).unstarted(this::listen);
+    this.listenerThread =
+        Thread.ofVirtual().name("skep-port-" + listener.getLocalPort()).unstarted(this::acceptLoop);
   }
 
   /**
-   * Takes a port on all addresses.
+   * Binds a port on all addresses and starts relaying.
    *
-   * @param room for connections; who comes when there is none is sent away
-   * @throws IOException if another program has it
+   * @param connectionPermits limits the number of connections; new connections are closed when no
+   *     permit is available
+   * @throws IOException if another process is using the port
    */
-  static TcpRelay open(NetworkNamespace node, int port, Semaphore room) throws IOException {
-    TcpRelay relay = new TcpRelay(node, node.call(() -> listener(port)), room);
-    relay.listening.start();
+  static TcpRelay open(NetworkNamespace node, int port, Semaphore connectionPermits)
+      throws IOException {
+    TcpRelay relay = new TcpRelay(node, node.call(() -> listener(port)), connectionPermits);
+    relay.listenerThread.start();
     return relay;
   }
 
   private static ServerSocket listener(int port) throws IOException {
     ServerSocket listener = new ServerSocket();
     try {
-      listener.setOption(StandardSocketOptions.SO_REUSEPORT, port == Relay.NAMES);
+      listener.setOption(StandardSocketOptions.SO_REUSEPORT, port == Relay.DNS_PORT);
       listener.bind(new InetSocketAddress(port));
       return listener;
     } catch (IOException e) {
@@ -63,21 +70,24 @@ final class TcpRelay implements Relay {
     }
   }
 
-  private void listen() {
+  private void acceptLoop() {
     while (!listener.isClosed()) {
       try {
         accept(listener.accept());
       } catch (IOException e) {
         if (!listener.isClosed()) {
-          LOG.warn("port {} cannot take a connection: {}", listener.getLocalPort(), e.getMessage());
-          LockSupport.parkNanos(PAUSE_NANOS);
+          LOG.warn(
+              "failed to accept a connection on port {}: {}",
+              listener.getLocalPort(),
+              e.getMessage());
+          LockSupport.parkNanos(ACCEPT_RETRY_DELAY_NANOS);
         }
       }
     }
   }
 
   private void accept(Socket client) {
-    if (client.getInetAddress() instanceof Inet6Address && room.tryAcquire()) {
+    if (client.getInetAddress() instanceof Inet6Address && connectionPermits.tryAcquire()) {
       connections.add(client);
       Thread.ofVirtual().start(() -> relay(client));
     } else {
@@ -87,60 +97,65 @@ final class TcpRelay implements Relay {
 
   private void relay(Socket client) {
     try {
-      relay(client, node.equals(NetworkNamespace.OWN) ? connected() : node.call(this::connected));
+      relay(
+          client,
+          node.equals(NetworkNamespace.CURRENT)
+              ? connectToBackend()
+              : node.call(this::connectToBackend));
     } catch (IOException e) {
       reset(client);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
       connections.remove(client);
-      room.release();
+      connectionPermits.release();
     }
   }
 
-  private static void relay(Socket client, Socket task) throws IOException, InterruptedException {
+  private static void relay(Socket client, Socket backend)
+      throws IOException, InterruptedException {
     try (client;
-        task) {
+        backend) {
       client.setTcpNoDelay(true);
-      // Otherwise clients that vanished without a word would use up the room.
+      // Without keepalive, dead clients would hold their permits forever.
       client.setKeepAlive(true);
-      task.setKeepAlive(true);
-      Thread answers = Thread.ofVirtual().start(() -> pass(task, client));
-      pass(client, task);
-      answers.join();
+      backend.setKeepAlive(true);
+      Thread responseThread = Thread.ofVirtual().start(() -> copy(backend, client));
+      copy(client, backend);
+      responseThread.join();
     }
   }
 
-  private Socket connected() throws IOException {
-    Socket task = new Socket();
+  private Socket connectToBackend() throws IOException {
+    Socket backend = new Socket();
     try {
-      task.setTcpNoDelay(true);
-      task.connect(Relay.overIpv4(listener.getLocalPort()), CONNECT_MILLIS);
-      return task;
+      backend.setTcpNoDelay(true);
+      backend.connect(Relay.ipv4Target(listener.getLocalPort()), CONNECT_TIMEOUT_MILLIS);
+      return backend;
     } catch (IOException e) {
-      task.close();
+      backend.close();
       throw e;
     }
   }
 
-  /** Passes on what one side says up to its end; the other side may still speak. */
-  private static void pass(Socket from, Socket to) {
+  /** Copies data in one direction until end of stream, and then half-closes the destination. */
+  private static void copy(Socket from, Socket to) {
     try {
       from.getInputStream().transferTo(to.getOutputStream());
       to.shutdownOutput();
     } catch (IOException e) {
-      // Neither can go on without the other; closing wakes the other direction.
+      // Close both sockets, which also unblocks the thread that copies the other direction.
       close(from);
       close(to);
     }
   }
 
-  /** The client sees what it would see without a relay: nobody takes its connection. */
+  /** Resets the client connection, which is what the client would see without a relay. */
   private static void reset(Socket client) {
     try {
       client.setSoLinger(true, 0);
     } catch (SocketException e) {
-      LOG.trace("the client has gone", e);
+      LOG.trace("client already disconnected", e);
     }
     close(client);
   }
@@ -149,7 +164,7 @@ final class TcpRelay implements Relay {
     try {
       socket.close();
     } catch (IOException e) {
-      LOG.trace("a socket that was broken is closed all the same", e);
+      LOG.trace("ignoring an error while closing a socket", e);
     }
   }
 
@@ -157,6 +172,6 @@ final class TcpRelay implements Relay {
   public void close() {
     close(listener);
     connections.forEach(TcpRelay::close);
-    Relay.awaitEnd(listening);
+    Relay.awaitTermination(listenerThread);
   }
 }

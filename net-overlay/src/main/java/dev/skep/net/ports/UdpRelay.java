@@ -16,50 +16,57 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One port of UDP. Each client has a socket of its own towards the tasks, so that it stays with one
- * of them, as long as datagrams come or go.
+ * Relays one UDP port. Each client gets its own backend socket, so it stays with the same task for
+ * as long as its flow is active.
  */
 final class UdpRelay implements Relay {
-  /** As long as the kernel remembers such a stream (nf_conntrack_udp_timeout_stream). */
-  private static final int IDLE_MILLIS = 120_000;
+  /** Idle timeout for a UDP flow. It matches the kernel's nf_conntrack_udp_timeout_stream. */
+  private static final int IDLE_TIMEOUT_MILLIS = 120_000;
 
-  private static final int MAX_DATAGRAM = 65_535;
+  private static final int MAX_DATAGRAM_BYTES = 65_535;
 
-  /** A buffer for such a datagram is as large as those of two connections. */
-  private static final int PERMITS = 2;
+  /**
+   * Number of connection permits that each UDP client consumes. Its datagram buffer uses as much
+   * memory as two TCP connections.
+   */
+  private static final int PERMITS_PER_CLIENT = 2;
 
   private static final Logger LOG = LoggerFactory.getLogger(UdpRelay.class);
 
   private final NetworkNamespace node;
   private final DatagramSocket listener;
-  private final Thread listening;
-  private final Semaphore room;
+  private final Thread listenerThread;
+  private final Semaphore connectionPermits;
   private final Map<SocketAddress, DatagramSocket> clients = new ConcurrentHashMap<>();
 
-  private UdpRelay(NetworkNamespace node, DatagramSocket listener, Semaphore room) {
+  private UdpRelay(NetworkNamespace node, DatagramSocket listener, Semaphore connectionPermits) {
     this.node = node;
-    this.room = room;
+    this.connectionPermits = connectionPermits;
     this.listener = listener;
-    this.listening =
-        Thread.ofVirtual().name("skep-port-" + listener.getLocalPort()).unstarted(this::listen);
+    this.listenerThread =
+        Thread.ofVirtual()
+            .name("skep-port-" + listener.getLocalPort())
+            .unstarted(this::receiveLoop);
   }
 
   /**
-   * Takes a port on all addresses.
+   * Binds a port on all addresses and starts relaying.
    *
-   * @param room for clients; datagrams of others are lost, as they may be
-   * @throws IOException if another program has it
+   * @param connectionPermits limits the number of clients; datagrams from new clients are dropped
+   *     when no permits are available
+   * @throws IOException if another process is using the port
    */
-  static UdpRelay open(NetworkNamespace node, int port, Semaphore room) throws IOException {
-    UdpRelay relay = new UdpRelay(node, node.call(() -> listener(port)), room);
-    relay.listening.start();
+  static UdpRelay open(NetworkNamespace node, int port, Semaphore connectionPermits)
+      throws IOException {
+    UdpRelay relay = new UdpRelay(node, node.call(() -> listener(port)), connectionPermits);
+    relay.listenerThread.start();
     return relay;
   }
 
   private static DatagramSocket listener(int port) throws IOException {
     DatagramSocket listener = new DatagramSocket(null);
     try {
-      listener.setOption(StandardSocketOptions.SO_REUSEPORT, port == Relay.NAMES);
+      listener.setOption(StandardSocketOptions.SO_REUSEPORT, port == Relay.DNS_PORT);
       listener.bind(new InetSocketAddress(port));
       return listener;
     } catch (IOException e) {
@@ -68,68 +75,71 @@ final class UdpRelay implements Relay {
     }
   }
 
-  private void listen() {
-    DatagramPacket packet = new DatagramPacket(new byte[MAX_DATAGRAM], MAX_DATAGRAM);
+  private void receiveLoop() {
+    DatagramPacket packet = new DatagramPacket(new byte[MAX_DATAGRAM_BYTES], MAX_DATAGRAM_BYTES);
     while (!listener.isClosed()) {
       try {
-        packet.setLength(MAX_DATAGRAM);
+        packet.setLength(MAX_DATAGRAM_BYTES);
         listener.receive(packet);
         if (packet.getAddress() instanceof Inet6Address) {
           forward(packet);
         }
       } catch (IOException e) {
-        // What cannot be delivered is lost, as UDP has it.
-        LOG.trace("port {}", listener.getLocalPort(), e);
+        // Drop the datagram. UDP does not guarantee delivery.
+        LOG.trace("failed to relay a datagram on port {}", listener.getLocalPort(), e);
       }
     }
   }
 
   private void forward(DatagramPacket packet) throws IOException {
     SocketAddress client = packet.getSocketAddress();
-    @Nullable DatagramSocket task = clients.get(client);
-    if (task == null) {
-      if (!room.tryAcquire(PERMITS)) {
+    @Nullable DatagramSocket backend = clients.get(client);
+    if (backend == null) {
+      if (!connectionPermits.tryAcquire(PERMITS_PER_CLIENT)) {
         return;
       }
       try {
-        task = node.equals(NetworkNamespace.OWN) ? connected() : node.call(this::connected);
+        backend =
+            node.equals(NetworkNamespace.CURRENT)
+                ? connectToBackend()
+                : node.call(this::connectToBackend);
       } catch (IOException e) {
-        room.release(PERMITS);
+        connectionPermits.release(PERMITS_PER_CLIENT);
         throw e;
       }
-      clients.put(client, task);
-      DatagramSocket opened = task;
-      Thread.ofVirtual().start(() -> answer(opened, client));
+      clients.put(client, backend);
+      DatagramSocket opened = backend;
+      Thread.ofVirtual().start(() -> relayResponses(opened, client));
     }
-    task.send(new DatagramPacket(packet.getData(), packet.getLength()));
+    backend.send(new DatagramPacket(packet.getData(), packet.getLength()));
   }
 
-  private DatagramSocket connected() throws IOException {
-    DatagramSocket task = new DatagramSocket();
+  private DatagramSocket connectToBackend() throws IOException {
+    DatagramSocket backend = new DatagramSocket();
     try {
-      task.setSoTimeout(IDLE_MILLIS);
-      task.connect((SocketAddress) Relay.overIpv4(listener.getLocalPort()));
-      return task;
+      backend.setSoTimeout(IDLE_TIMEOUT_MILLIS);
+      backend.connect((SocketAddress) Relay.ipv4Target(listener.getLocalPort()));
+      return backend;
     } catch (IOException e) {
-      task.close();
+      backend.close();
       throw e;
     }
   }
 
-  private void answer(DatagramSocket task, SocketAddress client) {
-    DatagramPacket packet = new DatagramPacket(new byte[MAX_DATAGRAM], MAX_DATAGRAM);
-    try (task) {
+  private void relayResponses(DatagramSocket backend, SocketAddress client) {
+    DatagramPacket packet = new DatagramPacket(new byte[MAX_DATAGRAM_BYTES], MAX_DATAGRAM_BYTES);
+    try (backend) {
       while (true) {
-        packet.setLength(MAX_DATAGRAM);
-        task.receive(packet);
+        packet.setLength(MAX_DATAGRAM_BYTES);
+        backend.receive(packet);
         listener.send(new DatagramPacket(packet.getData(), packet.getLength(), client));
       }
     } catch (IOException e) {
-      // Nothing came for long, nobody takes it, or the port is let go of.
-      LOG.trace("port {}", listener.getLocalPort(), e);
+      // The flow timed out, the backend is unreachable, or the relay was closed.
+      LOG.trace("UDP flow on port {} ended", listener.getLocalPort(), e);
     } finally {
-      clients.remove(client, task);
-      room.release(PERMITS);
+      clients.remove(client, backend);
+      connectionPermits.release(PERMITS_PER_CLIENT);
     }
   }
 
@@ -137,6 +147,6 @@ final class UdpRelay implements Relay {
   public void close() {
     listener.close();
     clients.values().forEach(DatagramSocket::close);
-    Relay.awaitEnd(listening);
+    Relay.awaitTermination(listenerThread);
   }
 }

@@ -1,10 +1,10 @@
 /**
- * The ports that services publish on every node, as programs of the host see them: held by skepd,
- * so that no other program takes one unnoticed, and answered over IPv6, which packet rules cannot
- * translate to the IPv4 of the networks.
+ * Reserves published ports on the host and serves them over IPv6. skepd binds each port so that no
+ * other process can bind it by accident. It relays IPv6 traffic in user space, because nftables
+ * cannot translate it to the IPv4 overlay networks.
  *
- * <p>What always holds: a port that another program has stays with that program, and is told; the
- * traffic over IPv4 never passes through here.
+ * <p>If another process already uses a port, skepd skips the port and reports the conflict. IPv4
+ * traffic never passes through this package.
  */
 @NullMarked
 package dev.skep.net.ports;

@@ -16,31 +16,37 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Real containers, whose resolver is that of a real Docker Engine. */
+/** Tests DNS from real containers, which use the embedded resolver of a real Docker Engine. */
 class ContainersIT {
-  /** Names that no service has: the engine itself answers for those of its containers. */
+  /**
+   * The container names differ from all service names, because the engine resolves container names
+   * itself.
+   */
   private static final String ON_SHOP = "container-1";
 
   private static final String ON_VAULT = "container-2";
 
-  /** It has one of the addresses for plain containers, and asks a name server of the host. */
-  private static final String PLAIN = "container-3";
+  /**
+   * A standalone container, whose address comes from the standalone address block. It queries one
+   * of the host's DNS servers.
+   */
+  private static final String STANDALONE = "container-3";
 
   private static final String OTHER = "container-4";
 
-  private static TestBed bed;
+  private static TestBed testBed;
   private static Host host;
 
   @BeforeAll
   static void start() {
-    assumeTrue(Prerequisites.isRoot(), "a Docker Engine of its own needs root on Linux");
-    bed =
+    assumeTrue(Prerequisites.isRoot(), "starting a dedicated Docker Engine requires root on Linux");
+    testBed =
         TestBed.builder(Path.of("target", "names-bed").toAbsolutePath())
             .hosts(1)
             .registry(false)
             .start();
-    host = bed.host(1);
-    bed.images().load(bed.hosts(), Images.STANDARD);
+    host = testBed.host(1);
+    testBed.images().load(testBed.hosts(), Images.STANDARD);
     host.docker("network", "create", "--subnet", "10.77.0.0/24", "shop").orThrow();
     host.docker("network", "create", "--internal", "--subnet", "10.78.0.0/24", "vault").orThrow();
     HostProcess server =
@@ -51,25 +57,25 @@ class ContainersIT {
                 "-cp",
                 System.getProperty(
                     "surefire.test.class.path", System.getProperty("java.class.path")),
-                ServerOnHost.class.getName()));
+                DnsServerMain.class.getName()));
     await()
         .atMost(Duration.ofSeconds(60))
-        .failFast("the name server has ended: see " + server.log(), () -> !server.isAlive())
-        .until(() -> server.logTail(5).contains(ServerOnHost.LISTENS));
+        .failFast("the DNS server exited; see " + server.log(), () -> !server.isAlive())
+        .until(() -> server.logTail(5).contains(DnsServerMain.READY_MESSAGE));
     run(ON_SHOP, "shop", "10.77.0.21", "10.77.0.1");
     run(ON_VAULT, "vault", "10.78.0.11", "10.78.0.1");
-    run(PLAIN, "shop", "10.77.0.241", "192.0.2.53");
+    run(STANDALONE, "shop", "10.77.0.241", "192.0.2.53");
     run(OTHER, "shop", "10.77.0.30", "192.0.2.53");
   }
 
   @AfterAll
   static void stop() {
-    if (bed != null) {
-      bed.close();
+    if (testBed != null) {
+      testBed.close();
     }
   }
 
-  /** As the agent creates a task's container. */
+  /** Runs a container with the same DNS settings that the agent gives a task's container. */
   private static void run(String name, String network, String address, String gateway) {
     host.docker(
             "run",
@@ -84,7 +90,7 @@ class ContainersIT {
             gateway,
             "--dns-opt",
             "timeout:5",
-            bed.images().reference("skep/pause:1"))
+            testBed.images().reference("skep/pause:1"))
         .orThrow();
   }
 
@@ -94,7 +100,7 @@ class ContainersIT {
   }
 
   @Test
-  void aContainerFindsServicesByTheirNames() {
+  void containerResolvesServiceNames() {
     assertThat(lookUp(ON_SHOP, "db")).contains("10.77.0.10").doesNotContain("can't find");
     assertThat(lookUp(ON_SHOP, "DB.shop")).contains("10.77.0.10");
     assertThat(lookUp(ON_SHOP, "tasks.cache")).contains("10.77.0.21", "10.77.0.22");
@@ -102,23 +108,23 @@ class ContainersIT {
   }
 
   @Test
-  void aPlainContainerAsksTheHostsServersAndTheNodeAnswers() {
-    assertThat(lookUp(PLAIN, "db")).contains("10.77.0.10").doesNotContain("can't find");
+  void redirectsStandaloneContainerQueriesToNodeDns() {
+    assertThat(lookUp(STANDALONE, "db")).contains("10.77.0.10").doesNotContain("can't find");
     assertThat(lookUp(OTHER, "db")).doesNotContain("10.77.0.10");
   }
 
   @Test
-  void theHostsServersKnowTheRest() {
+  void forwardsExternalNamesToHostDnsServers() {
     assertThat(lookUp(ON_SHOP, "example.com")).contains("192.0.2.1");
   }
 
   @Test
-  void anotherNetworksNamesAreNotTold() {
+  void doesNotResolveNamesOfOtherNetworks() {
     assertThat(lookUp(ON_SHOP, "keys")).doesNotContain("10.78.0.10");
   }
 
   @Test
-  void onAnInternalNetworkThereAreItsNamesAndNoOthers() {
+  void internalNetworkResolvesOnlyItsOwnNames() {
     assertThat(lookUp(ON_VAULT, "keys")).contains("10.78.0.10");
     assertThat(lookUp(ON_VAULT, "example.com")).doesNotContain("192.0.2.1");
   }

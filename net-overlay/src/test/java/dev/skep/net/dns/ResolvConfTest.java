@@ -12,17 +12,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ResolvConfTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
-  private static List<String> text(ResolvConf servers) {
+  private static List<String> addresses(ResolvConf servers) {
     return servers.get().stream().map(InetSocketAddress::toString).toList();
   }
 
   @Test
-  void theFirstThreeServersCountInTheirOrder() throws IOException {
+  void usesFirstThreeValidServersInOrder() throws IOException {
     Path file =
         Files.writeString(
-            folder.resolve("resolv.conf"),
+            directory.resolve("resolv.conf"),
             """
             # nameserver 192.0.2.9
             search example.com
@@ -35,29 +35,29 @@ class ResolvConfTest {
             nameserver 192.0.2.4
             """);
 
-    assertThat(text(new ResolvConf(file)))
+    assertThat(addresses(new ResolvConf(file)))
         .containsExactly("/192.0.2.1:53", "/[2001:db8:0:0:0:0:0:1]:53", "/127.0.0.53:53");
   }
 
   @Test
-  void aCommentMayBeInAnyEncoding() throws IOException {
+  void toleratesNonUtf8Comments() throws IOException {
     Path file =
         Files.writeString(
-            folder.resolve("resolv.conf"), "# B\u00fcro\nnameserver 192.0.2.1\n", ISO_8859_1);
+            directory.resolve("resolv.conf"), "# B\u00fcro\nnameserver 192.0.2.1\n", ISO_8859_1);
 
-    assertThat(text(new ResolvConf(file))).containsExactly("/192.0.2.1:53");
+    assertThat(addresses(new ResolvConf(file))).containsExactly("/192.0.2.1:53");
   }
 
   @Test
-  void aChangeIsSeenAndAMissingFileChangesNothing() throws IOException {
-    Path file = Files.writeString(folder.resolve("resolv.conf"), "nameserver 192.0.2.1\n");
+  void reloadsChangedFileAndKeepsServersWhenFileIsDeleted() throws IOException {
+    Path file = Files.writeString(directory.resolve("resolv.conf"), "nameserver 192.0.2.1\n");
     ResolvConf servers = new ResolvConf(file);
-    assertThat(text(servers)).containsExactly("/192.0.2.1:53");
+    assertThat(addresses(servers)).containsExactly("/192.0.2.1:53");
 
     Files.writeString(file, "nameserver 192.0.2.22\n");
-    assertThat(text(servers)).containsExactly("/192.0.2.22:53");
+    assertThat(addresses(servers)).containsExactly("/192.0.2.22:53");
 
     Files.delete(file);
-    assertThat(text(servers)).containsExactly("/192.0.2.22:53");
+    assertThat(addresses(servers)).containsExactly("/192.0.2.22:53");
   }
 }

@@ -13,45 +13,45 @@ class UpstreamsTest {
   private static final InetSocketAddress SECOND = new InetSocketAddress("192.0.2.2", 53);
   private static final InetSocketAddress THIRD = new InetSocketAddress("192.0.2.3", 53);
 
-  private static final Ipv4 ASKER = Ipv4.parse("10.0.0.1");
+  private static final Ipv4 CLIENT = Ipv4.parse("10.0.0.1");
 
   private long now = Long.MAX_VALUE - 5;
   private final Upstreams upstreams =
-      new Upstreams(asker -> List.of(FIRST, SECOND, THIRD), () -> now);
+      new Upstreams(client -> List.of(FIRST, SECOND, THIRD), () -> now);
 
   @Test
-  void theOrderIsThatOfTheList() {
-    assertThat(upstreams.inOrder(ASKER)).containsExactly(FIRST, SECOND, THIRD);
+  void keepsConfiguredOrder() {
+    assertThat(upstreams.orderedServers(CLIENT)).containsExactly(FIRST, SECOND, THIRD);
   }
 
   @Test
-  void whoWasSilentComesLastForHalfAMinute() {
-    upstreams.wasSilent(FIRST, now);
-    assertThat(upstreams.inOrder(ASKER)).containsExactly(SECOND, THIRD, FIRST);
+  void unresponsiveServerIsTriedLastFor30Seconds() {
+    upstreams.recordFailure(FIRST, now);
+    assertThat(upstreams.orderedServers(CLIENT)).containsExactly(SECOND, THIRD, FIRST);
 
     now += Duration.ofSeconds(29).toNanos();
-    assertThat(upstreams.inOrder(ASKER)).containsExactly(SECOND, THIRD, FIRST);
+    assertThat(upstreams.orderedServers(CLIENT)).containsExactly(SECOND, THIRD, FIRST);
 
     now += Duration.ofSeconds(2).toNanos();
-    assertThat(upstreams.inOrder(ASKER)).containsExactly(FIRST, SECOND, THIRD);
+    assertThat(upstreams.orderedServers(CLIENT)).containsExactly(FIRST, SECOND, THIRD);
   }
 
   @Test
-  void whoAnswersAgainIsBackInItsPlace() {
-    upstreams.wasSilent(FIRST, now);
-    upstreams.answered(FIRST);
+  void serverRegainsItsPositionAfterResponding() {
+    upstreams.recordFailure(FIRST, now);
+    upstreams.recordResponse(FIRST);
 
-    assertThat(upstreams.inOrder(ASKER)).containsExactly(FIRST, SECOND, THIRD);
+    assertThat(upstreams.orderedServers(CLIENT)).containsExactly(FIRST, SECOND, THIRD);
   }
 
   @Test
-  void aNameThatNobodyFindsIsNotTheServersFault() {
-    long asked = now;
+  void ignoresFailureIfServerRespondedSinceQueryWasSent() {
+    long sentAt = now;
     now += 10;
-    upstreams.answered(FIRST);
+    upstreams.recordResponse(FIRST);
     now += 10;
-    upstreams.wasSilent(FIRST, asked);
+    upstreams.recordFailure(FIRST, sentAt);
 
-    assertThat(upstreams.inOrder(ASKER)).containsExactly(FIRST, SECOND, THIRD);
+    assertThat(upstreams.orderedServers(CLIENT)).containsExactly(FIRST, SECOND, THIRD);
   }
 }

@@ -3,7 +3,7 @@ package dev.skep.net.guest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.skep.testbed.Guest;
+import dev.skep.testbed.QemuGuest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -16,59 +16,63 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Tests of the network on a kernel that has IPVS and SCTP, which this machine's may lack: a guest
- * runs them and tells what became of each. {@code -Dskep.guest.all=true} runs them all, which takes
- * some minutes.
+ * Runs network tests in a QEMU guest whose kernel supports IPVS and SCTP, which the local kernel
+ * may not. The guest reports the result of each test. Set {@code -Dskep.guest.all=true} to run all
+ * tests, which takes several minutes.
  */
 class GuestIT {
   private static final String IPVS = "dev.skep.net.overlay.IpvsIT";
   private static final String ANY_KERNEL = "dev.skep.net.overlay.KernelDataPlaneIT";
-  private static final List<String> ALL =
+  private static final List<String> ALL_TESTS =
       List.of(
           IPVS,
           ANY_KERNEL,
-          "dev.skep.net.overlay.NetworkSupportIT#nothing_is_missing_and_nothing_is_left_behind");
+          "dev.skep.net.overlay.NetworkSupportIT#reportsNoProblemsAndRemovesProbeDevices");
 
-  /** Those that tell most in a minute. */
-  private static final List<String> SOME =
+  /** The default test selection, which gives the best coverage in about a minute. */
+  private static final List<String> DEFAULT_TESTS =
       List.of(
           IPVS,
-          ANY_KERNEL + "#a_backend_that_drains_ends_what_it_has_begun_and_gets_nothing_new",
-          ANY_KERNEL + "#a_published_port_answers_on_every_address_of_every_host",
-          ANY_KERNEL + "#connections_to_a_dead_backend_fail_at_once");
+          ANY_KERNEL + "#drainingBackendKeepsConnectionsAndGetsNoNewOnes",
+          ANY_KERNEL + "#publishedPortIsReachableOnEveryAddressOfEveryHost",
+          ANY_KERNEL + "#connectionsToDeadBackendFailImmediately");
 
-  /** For a machine that has much else to do. */
-  private static final Duration AT_MOST = Duration.ofMinutes(10);
+  /** Timeout for the guest run, long enough for a heavily loaded machine. */
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
-  private static final Duration ALL_AT_MOST = Duration.ofMinutes(30);
-  private static final int LAST_WORDS = 40;
+  private static final Duration ALL_TESTS_TIMEOUT = Duration.ofMinutes(30);
+  private static final int MAX_RETAINED_LINES = 40;
 
   private final Deque<String> printed = new ArrayDeque<>();
   private int results;
 
   @TestFactory
-  Stream<DynamicTest> with_ipvs() {
-    assumeTrue(Guest.isPossible(), "a guest needs root, x86-64 and Debian's packages");
+  Stream<DynamicTest> runsNetworkTestsOnIpvsKernel() {
+    assumeTrue(QemuGuest.isSupported(), "the QEMU guest requires root, x86-64 and Debian packages");
     boolean all = Boolean.getBoolean("skep.guest.all");
-    List<String> program =
+    List<String> arguments =
         new ArrayList<>(
             List.of(
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
                 "--enable-native-access=ALL-UNNAMED",
-                Inside.class.getName()));
-    program.addAll(all ? ALL : SOME);
-    Guest.Run run =
-        Guest.in(Path.of("target/guest"))
-            .run(all ? ALL_AT_MOST : AT_MOST, System.getProperty("java.class.path"), program);
+                GuestTestRunner.class.getName()));
+    arguments.addAll(all ? ALL_TESTS : DEFAULT_TESTS);
+    QemuGuest.Instance run =
+        QemuGuest.prepare(Path.of("target/guest"))
+            .run(
+                all ? ALL_TESTS_TIMEOUT : TIMEOUT,
+                System.getProperty("java.class.path"),
+                arguments);
     Stream<DynamicTest> tests = run.lines().flatMap(line -> result(line).stream()).map(this::test);
-    DynamicTest end = DynamicTest.dynamicTest("the guest comes to its end", this::checkEnd);
+    DynamicTest end =
+        DynamicTest.dynamicTest("the guest runs to completion", this::checkCompletion);
     return Stream.concat(tests, Stream.of(end)).onClose(run::close);
   }
 
   private Optional<Result> result(String line) {
     printed.addLast(line.strip());
-    if (printed.size() > LAST_WORDS) {
+    if (printed.size() > MAX_RETAINED_LINES) {
       printed.removeFirst();
     }
     return Result.read(line);
@@ -80,8 +84,11 @@ class GuestIT {
         result.test(), () -> assertThat(result.failure()).as(result.test()).isEmpty());
   }
 
-  /** One that died, or was too slow, tells of no failure. */
-  private void checkEnd() {
-    assertThat(printed).contains(Inside.end(results));
+  /**
+   * Checks that the guest printed its end marker, because a crash or timeout would otherwise
+   * produce no test failure.
+   */
+  private void checkCompletion() {
+    assertThat(printed).contains(GuestTestRunner.endLine(results));
   }
 }

@@ -1,3 +1,3 @@
-/** The tests of the network once more, on a kernel with IPVS. */
+/** Runs the network tests again in a virtual machine whose kernel supports IPVS. */
 @org.jspecify.annotations.NullMarked
 package dev.skep.net.guest;

@@ -11,11 +11,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class TableEditTest {
   private static final String HOOK = "type nat hook prerouting priority -100";
-  private static final Table WANTED =
+  private static final Table DESIRED =
       Table.empty("t").with("in", new Chain(HOOK, List.of("accept")));
 
-  /** The wanted table as nft prints it, with something else before the rules of its chain. */
-  private static TableEdit toWanted(String beforeRules) {
+  /**
+   * Returns the edit needed to reach the desired table, starting from nft output that has the given
+   * text before the chain's rules.
+   */
+  private static TableEdit editToDesired(String beforeRules) {
     String printed =
         """
         table ip t {
@@ -24,13 +27,13 @@ class TableEditTest {
         \t}
         }
         """
-            .formatted(beforeRules, Chain.mark("accept"));
-    return TableEdit.between(Optional.ofNullable(KernelTable.read(printed).get("t")), WANTED);
+            .formatted(beforeRules, Chain.commentFor("accept"));
+    return TableEdit.between(Optional.ofNullable(KernelTable.parse(printed).get("t")), DESIRED);
   }
 
   @Test
-  void a_table_that_is_as_wanted_stays() {
-    assertThat(toWanted("\t\t" + HOOK + "; policy accept;\n")).isEqualTo(new TableEdit("", 0));
+  void upToDateTableNeedsNoEdit() {
+    assertThat(editToDesired("\t\t" + HOOK + "; policy accept;\n")).isEqualTo(new TableEdit("", 0));
   }
 
   @ParameterizedTest
@@ -40,7 +43,8 @@ class TableEditTest {
         "\t\ttype nat hook prerouting priority -101; policy accept;\n",
         "\t\ttype nat hook prerouting priority -100; policy drop;\n",
       })
-  void packets_come_in_where_they_shall_although_the_rules_are_the_same(String instead) {
-    assertThat(toWanted(instead)).isEqualTo(new TableEdit(TableEdit.replacing(WANTED), 1));
+  void replacesTableWhenHookDiffersButRulesMatch(String hookLine) {
+    assertThat(editToDesired(hookLine))
+        .isEqualTo(new TableEdit(TableEdit.replaceCommands(DESIRED), 1));
   }
 }

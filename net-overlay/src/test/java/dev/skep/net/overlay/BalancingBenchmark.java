@@ -2,11 +2,11 @@ package dev.skep.net.overlay;
 
 import dev.skep.api.session.NodeNetworks.Backend;
 import dev.skep.api.session.NodeNetworks.Endpoint;
-import dev.skep.api.session.NodeNetworks.MeshPort;
+import dev.skep.api.session.NodeNetworks.IngressPort;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
 import dev.skep.net.netlink.NetworkNamespace;
-import dev.skep.testbed.figures.FigureLog;
+import dev.skep.testbed.measurement.MeasurementLog;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,20 +25,20 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * What the way over a balancer costs: a client on one host asks a task on another by its own
- * address, by the service's virtual address, and by the published port. The three take turns, so
- * that whatever else the machine does falls on all. Needs root.
+ * Measures the overhead of the load balancer. A client on one host connects to a task on another
+ * host in three ways: by the task's IP, by the service's virtual IP and by the published port. The
+ * three measurements alternate so that background load affects them equally. Requires root.
  */
 final class BalancingBenchmark {
   private static final int VNI = 4097;
   private static final int PUBLISHED = 8080;
 
-  /** Where tasks take whatever they are sent. */
-  private static final int SINK = 81;
+  /** Port on which tasks read and discard all data. */
+  private static final int SINK_PORT = 81;
 
   private static final int CLIENTS = 8;
-  private static final int MILLIS = 3_000;
-  private static final int CHUNK = 1 << 17;
+  private static final int TIMEOUT_MILLIS = 3_000;
+  private static final int CHUNK_BYTES = 1 << 17;
   private static final Ipv4 GATEWAY = Overlays.RANGE.first().plus(1);
   private static final Ipv4 VIRTUAL = Overlays.RANGE.first().plus(2);
   private static final Ipv4 TASK = Overlays.RANGE.first().plus(11);
@@ -53,27 +53,30 @@ final class BalancingBenchmark {
     this.outside = outside;
   }
 
-  /** Arguments: how many turns, and for how many seconds connections are made without a pause. */
+  /**
+   * Runs the benchmark. The arguments are the number of rounds and the duration of the sustained
+   * connection test in seconds.
+   */
   public static void main(String[] arguments) throws Exception {
-    int turns = Integer.parseInt(arguments[0]);
+    int rounds = Integer.parseInt(arguments[0]);
     int seconds = Integer.parseInt(arguments[1]);
-    Path folder = Files.createTempDirectory("skep-bench");
-    try (Lan lan = new Lan(folder)) {
+    Path directory = Files.createTempDirectory("skep-bench");
+    try (Lan lan = new Lan(directory)) {
       Lan.Host near = lan.host("near", "192.0.2.1");
       Lan.Host far = lan.host("far", "192.0.2.2");
-      Lan.Host stranger = lan.host("stranger", "192.0.2.9");
+      Lan.Host external = lan.host("external", "192.0.2.9");
       for (Lan.Host host : List.of(near, far)) {
-        host.makeBridge(VNI, GATEWAY, 1450);
+        host.createBridge(VNI, GATEWAY, 1450);
       }
       for (Ipv4 task : List.of(TASK, OTHER_TASK)) {
         sink(far.start("task-" + (task.bits() & 0xff), VNI, task).namespace());
       }
       NetworkNamespace client = near.start("client", VNI, CLIENT).namespace();
-      level(near, 3, Stream.of(TASK, OTHER_TASK, balancer(4)), far);
-      level(far, 4, Stream.of(CLIENT, balancer(3)), near);
-      new BalancingBenchmark(client, stranger.namespace).measure(turns, seconds);
+      reconcile(near, 3, Stream.of(TASK, OTHER_TASK, balancer(4)), far);
+      reconcile(far, 4, Stream.of(CLIENT, balancer(3)), near);
+      new BalancingBenchmark(client, external.namespace).measure(rounds, seconds);
     } finally {
-      try (Stream<Path> files = Files.walk(folder)) {
+      try (Stream<Path> files = Files.walk(directory)) {
         files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(File::delete);
       }
     }
@@ -83,14 +86,14 @@ final class BalancingBenchmark {
     return Overlays.RANGE.first().plus(number);
   }
 
-  private static void level(Lan.Host host, int balancer, Stream<Ipv4> elsewhere, Lan.Host other)
-      throws Exception {
+  private static void reconcile(
+      Lan.Host host, int balancer, Stream<Ipv4> remoteAddresses, Lan.Host other) throws Exception {
     List<Endpoint> endpoints =
-        elsewhere.map(address -> new Endpoint(address, other.address.toString())).toList();
-    List<MeshPort> ports =
+        remoteAddresses.map(address -> new Endpoint(address, other.address.toString())).toList();
+    List<IngressPort> ports =
         List.of(
-            new MeshPort(Protocol.TCP, PUBLISHED, Lan.PORT),
-            new MeshPort(Protocol.TCP, PUBLISHED + 1, SINK));
+            new IngressPort(Protocol.TCP, PUBLISHED, Lan.PORT),
+            new IngressPort(Protocol.TCP, PUBLISHED + 1, SINK_PORT));
     List<Backend> tasks = List.of(Overlays.serving(TASK), Overlays.serving(OTHER_TASK));
     var drift =
         host.dataPlane
@@ -103,18 +106,18 @@ final class BalancingBenchmark {
                         List.of(Overlays.service(VIRTUAL, ports, tasks)))))
             .toCompletableFuture()
             .get(60, TimeUnit.SECONDS);
-    System.out.printf("%-45s %s%n", host.name + " is level", drift);
+    System.out.printf("%-45s %s%n", host.name + " is in sync", drift);
   }
 
   private static void sink(NetworkNamespace task) throws IOException {
-    ServerSocket server = task.call(() -> new ServerSocket(SINK));
+    ServerSocket server = task.call(() -> new ServerSocket(SINK_PORT));
     Thread.ofPlatform()
         .daemon()
         .start(() -> {
           while (true) {
             try {
-              Socket taken = server.accept();
-              Thread.ofPlatform().daemon().start(() -> swallow(taken));
+              Socket accepted = server.accept();
+              Thread.ofPlatform().daemon().start(() -> discardInput(accepted));
             } catch (IOException e) {
               return;
             }
@@ -122,58 +125,58 @@ final class BalancingBenchmark {
         });
   }
 
-  private static void swallow(Socket socket) {
+  private static void discardInput(Socket socket) {
     try (socket) {
-      byte[] buffer = new byte[CHUNK];
+      byte[] buffer = new byte[CHUNK_BYTES];
       while (socket.getInputStream().read(buffer) >= 0) {
-        // It only counts how fast it comes.
+        // Discard the data. Only the throughput matters.
       }
     } catch (IOException e) {
-      // The client has gone.
+      // The client disconnected.
     }
   }
 
-  private void measure(int turns, int seconds) throws Exception {
-    Target task = new Target("the task's own address", client, TASK, Lan.PORT, SINK);
-    Target virtual = new Target("the virtual address", client, VIRTUAL, Lan.PORT, SINK);
+  private void measure(int rounds, int seconds) throws Exception {
+    Target task = new Target("task IP", client, TASK, Lan.PORT, SINK_PORT);
+    Target virtual = new Target("virtual IP", client, VIRTUAL, Lan.PORT, SINK_PORT);
     Target published =
         new Target(
-            "the published port, from outside",
+            "published port (external client)",
             outside,
             Ipv4.parse("192.0.2.1"),
             PUBLISHED,
             PUBLISHED + 1);
     List<Target> targets = List.of(task, virtual, published);
-    for (int turn = 0; turn <= turns; turn++) {
+    for (int round = 0; round <= rounds; round++) {
       for (Target target : targets) {
-        target.ask(turn > 0); // The first turn warms up.
+        target.measureRound(round > 0); // The first round is a warm-up.
       }
     }
     for (Target target : targets) {
       System.out.printf(
           "%-45s %8d connections/s (%.2f) %8d MB/s (%.2f)%n",
           target.name,
-          target.connections / turns,
+          target.connections / rounds,
           (double) target.connections / task.connections,
-          target.bytes / turns / 1_000_000,
+          target.bytes / rounds / 1_000_000,
           (double) target.bytes / task.bytes);
     }
     for (Target target : List.of(virtual, published)) {
-      FigureLog.cost(
-          "balancing: a connection, " + target.name + " / " + task.name,
+      MeasurementLog.cost(
+          "load balancing: time per connection, " + target.name + " / " + task.name,
           (double) task.connections / target.connections);
     }
-    int before = Lan.repeatedAttempts(client);
-    long made = virtual.connections(seconds * 1_000);
+    int before = Lan.synRetransmits(client);
+    long completed = virtual.connections(seconds * 1_000);
     System.out.printf(
-        "%-45s %8d connections, %d refused, %d asked for twice%n",
-        seconds + " s without a pause",
-        made,
+        "%-45s %8d connections, %d failed, %d SYN retransmits%n",
+        seconds + " s of sustained load",
+        completed,
         virtual.failures.get(),
-        Lan.repeatedAttempts(client) - before);
+        Lan.synRetransmits(client) - before);
   }
 
-  /** Somebody who asks, whom, and what came of it. */
+  /** A client and destination pair, with its accumulated measurements. */
   private static final class Target {
     private final String name;
     private final NetworkNamespace from;
@@ -192,12 +195,12 @@ final class BalancingBenchmark {
       this.sink = sink;
     }
 
-    /** For a second each. */
-    void ask(boolean counts) throws InterruptedException {
-      long made = connections(1_000);
+    /** Measures the connection rate and the throughput for one second each. */
+    void measureRound(boolean recordResult) throws InterruptedException {
+      long completed = connections(1_000);
       long sent = bytes(1_000);
-      if (counts) {
-        connections += made;
+      if (recordResult) {
+        connections += completed;
         bytes += sent;
       }
     }
@@ -206,7 +209,7 @@ final class BalancingBenchmark {
       long run(long deadline) throws IOException;
     }
 
-    private long together(int clients, int millis, Work work) throws InterruptedException {
+    private long runConcurrently(int clients, int millis, Work work) throws InterruptedException {
       AtomicLong sum = new AtomicLong();
       long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
       List<Thread> threads = new ArrayList<>();
@@ -230,36 +233,39 @@ final class BalancingBenchmark {
 
     private Socket connect(int target) throws IOException {
       Socket socket = new Socket();
-      socket.setSoTimeout(MILLIS);
+      socket.setSoTimeout(TIMEOUT_MILLIS);
       socket.connect(
-          new InetSocketAddress(InetAddress.ofLiteral(address.toString()), target), MILLIS);
+          new InetSocketAddress(InetAddress.ofLiteral(address.toString()), target), TIMEOUT_MILLIS);
       return socket;
     }
 
-    /** Short ones, one after the other by each client. */
+    /**
+     * Returns how many short-lived connections the clients complete in the given time. Each client
+     * opens one connection at a time.
+     */
     long connections(int millis) throws InterruptedException {
-      return together(
+      return runConcurrently(
           CLIENTS,
           millis,
           deadline -> {
-            long made = 0;
+            long completed = 0;
             while (System.nanoTime() < deadline) {
               try (Socket socket = connect(port)) {
-                made += socket.getInputStream().read() >= 0 ? 1 : 0;
+                completed += socket.getInputStream().read() >= 0 ? 1 : 0;
               } catch (IOException e) {
                 failures.incrementAndGet();
               }
             }
-            return made;
+            return completed;
           });
     }
 
     long bytes(int millis) throws InterruptedException {
-      return together(
+      return runConcurrently(
           1,
           millis,
           deadline -> {
-            byte[] chunk = new byte[CHUNK];
+            byte[] chunk = new byte[CHUNK_BYTES];
             long sent = 0;
             try (Socket socket = connect(sink)) {
               while (System.nanoTime() < deadline) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.value.Ipv4;
-import dev.skep.net.ServiceConnections;
+import dev.skep.net.ServiceConnectionCount;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -17,11 +17,11 @@ class ConnectionCountersTest {
   }
 
   @Test
-  void aNetworkThatCannotBeLookedAtCostsOnlyItsOwnCounts() {
-    ServiceConnections known = new ServiceConnections("web", "front", 1);
+  void unreadableNetworkDoesNotAffectCountsOfOtherNetworks() {
+    ServiceConnectionCount known = new ServiceConnectionCount("web", "front", 1);
 
     assertThat(
-            ConnectionCounters.ofEach(
+            ConnectionCounters.collect(
                 List.of(overlay(1), overlay(2)),
                 overlay -> {
                   if (overlay.vni() == 1) {

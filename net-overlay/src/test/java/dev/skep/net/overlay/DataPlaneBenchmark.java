@@ -6,7 +6,7 @@ import dev.skep.api.session.NodeNetworks.Endpoint;
 import dev.skep.api.session.NodeNetworks.Service;
 import dev.skep.api.value.Ipv4;
 import dev.skep.net.DataPlane.Drift;
-import dev.skep.testbed.figures.FigureLog;
+import dev.skep.testbed.measurement.MeasurementLog;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,8 +17,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * How long a node takes to level its kernel: a network with 1,000 addresses on other nodes and 100
- * services of 10 tasks. Needs root.
+ * Measures how long a node takes to reconcile its kernel state for a network with 1,000 remote
+ * addresses and 100 services of 10 tasks each. Requires root.
  */
 final class DataPlaneBenchmark {
   private static final int ENDPOINTS = 1000;
@@ -30,40 +30,41 @@ final class DataPlaneBenchmark {
   private DataPlaneBenchmark() {}
 
   public static void main(String[] arguments) throws Exception {
-    Path folder = Files.createTempDirectory("skep-bench");
+    Path directory = Files.createTempDirectory("skep-bench");
     try {
-      measureIn(folder);
+      measureIn(directory);
     } finally {
-      try (Stream<Path> files = Files.walk(folder)) {
+      try (Stream<Path> files = Files.walk(directory)) {
         files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(File::delete);
       }
     }
   }
 
-  private static void measureIn(Path folder) throws Exception {
-    try (Lan lan = new Lan(folder)) {
+  private static void measureIn(Path directory) throws Exception {
+    try (Lan lan = new Lan(directory)) {
       Lan.Host host = lan.host("bench", "192.0.2.1");
-      host.makeBridge(VNI, Overlays.RANGE.first().plus(1), 1450);
-      measure("everything from nothing", host, round -> List.of(Overlays.networks(), networks(0)));
-      measure("nothing has changed", host, round -> List.of(networks(0)));
+      host.createBridge(VNI, Overlays.RANGE.first().plus(1), 1450);
+      measure("initial setup", host, round -> List.of(Overlays.networks(), networks(0)));
+      measure("no changes", host, round -> List.of(networks(0)));
       measure("one backend replaced", host, round -> List.of(networks(1 + round)));
       measure(
-          "100 backends replaced, one of each service",
-          host,
-          round -> List.of(networks(100 * round)));
+          "100 backends replaced, one per service", host, round -> List.of(networks(100 * round)));
     }
   }
 
-  private interface Wanted {
-    List<NodeNetworks> in(int round);
+  private interface DesiredStates {
+    List<NodeNetworks> forRound(int round);
   }
 
-  /** Going to a network is measured, going to none is not. */
-  private static void measure(String what, Lan.Host host, Wanted wanted) throws Exception {
+  /**
+   * Times each reconciliation that configures a network. Cleanup reconciliations, which only remove
+   * networks, are not timed.
+   */
+  private static void measure(String name, Lan.Host host, DesiredStates desired) throws Exception {
     List<Long> micros = new ArrayList<>();
     Drift drift = new Drift(0, 0, 0);
     for (int round = 0; round < ROUNDS; round++) {
-      for (NodeNetworks networks : wanted.in(round)) {
+      for (NodeNetworks networks : desired.forRound(round)) {
         long start = System.nanoTime();
         drift = host.dataPlane.reconcile(networks).toCompletableFuture().get(60, TimeUnit.SECONDS);
         long took = (System.nanoTime() - start) / 1000;
@@ -73,13 +74,16 @@ final class DataPlaneBenchmark {
       }
     }
     micros.sort(null);
-    FigureLog.time("network: " + what, micros.get(ROUNDS / 2) * 1e3);
+    MeasurementLog.recordTime("network: " + name, micros.get(ROUNDS / 2) * 1e3);
     System.out.printf(
         "%-45s %8.1f ms   worst %8.1f ms   %s%n",
-        what, micros.get(ROUNDS / 2) / 1e3, micros.getLast() / 1e3, drift);
+        name, micros.get(ROUNDS / 2) / 1e3, micros.getLast() / 1e3, drift);
   }
 
-  /** One in which so many tasks, of one service after the other, have been replaced once. */
+  /**
+   * Returns the network after the given number of task replacements, which are spread round-robin
+   * across the services.
+   */
   private static NodeNetworks networks(int replaced) {
     List<Endpoint> endpoints = new ArrayList<>();
     List<Service> services = new ArrayList<>();

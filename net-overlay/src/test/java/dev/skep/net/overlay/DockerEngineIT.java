@@ -7,11 +7,11 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.skep.api.session.NodeNetworks;
 import dev.skep.api.session.NodeNetworks.Backend;
 import dev.skep.api.session.NodeNetworks.Endpoint;
-import dev.skep.api.session.NodeNetworks.MeshPort;
+import dev.skep.api.session.NodeNetworks.IngressPort;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
 import dev.skep.net.DeviceNames;
-import dev.skep.net.netlink.HardwareAddress;
+import dev.skep.net.netlink.MacAddress;
 import dev.skep.net.netlink.NamespaceDirectory;
 import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.testbed.Host;
@@ -32,31 +32,34 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** With real Docker Engines, their bridges and their packet filters: two hosts, a task on each. */
+/**
+ * Tests the data plane with real Docker Engines, including their bridges and firewall rules. There
+ * are two hosts with one task each.
+ */
 class DockerEngineIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int VNI = 4242;
   private static final int PUBLISHED = 8080;
   private static final Ipv4 VIRTUAL = Ipv4.parse("10.0.0.2");
 
-  @TempDir static Path folder;
-  private static TestBed bed;
+  @TempDir static Path directory;
+  private static TestBed testBed;
   private static final List<KernelDataPlane> DATA_PLANES = new ArrayList<>();
 
   @BeforeAll
   static void startHosts() throws Exception {
-    assumeTrue(Prerequisites.isRoot(), "Docker Engines of its own need root on Linux");
-    bed = TestBed.builder(folder.resolve("bed")).hosts(2).start();
-    bed.images().publish(Images.STANDARD);
-    for (Host host : bed.hosts()) {
+    assumeTrue(Prerequisites.isRoot(), "starting dedicated Docker Engines requires root on Linux");
+    testBed = TestBed.builder(directory.resolve("bed")).hosts(2).start();
+    testBed.images().publish(Images.STANDARD);
+    for (Host host : testBed.hosts()) {
       KernelDataPlane dataPlane =
           new KernelDataPlane(
               namespace(host),
-              folder.resolve("balancers-" + host.name()),
+              directory.resolve("balancers-" + host.name()),
               InetAddress.ofLiteral(host.address()),
-              NetworkSupport.balancing());
+              NetworkSupport.loadBalancerMode());
       DATA_PLANES.add(dataPlane);
-      makeNetwork(host, dataPlane.mtu(networks(host).overlays().getFirst()));
+      createNetwork(host, dataPlane.mtu(networks(host).overlays().getFirst()));
       startTask(host);
     }
     reconcile();
@@ -65,13 +68,13 @@ class DockerEngineIT {
   @AfterAll
   static void stopHosts() {
     DATA_PLANES.forEach(KernelDataPlane::close);
-    if (bed != null) {
-      for (Host host : bed.hosts()) {
+    if (testBed != null) {
+      for (Host host : testBed.hosts()) {
         NamespaceDirectory balancers =
-            new NamespaceDirectory(folder.resolve("balancers-" + host.name()));
+            new NamespaceDirectory(directory.resolve("balancers-" + host.name()));
         balancers.names().forEach(balancers::remove);
       }
-      bed.close();
+      testBed.close();
     }
   }
 
@@ -80,7 +83,7 @@ class DockerEngineIT {
     return new NetworkNamespace(Path.of("/proc/" + holder + "/ns/net"));
   }
 
-  private static void makeNetwork(Host host, int mtu) {
+  private static void createNetwork(Host host, int mtu) {
     host.docker(
             "network",
             "create",
@@ -94,7 +97,7 @@ class DockerEngineIT {
   }
 
   private static int number(Host host) {
-    return bed.hosts().indexOf(host);
+    return testBed.hosts().indexOf(host);
   }
 
   private static Ipv4 task(Host host) {
@@ -109,45 +112,48 @@ class DockerEngineIT {
     List<String> command = new ArrayList<>(List.of("run", "--detach", "--name=web"));
     command.addAll(List.of("--network=front", "--ip=" + task(host)));
     command.add("--hostname=on-" + host.name());
-    if (!derivesHardwareAddresses(host)) {
-      command.add("--mac-address=" + HardwareAddress.of(task(host)));
+    if (!derivesMacAddresses(host)) {
+      command.add("--mac-address=" + MacAddress.of(task(host)));
     }
-    command.add(bed.images().reference("skep/web:1"));
+    command.add(testBed.images().reference("skep/web:1"));
     host.docker(command.toArray(String[]::new)).orThrow();
     awaitServer(host);
   }
 
-  /** A container runs before what is in it listens. */
+  /** Waits for the web server, which starts listening some time after its container is running. */
   private static void awaitServer(Host host) {
     await("the web server on " + host.name())
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() -> host.exec(inContainer(fetch("127.0.0.1", 80))).stdout().contains("web:1"));
   }
 
-  /** Engines from API 1.44 on choose one by chance unless told; older ones cannot be told. */
-  private static boolean derivesHardwareAddresses(Host host) {
+  /**
+   * Returns whether the engine derives MAC addresses from IP addresses. From API 1.44 on, engines
+   * pick a random one unless it is specified. Older engines do not allow specifying it.
+   */
+  private static boolean derivesMacAddresses(Host host) {
     String api = host.docker("version", "--format={{.Server.APIVersion}}").orThrow().stdout();
     return api.strip().compareTo("1.44") < 0;
   }
 
   private static NodeNetworks networks(Host host) {
     List<Endpoint> endpoints =
-        bed.hosts().stream()
+        testBed.hosts().stream()
             .filter(other -> other != host)
             .flatMap(other ->
                 Stream.of(task(other), balancer(other))
                     .map(address -> new Endpoint(address, other.address())))
             .toList();
     List<Backend> tasks =
-        bed.hosts().stream().map(DockerEngineIT::task).map(Overlays::serving).toList();
-    List<MeshPort> ports = List.of(new MeshPort(Protocol.TCP, PUBLISHED, 80));
+        testBed.hosts().stream().map(DockerEngineIT::task).map(Overlays::serving).toList();
+    List<IngressPort> ports = List.of(new IngressPort(Protocol.TCP, PUBLISHED, 80));
     return Overlays.networks(
         Overlays.overlay(
             VNI, balancer(host), endpoints, List.of(Overlays.service(VIRTUAL, ports, tasks))));
   }
 
   private static void reconcile() throws Exception {
-    for (Host host : bed.hosts()) {
+    for (Host host : testBed.hosts()) {
       DATA_PLANES
           .get(number(host))
           .reconcile(networks(host))
@@ -156,17 +162,20 @@ class DockerEngineIT {
     }
   }
 
-  /** Who answered four times. */
-  private static List<String> answers(Host from, String... command) {
-    List<String> answers = new ArrayList<>();
+  /**
+   * Runs the request four times, checks that the responses alternate, and returns the distinct
+   * responses.
+   */
+  private static List<String> distinctResponses(Host from, String... command) {
+    List<String> responses = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
-      answers.add(from.exec(command).orThrow().stdout().strip());
+      responses.add(from.exec(command).orThrow().stdout().strip());
     }
-    assertThat(answers.subList(0, 2)).isEqualTo(answers.subList(2, 4));
-    return new TreeSet<>(answers).stream().toList();
+    assertThat(responses.subList(0, 2)).isEqualTo(responses.subList(2, 4));
+    return new TreeSet<>(responses).stream().toList();
   }
 
-  /** The last line of what a web server answers. */
+  /** Returns a command that prints the last line of a web server's response. */
   private static String[] fetch(Object address, int port) {
     String request = "printf 'GET / HTTP/1.0\\r\\n\\r\\n' | busybox nc -w 5 ";
     return new String[] {"sh", "-c", request + address + " " + port + " | tail -n 1"};
@@ -180,37 +189,37 @@ class DockerEngineIT {
   }
 
   @Test
-  void containers_reach_the_virtual_address_and_are_dealt_out_in_turn() {
-    assertThat(answers(bed.host(1), inContainer(fetch(VIRTUAL, 80))))
+  void balancesContainerConnectionsToVirtualIpRoundRobin() {
+    assertThat(distinctResponses(testBed.host(1), inContainer(fetch(VIRTUAL, 80))))
         .containsExactly("web:1 on-node-1", "web:1 on-node-2");
   }
 
   @Test
-  void a_published_port_passes_the_engines_filter_from_everywhere() {
-    Host one = bed.host(1);
-    Host two = bed.host(2);
+  void publishedPortIsReachableOnAllAddressesThroughEngineFirewall() {
+    Host one = testBed.host(1);
+    Host two = testBed.host(2);
 
     for (String address : List.of("127.0.0.1", one.address(), two.address())) {
-      assertThat(answers(one, fetch(address, PUBLISHED)))
+      assertThat(distinctResponses(one, fetch(address, PUBLISHED)))
           .as(address)
           .containsExactly("web:1 on-node-1", "web:1 on-node-2");
     }
   }
 
   @Test
-  void the_engines_own_tools_still_read_its_filter() {
-    assertThat(bed.host(1).exec("iptables", "-S", "DOCKER-USER").orThrow().stdout())
+  void iptablesCanStillListEngineRules() {
+    assertThat(testBed.host(1).exec("iptables", "-S", "DOCKER-USER").orThrow().stdout())
         .contains("-A DOCKER-USER -i skep-in4242", "-A DOCKER-USER -o skep-in4242", "-j ACCEPT");
   }
 
   @Test
-  void after_a_restart_of_the_engine_all_is_level_or_becomes_so() throws Exception {
-    bed.host(2).restartEngine();
-    bed.host(2).docker("restart", "web").orThrow();
-    awaitServer(bed.host(2));
+  void convergesAfterEngineRestart() throws Exception {
+    testBed.host(2).restartEngine();
+    testBed.host(2).docker("restart", "web").orThrow();
+    awaitServer(testBed.host(2));
     reconcile();
 
-    assertThat(answers(bed.host(1), fetch(bed.host(2).address(), PUBLISHED)))
+    assertThat(distinctResponses(testBed.host(1), fetch(testBed.host(2).address(), PUBLISHED)))
         .containsExactly("web:1 on-node-1", "web:1 on-node-2");
   }
 }

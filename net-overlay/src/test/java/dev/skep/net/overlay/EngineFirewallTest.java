@@ -7,15 +7,15 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class EngineFirewallTest {
-  private static final Rule OF_SOMEBODY = new Rule("keep out", 3);
+  private static final Rule FOREIGN_RULE = new Rule("keep out", 3);
 
   private static List<Rule> chain(Rule... rules) {
     return List.of(rules);
   }
 
   @Test
-  void a_device_is_let_through_both_ways() {
-    assertThat(EngineFirewall.passing(chain(OF_SOMEBODY), List.of("skep-in7")).commands())
+  void allowsInboundAndOutboundTrafficOnDevice() {
+    assertThat(EngineFirewall.allowDevices(chain(FOREIGN_RULE), List.of("skep-in7")).commands())
         .isEqualTo(
             """
             insert rule ip filter DOCKER-USER iifname "skep-in7" counter accept comment "skep: iifname skep-in7"
@@ -25,15 +25,15 @@ class EngineFirewallTest {
   }
 
   @Test
-  void rules_that_are_there_stay_and_those_for_other_devices_go() {
+  void keepsExistingRulesAndDeletesStaleOnes() {
     List<Rule> found =
         chain(
             new Rule("skep: iifname skep-in7", 5),
             new Rule("skep: oifname skep-in7", 6),
-            OF_SOMEBODY);
+            FOREIGN_RULE);
 
-    assertThat(EngineFirewall.passing(found, List.of("skep-in7")).differences()).isZero();
-    assertThat(EngineFirewall.passing(found, List.of()).commands())
+    assertThat(EngineFirewall.allowDevices(found, List.of("skep-in7")).differences()).isZero();
+    assertThat(EngineFirewall.allowDevices(found, List.of()).commands())
         .isEqualTo(
             "delete rule ip filter DOCKER-USER handle 5\ndelete rule ip filter DOCKER-USER handle 6");
   }

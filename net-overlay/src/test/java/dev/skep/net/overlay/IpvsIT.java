@@ -7,13 +7,13 @@ import com.sun.nio.sctp.MessageInfo;
 import com.sun.nio.sctp.SctpChannel;
 import com.sun.nio.sctp.SctpServerChannel;
 import dev.skep.api.session.NodeNetworks;
-import dev.skep.api.session.NodeNetworks.MeshPort;
+import dev.skep.api.session.NodeNetworks.IngressPort;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
 import dev.skep.net.DataPlane.Drift;
-import dev.skep.net.ServiceConnections;
+import dev.skep.net.ServiceConnectionCount;
 import dev.skep.net.netlink.NetworkNamespace;
-import dev.skep.net.overlay.Lan.Conversation;
+import dev.skep.net.overlay.Lan.EchoConnection;
 import dev.skep.net.overlay.Lan.Host;
 import dev.skep.net.overlay.Lan.Task;
 import dev.skep.testbed.process.Prerequisites;
@@ -34,18 +34,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is peculiar to a kernel with IPVS, on one host with two tasks. */
+/** Tests IPVS-specific behavior on one host with two tasks. */
 @Timeout(120)
 class IpvsIT {
   private static final int VNI = 4097;
   private static final int SCTP = 9000;
   private static final Ipv4 BALANCER = Ipv4.parse("10.0.0.5");
   private static final Ipv4 VIRTUAL = Ipv4.parse("10.0.0.2");
-  private static final List<MeshPort> PORTS =
+  private static final List<IngressPort> PORTS =
       List.of(
-          new MeshPort(Protocol.TCP, 8080, Lan.PORT), new MeshPort(Protocol.SCTP, SCTP, Lan.PORT));
+          new IngressPort(Protocol.TCP, 8080, Lan.PORT),
+          new IngressPort(Protocol.SCTP, SCTP, Lan.PORT));
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Lan lan;
   private Host host;
   private Task a;
@@ -53,16 +54,18 @@ class IpvsIT {
   private Task client;
 
   @BeforeAll
-  static void needIpvs() {
-    assumeTrue(Prerequisites.isRoot(), "network namespaces need root on Linux");
-    assumeTrue(NetworkSupport.balancing() == Balancing.IPVS, "this kernel has no IPVS");
+  static void requireIpvs() {
+    assumeTrue(Prerequisites.isRoot(), "network namespaces require root on Linux");
+    assumeTrue(
+        NetworkSupport.loadBalancerMode() == LoadBalancerMode.IPVS,
+        "this kernel does not support IPVS");
   }
 
   @BeforeEach
   void startTasks() throws IOException {
-    lan = new Lan(folder);
+    lan = new Lan(directory);
     host = lan.host("one", "192.0.2.1");
-    host.makeBridge(VNI, Ipv4.parse("10.0.0.1"), 1450);
+    host.createBridge(VNI, Ipv4.parse("10.0.0.1"), 1450);
     a = host.start("a", VNI, Ipv4.parse("10.0.0.11"));
     b = host.start("b", VNI, Ipv4.parse("10.0.0.12"));
     client = host.start("client", VNI, Ipv4.parse("10.0.0.20"));
@@ -86,21 +89,21 @@ class IpvsIT {
                     Stream.of(tasks).map(task -> Overlays.serving(task.address())).toList()))));
   }
 
-  private static Drift reconcile(KernelDataPlane dataPlane, NodeNetworks wanted) throws Exception {
-    return dataPlane.reconcile(wanted).toCompletableFuture().get(60, TimeUnit.SECONDS);
+  private static Drift reconcile(KernelDataPlane dataPlane, NodeNetworks desired) throws Exception {
+    return dataPlane.reconcile(desired).toCompletableFuture().get(60, TimeUnit.SECONDS);
   }
 
-  private String answers(int times) throws IOException {
-    StringBuilder answers = new StringBuilder();
+  private String responses(int times) throws IOException {
+    StringBuilder responses = new StringBuilder();
     for (int i = 0; i < times; i++) {
-      answers.append(Lan.ask(client.namespace(), VIRTUAL, Lan.PORT));
+      responses.append(Lan.request(client.namespace(), VIRTUAL, Lan.PORT));
     }
-    return answers.toString();
+    return responses.toString();
   }
 
-  /** What a command prints in the balancer's namespace. */
-  private String inBalancer(String command) throws Exception {
-    Path namespace = folder.resolve("balancers-one").resolve(Integer.toString(VNI));
+  /** Runs a command in the load balancer's namespace and returns its output. */
+  private String runInLoadBalancer(String command) throws Exception {
+    Path namespace = directory.resolve("balancers-one").resolve(Integer.toString(VNI));
     Process process =
         new ProcessBuilder("nsenter", "--net=" + namespace, "sh", "-c", command)
             .redirectErrorStream(true)
@@ -111,10 +114,10 @@ class IpvsIT {
   }
 
   @Test
-  void what_somebody_changes_with_ipvsadm_is_put_right() throws Exception {
-    NodeNetworks wanted = networks(a, b);
-    reconcile(host.dataPlane, wanted);
-    assertThat(inBalancer("ipvsadm -Ln"))
+  void repairsExternalIpvsadmChanges() throws Exception {
+    NodeNetworks desired = networks(a, b);
+    reconcile(host.dataPlane, desired);
+    assertThat(runInLoadBalancer("ipvsadm -Ln"))
         .contains("FWM  167772162 rr", "FWM  608080 rr", "-> 10.0.0.11:80 ", "-> 10.0.0.12:0 ");
     Map<String, Integer> changes = new LinkedHashMap<>();
     changes.put("ipvsadm -d -f 167772162 -r 10.0.0.11", 1);
@@ -127,55 +130,56 @@ class IpvsIT {
     changes.put("ipvsadm -C", 9);
 
     for (Map.Entry<String, Integer> change : changes.entrySet()) {
-      inBalancer(change.getKey());
-      assertThat(reconcile(host.dataPlane, wanted))
+      runInLoadBalancer(change.getKey());
+      assertThat(reconcile(host.dataPlane, desired))
           .as(change.getKey())
           .isEqualTo(new Drift(0, 0, change.getValue()));
     }
 
-    assertThat(reconcile(host.dataPlane, wanted).isLevel()).isTrue();
-    assertThat("ababa").contains(answers(4));
+    assertThat(reconcile(host.dataPlane, desired).isInSync()).isTrue();
+    assertThat("ababa").contains(responses(4));
   }
 
   @Test
-  void a_balancer_changes_over_between_packet_rules_and_ipvs() throws Exception {
-    NodeNetworks wanted = networks(a, b);
-    try (KernelDataPlane packetRules = host.newDataPlane(Balancing.NFTABLES)) {
-      reconcile(packetRules, wanted);
-      assertThat(inBalancer("ipvsadm -Ln")).doesNotContain("FWM");
-      try (Conversation old = Conversation.with(client.namespace(), VIRTUAL.toString(), Lan.PORT)) {
-        reconcile(host.dataPlane, wanted);
+  void loadBalancerSwitchesBetweenNftablesAndIpvs() throws Exception {
+    NodeNetworks desired = networks(a, b);
+    try (KernelDataPlane nftables = host.newDataPlane(LoadBalancerMode.NFTABLES)) {
+      reconcile(nftables, desired);
+      assertThat(runInLoadBalancer("ipvsadm -Ln")).doesNotContain("FWM");
+      try (EchoConnection old =
+          EchoConnection.open(client.namespace(), VIRTUAL.toString(), Lan.PORT)) {
+        reconcile(host.dataPlane, desired);
 
-        assertThat(old.say("still there?")).isEqualTo("still there?");
-        assertThat("ababa").contains(answers(4));
-        assertThat(inBalancer("ipvsadm -Ln")).contains("FWM");
-        assertThat(reconcile(host.dataPlane, wanted).isLevel()).isTrue();
-        assertThat(host.dataPlane.connections())
-            .as("the one from before, and four")
-            .containsExactly(new ServiceConnections("web", "front", 5));
+        assertThat(old.echo("still there?")).isEqualTo("still there?");
+        assertThat("ababa").contains(responses(4));
+        assertThat(runInLoadBalancer("ipvsadm -Ln")).contains("FWM");
+        assertThat(reconcile(host.dataPlane, desired).isInSync()).isTrue();
+        assertThat(host.dataPlane.connectionCounts())
+            .as("one earlier connection plus four new ones")
+            .containsExactly(new ServiceConnectionCount("web", "front", 5));
       }
 
-      reconcile(packetRules, wanted);
+      reconcile(nftables, desired);
 
-      assertThat(inBalancer("ipvsadm -Ln")).doesNotContain("FWM");
-      assertThat("ababa").contains(answers(4));
-      assertThat(reconcile(packetRules, wanted).isLevel()).isTrue();
+      assertThat(runInLoadBalancer("ipvsadm -Ln")).doesNotContain("FWM");
+      assertThat("ababa").contains(responses(4));
+      assertThat(reconcile(nftables, desired).isInSync()).isTrue();
     }
   }
 
   @Test
-  void sctp_reaches_tasks_by_virtual_address_and_published_port() throws Exception {
+  void sctpReachesTasksThroughVirtualIpAndPublishedPort() throws Exception {
     try (SctpServerChannel first = serveSctp(a);
         SctpServerChannel second = serveSctp(b)) {
       reconcile(host.dataPlane, networks(a, b));
       Host outside = lan.host("two", "192.0.2.2");
 
-      assertThat("abab").contains(askSctp(client.namespace(), VIRTUAL, Lan.PORT, 3));
-      assertThat("abab").contains(askSctp(outside.namespace, host.address, SCTP, 3));
+      assertThat("abab").contains(requestSctp(client.namespace(), VIRTUAL, Lan.PORT, 3));
+      assertThat("abab").contains(requestSctp(outside.namespace, host.address, SCTP, 3));
     }
   }
 
-  /** A server that tells its name to whoever comes. */
+  /** Starts an SCTP server that sends the task's name to every client. */
   private static SctpServerChannel serveSctp(Task task) throws IOException {
     SctpServerChannel server = task.namespace().call(SctpServerChannel::open);
     server.bind(new InetSocketAddress(Lan.PORT));
@@ -194,18 +198,19 @@ class IpvsIT {
     return server;
   }
 
-  private static String askSctp(NetworkNamespace from, Ipv4 address, int port, int times)
+  private static String requestSctp(NetworkNamespace from, Ipv4 address, int port, int times)
       throws IOException {
-    StringBuilder answers = new StringBuilder();
+    StringBuilder responses = new StringBuilder();
     InetSocketAddress target = new InetSocketAddress(address.toString(), port);
     for (int i = 0; i < times; i++) {
       try (SctpChannel channel = from.call(SctpChannel::open)) {
         boolean ignored = channel.connect(target);
-        ByteBuffer answer = ByteBuffer.allocate(64);
-        MessageInfo received = channel.receive(answer, null, null);
-        answers.append(new String(answer.array(), 0, received.bytes(), StandardCharsets.US_ASCII));
+        ByteBuffer response = ByteBuffer.allocate(64);
+        MessageInfo received = channel.receive(response, null, null);
+        responses.append(
+            new String(response.array(), 0, received.bytes(), StandardCharsets.US_ASCII));
       }
     }
-    return answers.toString();
+    return responses.toString();
   }
 }

@@ -8,20 +8,20 @@ import dev.skep.api.Id;
 import dev.skep.api.session.NodeNetworks;
 import dev.skep.api.session.NodeNetworks.Backend;
 import dev.skep.api.session.NodeNetworks.Endpoint;
-import dev.skep.api.session.NodeNetworks.MeshPort;
+import dev.skep.api.session.NodeNetworks.IngressPort;
 import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.session.NodeNetworks.Service;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
 import dev.skep.net.DataPlane.Drift;
 import dev.skep.net.DeviceNames;
-import dev.skep.net.PartlyLevelException;
-import dev.skep.net.ServiceConnections;
+import dev.skep.net.PartialSyncException;
+import dev.skep.net.ServiceConnectionCount;
 import dev.skep.net.netlink.Links;
 import dev.skep.net.netlink.NetlinkSocket;
 import dev.skep.net.netlink.NetlinkSocket.Family;
 import dev.skep.net.netlink.NetworkNamespace;
-import dev.skep.net.overlay.Lan.Conversation;
+import dev.skep.net.overlay.Lan.EchoConnection;
 import dev.skep.net.overlay.Lan.Host;
 import dev.skep.net.overlay.Lan.Task;
 import dev.skep.testbed.process.Prerequisites;
@@ -46,19 +46,22 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three hosts, a network over all of them, and a service with a task on two. */
+/**
+ * Tests the data plane on three hosts that share one network. The service has tasks on two of the
+ * hosts.
+ */
 class KernelDataPlaneIT {
   private static final int VNI = 4097;
   private static final int PUBLISHED = 8080;
   private static final int ROUNDS = 5;
   private static final Ipv4 GATEWAY = Ipv4.parse("10.0.0.1");
   private static final Ipv4 VIRTUAL = Ipv4.parse("10.0.0.2");
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Lan lan;
   private List<Host> hosts;
 
-  /** Where each address of a task is. */
-  private final Map<Ipv4, Host> places = new HashMap<>();
+  /** The host of each task, by task address. */
+  private final Map<Ipv4, Host> taskHosts = new HashMap<>();
 
   private Task a;
   private Task b;
@@ -66,19 +69,19 @@ class KernelDataPlaneIT {
   private Task client;
 
   @BeforeAll
-  static void needRoot() {
-    assumeTrue(Prerequisites.isRoot(), "network namespaces need root on Linux");
+  static void requireRoot() {
+    assumeTrue(Prerequisites.isRoot(), "network namespaces require root on Linux");
   }
 
   @BeforeEach
   void startTasks() throws IOException {
-    lan = new Lan(folder);
+    lan = new Lan(directory);
     hosts =
         List.of(
             lan.host("one", "192.0.2.1"),
             lan.host("two", "192.0.2.2"),
             lan.host("three", "192.0.2.3"));
-    hosts.forEach(host -> host.makeBridge(VNI, GATEWAY, 1450));
+    hosts.forEach(host -> host.createBridge(VNI, GATEWAY, 1450));
     a = start(0, "a", "10.0.0.11");
     b = start(1, "b", "10.0.0.12");
     c = start(1, "c", "10.0.0.13");
@@ -86,7 +89,7 @@ class KernelDataPlaneIT {
   }
 
   private Task start(int host, String name, String address) throws IOException {
-    places.put(Ipv4.parse(address), hosts.get(host));
+    taskHosts.put(Ipv4.parse(address), hosts.get(host));
     return hosts.get(host).start(name, VNI, Ipv4.parse(address));
   }
 
@@ -100,7 +103,7 @@ class KernelDataPlaneIT {
   }
 
   private static List<Backend> serving(Task... tasks) {
-    return Arrays.stream(tasks).map(task -> backend(task, Backend.State.SERVES)).toList();
+    return Arrays.stream(tasks).map(task -> backend(task, Backend.State.SERVING)).toList();
   }
 
   private static Ipv4 balancer(Host host) {
@@ -115,18 +118,18 @@ class KernelDataPlaneIT {
         tasksOn(other).forEach(task -> endpoints.add(new Endpoint(task, other.address.toString())));
       }
     }
-    List<MeshPort> ports = List.of(new MeshPort(Protocol.TCP, PUBLISHED, Lan.PORT));
+    List<IngressPort> ports = List.of(new IngressPort(Protocol.TCP, PUBLISHED, Lan.PORT));
     return Overlays.networks(
         Overlays.overlay(
             VNI, balancer(host), endpoints, List.of(Overlays.service(VIRTUAL, ports, backends))));
   }
 
   private Stream<Ipv4> tasksOn(Host host) {
-    return places.keySet().stream().filter(task -> places.get(task) == host);
+    return taskHosts.keySet().stream().filter(task -> taskHosts.get(task) == host);
   }
 
-  private static Drift reconcile(Host host, NodeNetworks wanted) throws Exception {
-    return host.dataPlane.reconcile(wanted).toCompletableFuture().get(60, TimeUnit.SECONDS);
+  private static Drift reconcile(Host host, NodeNetworks desired) throws Exception {
+    return host.dataPlane.reconcile(desired).toCompletableFuture().get(60, TimeUnit.SECONDS);
   }
 
   private void reconcileAll(List<Backend> backends) throws Exception {
@@ -135,61 +138,64 @@ class KernelDataPlaneIT {
     }
   }
 
-  private static String ask(NetworkNamespace from, Object address, int port, int times)
+  private static String request(NetworkNamespace from, Object address, int port, int times)
       throws IOException {
-    StringBuilder answers = new StringBuilder();
+    StringBuilder responses = new StringBuilder();
     for (int i = 0; i < times; i++) {
-      answers.append(Lan.ask(from, address, port));
+      responses.append(Lan.request(from, address, port));
     }
-    return answers.toString();
+    return responses.toString();
   }
 
   @Test
-  void tasks_on_two_hosts_reach_each_other() throws Exception {
+  void tasksOnDifferentHostsReachEachOther() throws Exception {
     reconcileAll(serving());
 
-    assertThat(Lan.ask(client.namespace(), b.address(), Lan.PORT)).isEqualTo("b");
-    assertThat(Lan.ask(b.namespace(), a.address(), Lan.PORT)).isEqualTo("a");
+    assertThat(Lan.request(client.namespace(), b.address(), Lan.PORT)).isEqualTo("b");
+    assertThat(Lan.request(b.namespace(), a.address(), Lan.PORT)).isEqualTo("a");
   }
 
-  /** A bridge remembers for minutes where it has seen a hardware address. */
+  /**
+   * A bridge caches learned MAC addresses for several minutes, so a stale entry could misdirect
+   * traffic.
+   */
   @Test
-  void the_address_of_a_former_task_elsewhere_is_found_on_this_host() throws Exception {
+  void reachesLocalTaskThatReusesAddressOfRemoteTask() throws Exception {
     reconcileAll(serving());
-    assertThat(Lan.ask(client.namespace(), c.address(), Lan.PORT)).isEqualTo("c");
+    assertThat(Lan.request(client.namespace(), c.address(), Lan.PORT)).isEqualTo("c");
     c.server().close();
 
     start(0, "d", c.address().toString());
     reconcileAll(serving());
 
-    assertThat(Lan.ask(client.namespace(), c.address(), Lan.PORT)).isEqualTo("d");
+    assertThat(Lan.request(client.namespace(), c.address(), Lan.PORT)).isEqualTo("d");
   }
 
   @Test
-  void a_virtual_address_deals_connections_out_in_turn() throws Exception {
+  void virtualIpBalancesConnectionsRoundRobin() throws Exception {
     reconcileAll(serving(a, b, c));
 
-    assertThat("abcabcabc").contains(ask(client.namespace(), VIRTUAL, Lan.PORT, 6));
-    assertThat("abcabcabc").contains(ask(b.namespace(), VIRTUAL, Lan.PORT, 6));
+    assertThat("abcabcabc").contains(request(client.namespace(), VIRTUAL, Lan.PORT, 6));
+    assertThat("abcabcabc").contains(request(b.namespace(), VIRTUAL, Lan.PORT, 6));
   }
 
   @Test
-  void a_virtual_address_and_a_published_port_go_round_by_themselves() throws Exception {
+  void virtualIpAndPublishedPortAreLoadBalancedIndependently() throws Exception {
     reconcileAll(serving(a, b));
     Host host = hosts.getFirst();
     StringBuilder virtual = new StringBuilder();
     StringBuilder published = new StringBuilder();
     for (int i = 0; i < 4; i++) {
-      virtual.append(Lan.ask(client.namespace(), VIRTUAL, Lan.PORT));
-      published.append(Lan.ask(host.namespace, host.address, PUBLISHED));
+      virtual.append(Lan.request(client.namespace(), VIRTUAL, Lan.PORT));
+      published.append(Lan.request(host.namespace, host.address, PUBLISHED));
     }
 
     assertThat("ababa").contains(virtual);
     assertThat("ababa").contains(published);
   }
 
-  /** As somebody would do it by hand. */
-  private static void byHand(Path namespace, String command) throws Exception {
+  /** Runs a shell command in the namespace, simulating a manual change by an administrator. */
+  private static void runShell(Path namespace, String command) throws Exception {
     Process process =
         new ProcessBuilder("nsenter", "--net=" + namespace, "sh", "-c", command)
             .inheritIO()
@@ -198,14 +204,14 @@ class KernelDataPlaneIT {
   }
 
   @Test
-  void what_somebody_deletes_comes_back_and_a_second_look_finds_nothing() throws Exception {
+  void repairsExternalDeletionsInOnePass() throws Exception {
     Host host = hosts.getFirst();
-    NodeNetworks wanted = networks(host, serving(a, b, c));
-    assertThat(reconcile(host, wanted).isLevel()).isFalse();
-    assertThat(reconcile(host, wanted)).isEqualTo(new Drift(0, 0, 0));
+    NodeNetworks desired = networks(host, serving(a, b, c));
+    assertThat(reconcile(host, desired).isInSync()).isFalse();
+    assertThat(reconcile(host, desired)).isEqualTo(new Drift(0, 0, 0));
 
     Path node = host.namespace.path();
-    Path balancer = folder.resolve("balancers-one").resolve(Integer.toString(VNI));
+    Path balancer = directory.resolve("balancers-one").resolve(Integer.toString(VNI));
     Map<String, Drift> onNode =
         Map.of(
             "ip neigh del 10.0.0.12 dev skep-vx4097", new Drift(0, 1, 0),
@@ -221,144 +227,147 @@ class KernelDataPlaneIT {
             "sysctl -qw net.ipv4.ip_forward=0", new Drift(1, 0, 0));
 
     for (Map.Entry<String, Drift> deletion : onNode.entrySet()) {
-      byHand(node, deletion.getKey());
-      assertThat(reconcile(host, wanted)).as(deletion.getKey()).isEqualTo(deletion.getValue());
+      runShell(node, deletion.getKey());
+      assertThat(reconcile(host, desired)).as(deletion.getKey()).isEqualTo(deletion.getValue());
     }
     for (Map.Entry<String, Drift> deletion : inBalancer.entrySet()) {
-      byHand(balancer, deletion.getKey());
-      assertThat(reconcile(host, wanted)).as(deletion.getKey()).isEqualTo(deletion.getValue());
+      runShell(balancer, deletion.getKey());
+      assertThat(reconcile(host, desired)).as(deletion.getKey()).isEqualTo(deletion.getValue());
     }
-    assertThat(reconcile(host, wanted).isLevel()).isTrue();
+    assertThat(reconcile(host, desired).isInSync()).isTrue();
   }
 
   @Test
-  void whole_devices_come_back_with_all_that_needs_them() throws Exception {
+  void recreatesDeletedDevicesAndDependentState() throws Exception {
     Host host = hosts.getFirst();
-    NodeNetworks wanted = networks(host, serving(a, b));
+    NodeNetworks desired = networks(host, serving(a, b));
     reconcileAll(serving(a, b));
 
     for (String device : List.of("skep-vx4097", "skep-lb4097", "skep-in4097")) {
-      byHand(host.namespace.path(), "ip link del " + device);
-      assertThat(reconcile(host, wanted).isLevel()).as(device).isFalse();
-      assertThat(reconcile(host, wanted).isLevel()).as(device).isTrue();
-      assertThat("abab").as(device).contains(ask(client.namespace(), VIRTUAL, Lan.PORT, 2));
-      assertThat("abab").as(device).contains(ask(host.namespace, host.address, PUBLISHED, 2));
+      runShell(host.namespace.path(), "ip link del " + device);
+      assertThat(reconcile(host, desired).isInSync()).as(device).isFalse();
+      assertThat(reconcile(host, desired).isInSync()).as(device).isTrue();
+      assertThat("abab").as(device).contains(request(client.namespace(), VIRTUAL, Lan.PORT, 2));
+      assertThat("abab").as(device).contains(request(host.namespace, host.address, PUBLISHED, 2));
     }
   }
 
   @Test
-  void a_new_start_finds_all_level_and_disturbs_nothing() throws Exception {
+  void keepsConnectionsAndReportsNoDriftAfterRestart() throws Exception {
     Host host = hosts.getFirst();
-    NodeNetworks wanted = networks(host, serving(a));
+    NodeNetworks desired = networks(host, serving(a));
     reconcileAll(serving(a));
-    try (Conversation conversation =
-            Conversation.with(client.namespace(), VIRTUAL.toString(), Lan.PORT);
+    try (EchoConnection connection =
+            EchoConnection.open(client.namespace(), VIRTUAL.toString(), Lan.PORT);
         KernelDataPlane next = host.newDataPlane()) {
-      assertThat(next.reconcile(wanted).toCompletableFuture().get(60, TimeUnit.SECONDS).isLevel())
+      assertThat(next.reconcile(desired).toCompletableFuture().get(60, TimeUnit.SECONDS).isInSync())
           .isTrue();
-      assertThat(conversation.say("still there?")).isEqualTo("still there?");
+      assertThat(connection.echo("still there?")).isEqualTo("still there?");
     }
   }
 
   @Test
-  void a_task_reaches_itself_by_the_virtual_address() throws Exception {
+  void taskReachesItselfThroughVirtualIp() throws Exception {
     reconcileAll(serving(a));
 
-    assertThat(ask(a.namespace(), VIRTUAL, Lan.PORT, 2)).isEqualTo("aa");
+    assertThat(request(a.namespace(), VIRTUAL, Lan.PORT, 2)).isEqualTo("aa");
   }
 
   @Test
-  void a_network_that_cannot_be_made_is_named_and_holds_up_no_other() throws Exception {
+  void failedNetworkIsReportedAndDoesNotBlockOthers() throws Exception {
     Host host = hosts.get(2);
-    Overlay taken = networks(host, serving(a)).overlays().getFirst();
-    Overlay other = Overlays.overlay(VNI + 1, balancer(host), taken.endpoints(), List.of());
+    Overlay conflicting = networks(host, serving(a)).overlays().getFirst();
+    Overlay other = Overlays.overlay(VNI + 1, balancer(host), conflicting.endpoints(), List.of());
     Overlay early = Overlays.overlay(VNI + 2, balancer(host), List.of(), List.of());
-    host.makeBridge(other.vni(), Ipv4.parse("10.1.0.1"), 1450);
-    byHand(host.namespace.path(), "ip link add docker type vxlan id " + VNI + " dstport 4789");
+    host.createBridge(other.vni(), Ipv4.parse("10.1.0.1"), 1450);
+    runShell(host.namespace.path(), "ip link add docker type vxlan id " + VNI + " dstport 4789");
 
-    assertThatThrownBy(() -> reconcile(host, Overlays.networks(taken, other, early)))
+    assertThatThrownBy(() -> reconcile(host, Overlays.networks(conflicting, other, early)))
         .cause()
         .isInstanceOfSatisfying(
-            PartlyLevelException.class,
-            partly -> assertThat(partly.refused()).containsOnlyKeys(taken.id()))
+            PartialSyncException.class,
+            partial -> assertThat(partial.failedNetworks()).containsOnlyKeys(conflicting.id()))
         .hasMessageStartingWith(
-            "network front: cannot make the VXLAN device skep-vx4097 for segment 4097");
+            "network front: cannot create VXLAN device skep-vx4097 with VNI 4097");
 
     assertThat(Lan.link(host.namespace, DeviceNames.tunnel(other.vni())).up()).isTrue();
-    byHand(host.namespace.path(), "ip link del docker");
-    assertThat(reconcile(host, Overlays.networks(taken, other, early)).isLevel()).isFalse();
-    assertThat(reconcile(host, Overlays.networks(taken, other, early)).isLevel()).isTrue();
+    runShell(host.namespace.path(), "ip link del docker");
+    assertThat(reconcile(host, Overlays.networks(conflicting, other, early)).isInSync()).isFalse();
+    assertThat(reconcile(host, Overlays.networks(conflicting, other, early)).isInSync()).isTrue();
   }
 
   @Test
-  void a_backend_that_drains_ends_what_it_has_begun_and_gets_nothing_new() throws Exception {
+  void drainingBackendKeepsConnectionsAndGetsNoNewOnes() throws Exception {
     reconcileAll(serving(a, b));
-    try (Conversation first = Conversation.with(client.namespace(), VIRTUAL.toString(), Lan.PORT);
-        Conversation second = Conversation.with(client.namespace(), VIRTUAL.toString(), Lan.PORT)) {
-      assertThat(List.of(first.partner, second.partner)).containsExactlyInAnyOrder("a", "b");
+    try (EchoConnection first =
+            EchoConnection.open(client.namespace(), VIRTUAL.toString(), Lan.PORT);
+        EchoConnection second =
+            EchoConnection.open(client.namespace(), VIRTUAL.toString(), Lan.PORT)) {
+      assertThat(List.of(first.taskName, second.taskName)).containsExactlyInAnyOrder("a", "b");
 
-      reconcileAll(List.of(backend(a, Backend.State.SERVES), backend(b, Backend.State.DRAINS)));
+      reconcileAll(List.of(backend(a, Backend.State.SERVING), backend(b, Backend.State.DRAINING)));
 
-      assertThat(ask(client.namespace(), VIRTUAL, Lan.PORT, 4)).isEqualTo("aaaa");
-      assertThat(first.say("still there?")).isEqualTo("still there?");
-      assertThat(second.say("still there?")).isEqualTo("still there?");
+      assertThat(request(client.namespace(), VIRTUAL, Lan.PORT, 4)).isEqualTo("aaaa");
+      assertThat(first.echo("still there?")).isEqualTo("still there?");
+      assertThat(second.echo("still there?")).isEqualTo("still there?");
     }
   }
 
   @Test
-  void connections_to_a_dead_backend_fail_at_once() throws Exception {
+  void connectionsToDeadBackendFailImmediately() throws Exception {
     reconcileAll(serving(b));
-    try (Conversation conversation =
-        Conversation.with(client.namespace(), VIRTUAL.toString(), Lan.PORT)) {
-      reconcileAll(List.of(backend(b, Backend.State.AWAY), backend(a, Backend.State.SERVES)));
+    try (EchoConnection connection =
+        EchoConnection.open(client.namespace(), VIRTUAL.toString(), Lan.PORT)) {
+      reconcileAll(
+          List.of(backend(b, Backend.State.UNAVAILABLE), backend(a, Backend.State.SERVING)));
 
-      assertThatThrownBy(() -> conversation.say("hello"))
+      assertThatThrownBy(() -> connection.echo("hello"))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("reset");
     }
-    assertThat(ask(client.namespace(), VIRTUAL, Lan.PORT, 2)).isEqualTo("aa");
+    assertThat(request(client.namespace(), VIRTUAL, Lan.PORT, 2)).isEqualTo("aa");
   }
 
   @Test
-  void datagrams_of_one_socket_stay_with_a_backend_until_it_is_gone() throws Exception {
+  void udpFlowSticksToBackendUntilItIsRemoved() throws Exception {
     reconcileAll(serving(a, b));
     try (DatagramSocket socket = client.namespace().call(() -> new DatagramSocket())) {
-      String first = Lan.ask(socket, VIRTUAL);
-      assertThat(Lan.ask(socket, VIRTUAL)).isEqualTo(first);
+      String first = Lan.request(socket, VIRTUAL);
+      assertThat(Lan.request(socket, VIRTUAL)).isEqualTo(first);
 
       reconcileAll(serving(first.equals("a") ? b : a));
 
-      assertThat(Lan.ask(socket, VIRTUAL)).isEqualTo(first.equals("a") ? "b" : "a");
+      assertThat(Lan.request(socket, VIRTUAL)).isEqualTo(first.equals("a") ? "b" : "a");
     }
   }
 
   @Test
-  void the_balancer_is_no_way_to_elsewhere() throws Exception {
+  void loadBalancerDoesNotRouteOtherTraffic() throws Exception {
     reconcileAll(serving(a));
-    Ipv4 node = BalancerPlan.NEAR;
-    byHand(client.namespace().path(), "ip route add " + node + " via " + balancer(hosts.get(0)));
+    Ipv4 node = LoadBalancerPlan.HOST_ADDRESS;
+    runShell(client.namespace().path(), "ip route add " + node + " via " + balancer(hosts.get(0)));
 
-    try (ServerSocket own = hosts.get(0).namespace.call(() -> new ServerSocket(Lan.PORT))) {
-      assertThat(own.isBound()).isTrue();
-      assertThatThrownBy(() -> Lan.ask(client.namespace(), node, Lan.PORT))
+    try (ServerSocket hostServer = hosts.get(0).namespace.call(() -> new ServerSocket(Lan.PORT))) {
+      assertThat(hostServer.isBound()).isTrue();
+      assertThatThrownBy(() -> Lan.request(client.namespace(), node, Lan.PORT))
           .isInstanceOf(SocketTimeoutException.class)
           .hasMessageContaining("onnect timed out");
     }
   }
 
   @Test
-  void without_a_backend_connections_are_refused_at_once() throws Exception {
+  void connectionIsRefusedImmediatelyWithoutBackends() throws Exception {
     reconcileAll(serving());
 
-    assertThatThrownBy(() -> Lan.ask(client.namespace(), VIRTUAL, Lan.PORT))
+    assertThatThrownBy(() -> Lan.request(client.namespace(), VIRTUAL, Lan.PORT))
         .hasMessageContaining("refused");
     Host host = hosts.getFirst();
-    assertThatThrownBy(() -> Lan.ask(host.namespace, host.address, PUBLISHED))
+    assertThatThrownBy(() -> Lan.request(host.namespace, host.address, PUBLISHED))
         .hasMessageContaining("refused");
   }
 
   @Test
-  void a_virtual_address_answers_pings_with_and_without_a_backend() throws Exception {
+  void virtualIpRespondsToPingWithOrWithoutBackends() throws Exception {
     InetAddress virtual = InetAddress.ofLiteral(VIRTUAL.toString());
     for (List<Backend> backends : List.of(serving(), serving(b))) {
       reconcileAll(backends);
@@ -368,66 +377,69 @@ class KernelDataPlaneIT {
   }
 
   @Test
-  void a_published_port_answers_on_every_address_of_every_host() throws Exception {
+  void publishedPortIsReachableOnEveryAddressOfEveryHost() throws Exception {
     reconcileAll(serving(b, c));
     Host idle = hosts.get(2);
 
-    assertThat("bcbcbcbc").contains(ask(hosts.get(0).namespace, idle.address, PUBLISHED, 4));
-    assertThat("bcbcbcbc").contains(ask(idle.namespace, "127.0.0.1", PUBLISHED, 4));
-    assertThat("bcbcbcbc").contains(ask(idle.namespace, idle.address, PUBLISHED, 4));
-    assertThat(ask(client.namespace(), GATEWAY, PUBLISHED, 2)).hasSize(2);
+    assertThat("bcbcbcbc").contains(request(hosts.get(0).namespace, idle.address, PUBLISHED, 4));
+    assertThat("bcbcbcbc").contains(request(idle.namespace, "127.0.0.1", PUBLISHED, 4));
+    assertThat("bcbcbcbc").contains(request(idle.namespace, idle.address, PUBLISHED, 4));
+    assertThat(request(client.namespace(), GATEWAY, PUBLISHED, 2)).hasSize(2);
   }
 
   @Test
-  void no_request_fails_or_waits_while_backends_change() throws Exception {
-    List<List<Backend>> turns =
+  void noRequestFailsOrStallsWhileBackendsChange() throws Exception {
+    List<List<Backend>> backendSets =
         List.of(
             serving(a, b),
             serving(a, b, c),
-            List.of(backend(a, Backend.State.DRAINS), running(b), running(c)),
+            List.of(backend(a, Backend.State.DRAINING), running(b), running(c)),
             serving(b, c),
-            List.of(running(a), backend(b, Backend.State.DRAINS), running(c)),
+            List.of(running(a), backend(b, Backend.State.DRAINING), running(c)),
             serving(a, c),
-            List.of(running(a), backend(c, Backend.State.DRAINS)));
-    reconcileAll(turns.getFirst());
+            List.of(running(a), backend(c, Backend.State.DRAINING)));
+    reconcileAll(backendSets.getFirst());
     AtomicBoolean done = new AtomicBoolean();
-    FutureTask<Integer> asking = new FutureTask<>(() -> askUntil(done));
-    Thread.ofPlatform().start(asking);
+    FutureTask<Integer> requests = new FutureTask<>(() -> requestUntil(done));
+    Thread.ofPlatform().start(requests);
     for (int round = 0; round < ROUNDS; round++) {
-      for (List<Backend> turn : turns) {
-        reconcileAll(turn);
+      for (List<Backend> backends : backendSets) {
+        reconcileAll(backends);
       }
     }
     done.set(true);
 
-    assertThat(asking.get(60, TimeUnit.SECONDS)).isPositive();
-    assertThat(Lan.repeatedAttempts(client.namespace())).isZero();
+    assertThat(requests.get(60, TimeUnit.SECONDS)).isPositive();
+    assertThat(Lan.synRetransmits(client.namespace())).isZero();
   }
 
   private static Backend running(Task task) {
-    return backend(task, Backend.State.SERVES);
+    return backend(task, Backend.State.SERVING);
   }
 
-  /** Asks the virtual address over and over; each time somebody must answer. */
-  private int askUntil(AtomicBoolean done) throws IOException {
+  /**
+   * Connects to the virtual IP repeatedly until {@code done} is set, checks that a backend responds
+   * each time, and returns the number of requests.
+   */
+  private int requestUntil(AtomicBoolean done) throws IOException {
     int times = 0;
     while (!done.get()) {
-      assertThat(Lan.ask(client.namespace(), VIRTUAL, Lan.PORT)).isIn("a", "b", "c");
+      assertThat(Lan.request(client.namespace(), VIRTUAL, Lan.PORT)).isIn("a", "b", "c");
       times++;
     }
     return times;
   }
 
   @Test
-  void connections_are_counted_by_service_whatever_becomes_of_the_rules() throws Exception {
+  void preservesPerServiceConnectionCountsWhenRulesChange() throws Exception {
     Host host = hosts.getFirst();
     reconcileAll(serving(a, b));
-    String ignored = ask(client.namespace(), VIRTUAL, Lan.PORT, 3);
-    assertThat(Lan.ask(host.namespace, host.address, PUBLISHED)).isIn("a", "b");
-    assertThat(host.dataPlane.connections())
-        .containsExactly(new ServiceConnections("web", "front", 4));
+    String ignored = request(client.namespace(), VIRTUAL, Lan.PORT, 3);
+    assertThat(Lan.request(host.namespace, host.address, PUBLISHED)).isIn("a", "b");
+    assertThat(host.dataPlane.connectionCounts())
+        .containsExactly(new ServiceConnectionCount("web", "front", 4));
     try (DatagramSocket socket = client.namespace().call(() -> new DatagramSocket())) {
-      assertThat(Lan.ask(socket, VIRTUAL)).isEqualTo(Lan.ask(socket, VIRTUAL));
+      assertThat(Lan.request(socket, VIRTUAL)).isEqualTo(Lan.request(socket, VIRTUAL));
     }
 
     Overlay overlay = networks(host, serving(b)).overlays().getFirst();
@@ -435,30 +447,32 @@ class KernelDataPlaneIT {
     Service other =
         web.withId(new Id(0, 2)).withName("db").withAddress(VIRTUAL.plus(1)).withPorts(List.of());
     reconcile(host, Overlays.networks(overlay.withServices(List.of(other, web))));
-    assertThat(Lan.ask(client.namespace(), VIRTUAL.plus(1), Lan.PORT)).isEqualTo("b");
-    assertThat(host.dataPlane.connections())
+    assertThat(Lan.request(client.namespace(), VIRTUAL.plus(1), Lan.PORT)).isEqualTo("b");
+    assertThat(host.dataPlane.connectionCounts())
         .containsExactly(
-            new ServiceConnections("db", "front", 1), new ServiceConnections("web", "front", 5));
+            new ServiceConnectionCount("db", "front", 1),
+            new ServiceConnectionCount("web", "front", 5));
 
     try (KernelDataPlane later = host.newDataPlane()) {
       assertThat(later.reconcile(Overlays.networks(overlay)).toCompletableFuture())
           .succeedsWithin(60, TimeUnit.SECONDS);
-      assertThat(later.connections()).containsExactly(new ServiceConnections("web", "front", 5));
+      assertThat(later.connectionCounts())
+          .containsExactly(new ServiceConnectionCount("web", "front", 5));
     }
   }
 
   @Test
-  void a_network_that_is_not_wanted_any_more_leaves_nothing_behind() throws Exception {
+  void removingNetworkDeletesItsDevicesAndNamespace() throws Exception {
     Host host = hosts.getFirst();
     reconcile(host, networks(host, serving(a)));
 
     reconcile(host, Overlays.networks());
 
     try (NetlinkSocket kernel = NetlinkSocket.open(host.namespace, Family.ROUTE)) {
-      assertThat(kernel.all(Links.all()))
+      assertThat(kernel.query(Links.list()))
           .extracting(link -> link.name())
           .containsExactlyInAnyOrder("lo", "eth0", DeviceNames.bridge(VNI), "to-a", "to-client");
     }
-    assertThat(folder.resolve("balancers-one")).isEmptyDirectory();
+    assertThat(directory.resolve("balancers-one")).isEmptyDirectory();
   }
 }

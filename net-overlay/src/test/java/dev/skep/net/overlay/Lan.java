@@ -2,11 +2,11 @@ package dev.skep.net.overlay;
 
 import dev.skep.api.value.Ipv4;
 import dev.skep.net.DeviceNames;
-import dev.skep.net.netlink.HardwareAddress;
 import dev.skep.net.netlink.InterfaceAddresses;
-import dev.skep.net.netlink.InterfaceAddresses.Assigned;
+import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
 import dev.skep.net.netlink.Link;
 import dev.skep.net.netlink.Links;
+import dev.skep.net.netlink.MacAddress;
 import dev.skep.net.netlink.NamespaceDirectory;
 import dev.skep.net.netlink.NetlinkRequest;
 import dev.skep.net.netlink.NetlinkSocket;
@@ -28,23 +28,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hosts on one cable, each a network namespace, with plain bridges instead of the Docker Engine's
- * and small servers as tasks.
+ * A simulated LAN in which each host is a network namespace. Plain bridges replace the Docker
+ * Engine's bridges, and small servers act as tasks.
  */
 final class Lan implements AutoCloseable {
   static final int PORT = 80;
   private static final int TIMEOUT_MILLIS = 3000;
 
-  private final Path folder;
+  private final Path directory;
   private final NamespaceDirectory namespaces;
-  private final NetworkNamespace cable;
-  private final List<AutoCloseable> open = new ArrayList<>();
+  private final NetworkNamespace switchNamespace;
+  private final List<AutoCloseable> resources = new ArrayList<>();
 
-  Lan(Path folder) {
-    this.folder = folder;
-    namespaces = new NamespaceDirectory(folder.resolve("ns"));
-    cable = namespaces.make("cable");
-    run(cable, Links.bridge("br0", 1500));
+  Lan(Path directory) {
+    this.directory = directory;
+    namespaces = new NamespaceDirectory(directory.resolve("ns"));
+    switchNamespace = namespaces.create("cable");
+    run(switchNamespace, Links.createBridge("br0", 1500));
   }
 
   static void run(NetworkNamespace namespace, NetlinkRequest... requests) {
@@ -55,15 +55,18 @@ final class Lan implements AutoCloseable {
 
   static Link link(NetworkNamespace namespace, String name) {
     try (NetlinkSocket kernel = NetlinkSocket.open(namespace, Family.ROUTE)) {
-      return kernel.all(Links.all()).stream()
+      return kernel.query(Links.list()).stream()
           .filter(link -> link.name().equals(name))
           .findFirst()
           .orElseThrow();
     }
   }
 
-  /** As in the Docker Engine's containers: IPv6 would speak up, and bridges learn from that. */
-  private static void silence() {
+  /**
+   * Disables IPv6, as in Docker containers. Otherwise bridges would learn MAC addresses from
+   * unsolicited IPv6 packets.
+   */
+  private static void disableIpv6() {
     try {
       Files.writeString(Path.of("/proc/sys/net/ipv6/conf/all/disable_ipv6"), "1");
     } catch (IOException e) {
@@ -71,27 +74,30 @@ final class Lan implements AutoCloseable {
     }
   }
 
-  /** A namespace with one device that is a port of a bridge in another. */
-  private NetworkNamespace plug(
+  /** Creates a namespace with one device that is attached to a bridge in another namespace. */
+  private NetworkNamespace createAttachedNamespace(
       String name, NetworkNamespace at, String bridge, Ipv4 address, @Nullable Ipv4 gateway) {
-    NetworkNamespace plugged = namespaces.make(name);
-    plugged.run(Lan::silence);
-    try (NetworkNamespace.Handle there = plugged.open()) {
+    NetworkNamespace attached = namespaces.create(name);
+    attached.run(Lan::disableIpv6);
+    try (NetworkNamespace.Handle handle = attached.open()) {
       int port = link(at, bridge).index();
       int mtu = link(at, bridge).mtu();
-      HardwareAddress hardware = HardwareAddress.of(address);
-      run(at, Links.pair("to-" + name, mtu, port, new Links.Peer("eth0", hardware, there)));
+      MacAddress macAddress = MacAddress.of(address);
+      run(
+          at,
+          Links.createVethPair(
+              "to-" + name, mtu, port, new Links.VethPeer("eth0", macAddress, handle)));
     }
-    Link device = link(plugged, "eth0");
-    run(plugged, Links.up(link(plugged, "lo")), Links.up(device));
-    run(plugged, InterfaceAddresses.add(new Assigned(device.index(), address, 24)));
+    Link device = link(attached, "eth0");
+    run(attached, Links.setUp(link(attached, "lo")), Links.setUp(device));
+    run(attached, InterfaceAddresses.add(new InterfaceAddress(device.index(), address, 24)));
     if (gateway != null) {
-      run(plugged, InterfaceAddresses.defaultRoute(gateway));
+      run(attached, InterfaceAddresses.setDefaultRoute(gateway));
     }
-    return plugged;
+    return attached;
   }
 
-  /** A host, and its data plane. */
+  /** A host and its data plane. */
   final class Host implements AutoCloseable {
     final String name;
     final Ipv4 address;
@@ -101,42 +107,47 @@ final class Lan implements AutoCloseable {
     Host(String name, Ipv4 address) throws IOException {
       this.name = name;
       this.address = address;
-      namespace = plug(name, cable, "br0", address, null);
+      namespace = createAttachedNamespace(name, switchNamespace, "br0", address, null);
       Path ignored =
           namespace.call(() -> Files.writeString(Path.of("/proc/sys/net/ipv4/ip_forward"), "1"));
       dataPlane = newDataPlane();
     }
 
-    /** As a new start of the agent makes it. */
+    /** Creates a new data plane, as the agent does after a restart. */
     KernelDataPlane newDataPlane() {
-      return newDataPlane(NetworkSupport.balancing());
+      return newDataPlane(NetworkSupport.loadBalancerMode());
     }
 
-    KernelDataPlane newDataPlane(Balancing balancing) {
+    KernelDataPlane newDataPlane(LoadBalancerMode mode) {
       return new KernelDataPlane(
           namespace,
-          folder.resolve("balancers-" + name),
+          directory.resolve("balancers-" + name),
           InetAddress.ofLiteral(address.toString()),
-          balancing);
+          mode);
     }
 
-    /** What the Docker Engine would do for a network. */
-    void makeBridge(int vni, Ipv4 gateway, int mtu) {
+    /** Creates the network's bridge, which the Docker Engine normally does. */
+    void createBridge(int vni, Ipv4 gateway, int mtu) {
       String bridge = DeviceNames.bridge(vni);
-      run(namespace, Links.bridge(bridge, mtu));
+      run(namespace, Links.createBridge(bridge, mtu));
       run(
           namespace,
-          InterfaceAddresses.add(new Assigned(link(namespace, bridge).index(), gateway, 24)));
+          InterfaceAddresses.add(
+              new InterfaceAddress(link(namespace, bridge).index(), gateway, 24)));
     }
 
-    /** A task that answers with its name, and in a connection with whatever it is sent. */
+    /**
+     * Starts a task that responds with its name over TCP and UDP. On a TCP connection, it then
+     * echoes all input.
+     */
     Task start(String task, int vni, Ipv4 taskAddress) throws IOException {
-      NetworkNamespace inside = plug(task, namespace, DeviceNames.bridge(vni), taskAddress, null);
+      NetworkNamespace inside =
+          createAttachedNamespace(task, namespace, DeviceNames.bridge(vni), taskAddress, null);
       ServerSocket server = inside.call(() -> new ServerSocket(PORT));
-      open.add(server);
+      resources.add(server);
       Thread.ofVirtual().start(() -> serve(server, task));
       DatagramSocket datagrams = inside.call(() -> new DatagramSocket(PORT));
-      open.add(datagrams);
+      resources.add(datagrams);
       Thread.ofVirtual().start(() -> serve(datagrams, task));
       return new Task(task, taskAddress, inside, server);
     }
@@ -144,7 +155,7 @@ final class Lan implements AutoCloseable {
     @Override
     public void close() {
       dataPlane.close();
-      NamespaceDirectory balancers = new NamespaceDirectory(folder.resolve("balancers-" + name));
+      NamespaceDirectory balancers = new NamespaceDirectory(directory.resolve("balancers-" + name));
       balancers.names().forEach(balancers::remove);
     }
   }
@@ -165,14 +176,14 @@ final class Lan implements AutoCloseable {
     }
   }
 
-  /** Who answers a datagram of a socket. */
-  static String ask(DatagramSocket from, Ipv4 address) throws IOException {
+  /** Sends a datagram from the socket and returns the name of the task that responds. */
+  static String request(DatagramSocket from, Ipv4 address) throws IOException {
     from.setSoTimeout(TIMEOUT_MILLIS);
     InetAddress target = InetAddress.ofLiteral(address.toString());
     from.send(new DatagramPacket(new byte[1], 1, target, PORT));
-    DatagramPacket answer = new DatagramPacket(new byte[64], 64);
-    from.receive(answer);
-    return new String(answer.getData(), 0, answer.getLength(), StandardCharsets.US_ASCII);
+    DatagramPacket response = new DatagramPacket(new byte[64], 64);
+    from.receive(response);
+    return new String(response.getData(), 0, response.getLength(), StandardCharsets.US_ASCII);
   }
 
   private static void serve(ServerSocket server, String name) {
@@ -191,42 +202,45 @@ final class Lan implements AutoCloseable {
       client.getOutputStream().write((name + "\n").getBytes(StandardCharsets.US_ASCII));
       client.getInputStream().transferTo(client.getOutputStream());
     } catch (IOException e) {
-      // The client is gone; that is its affair.
+      // The client disconnected, which is not an error.
     }
   }
 
   Host host(String name, String address) throws IOException {
     Host host = new Host(name, Ipv4.parse(address));
-    open.add(host);
+    resources.add(host);
     return host;
   }
 
-  /** A connection from somewhere; it has read the name of who answers. */
-  static final class Conversation implements AutoCloseable {
-    final String partner;
+  /**
+   * A TCP connection to a task's echo server. The initial response with the task's name has already
+   * been read.
+   */
+  static final class EchoConnection implements AutoCloseable {
+    final String taskName;
     private final Socket socket;
 
-    private Conversation(Socket socket) throws IOException {
+    private EchoConnection(Socket socket) throws IOException {
       this.socket = socket;
-      this.partner = readLine();
+      this.taskName = readLine();
     }
 
-    static Conversation with(NetworkNamespace from, String address, int port) throws IOException {
+    static EchoConnection open(NetworkNamespace from, String address, int port) throws IOException {
       Socket socket =
           from.call(() -> {
-            Socket made = new Socket();
-            made.setSoTimeout(TIMEOUT_MILLIS);
-            made.connect(new InetSocketAddress(address, port), TIMEOUT_MILLIS);
-            return made;
+            Socket connected = new Socket();
+            connected.setSoTimeout(TIMEOUT_MILLIS);
+            connected.connect(new InetSocketAddress(address, port), TIMEOUT_MILLIS);
+            return connected;
           });
-      return new Conversation(socket);
+      return new EchoConnection(socket);
     }
 
     private String readLine() throws IOException {
       StringBuilder line = new StringBuilder();
       for (int next = socket.getInputStream().read(); next != '\n'; ) {
         if (next < 0) {
-          throw new IOException("the connection ended");
+          throw new IOException("the connection was closed");
         }
         line.append((char) next);
         next = socket.getInputStream().read();
@@ -234,9 +248,9 @@ final class Lan implements AutoCloseable {
       return line.toString();
     }
 
-    /** Says something, and hears it back. */
-    String say(String words) throws IOException {
-      socket.getOutputStream().write((words + "\n").getBytes(StandardCharsets.US_ASCII));
+    /** Sends a line and returns the echoed line. */
+    String echo(String message) throws IOException {
+      socket.getOutputStream().write((message + "\n").getBytes(StandardCharsets.US_ASCII));
       return readLine();
     }
 
@@ -246,18 +260,18 @@ final class Lan implements AutoCloseable {
     }
   }
 
-  /** Who answers. */
-  static String ask(NetworkNamespace from, Object address, int port) throws IOException {
-    try (Conversation conversation = Conversation.with(from, address.toString(), port)) {
-      return conversation.partner;
+  /** Connects to the address and returns the name of the task that responds. */
+  static String request(NetworkNamespace from, Object address, int port) throws IOException {
+    try (EchoConnection connection = EchoConnection.open(from, address.toString(), port)) {
+      return connection.taskName;
     }
   }
 
   /**
-   * How often a connection was asked for once more, a second later, since nobody had answered
-   * (TCPSynRetrans of /proc/net/netstat).
+   * Returns the number of SYN retransmissions in the namespace (TCPSynRetrans in
+   * /proc/net/netstat). A SYN is retransmitted after one second without a response.
    */
-  static int repeatedAttempts(NetworkNamespace from) throws IOException {
+  static int synRetransmits(NetworkNamespace from) throws IOException {
     List<String> lines =
         from.call(() -> Files.readAllLines(Path.of("/proc/thread-self/net/netstat")));
     List<String> names = List.of(lines.get(0).split(" "));
@@ -266,8 +280,8 @@ final class Lan implements AutoCloseable {
 
   @Override
   public void close() throws Exception {
-    for (AutoCloseable one : open.reversed()) {
-      one.close();
+    for (AutoCloseable resource : resources.reversed()) {
+      resource.close();
     }
     namespaces.names().forEach(namespaces::remove);
   }

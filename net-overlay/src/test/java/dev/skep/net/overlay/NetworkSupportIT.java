@@ -20,23 +20,26 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** On a kernel that has all that is needed; what is missing is taken away. */
+/**
+ * Tests the network support checks. The kernel must support all required features, and each test
+ * injects the problem that it expects to be reported.
+ */
 class NetworkSupportIT {
   private static final int PORT = 4789;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private NamespaceDirectory namespaces;
   private NetworkNamespace node;
 
   @BeforeAll
-  static void needRoot() {
-    assumeTrue(Prerequisites.isRoot(), "network namespaces need root on Linux");
+  static void requireRoot() {
+    assumeTrue(Prerequisites.isRoot(), "network namespaces require root on Linux");
   }
 
   @BeforeEach
-  void makeNode() throws Exception {
-    namespaces = new NamespaceDirectory(folder.resolve("ns"));
-    node = namespaces.make("node");
+  void createNode() throws Exception {
+    namespaces = new NamespaceDirectory(directory.resolve("ns"));
+    node = namespaces.create("node");
     setForwarding("1");
   }
 
@@ -51,64 +54,66 @@ class NetworkSupportIT {
   }
 
   @Test
-  void nothing_is_missing_and_nothing_is_left_behind() {
-    assertThat(NetworkSupport.missing(node, Balancing.NFTABLES)).isEmpty();
-    assertThat(NetworkSupport.taken(node, PORT)).isEmpty();
+  void reportsNoProblemsAndRemovesProbeDevices() {
+    assertThat(NetworkSupport.findProblems(node, LoadBalancerMode.NFTABLES)).isEmpty();
+    assertThat(NetworkSupport.checkPortConflict(node, PORT)).isEmpty();
     assertThat(links()).containsExactly("lo");
   }
 
   private List<String> links() {
     try (NetlinkSocket kernel = NetlinkSocket.open(node, Family.ROUTE)) {
-      return kernel.all(Links.all()).stream().map(Link::name).toList();
+      return kernel.query(Links.list()).stream().map(Link::name).toList();
     }
   }
 
   @Test
-  void a_program_that_has_the_port_is_in_the_way() throws Exception {
-    try (DatagramSocket taken = node.call(() -> new DatagramSocket(PORT))) {
-      assertThat(NetworkSupport.taken(node, taken.getLocalPort()))
+  void reportsProcessUsingDataPathPort() throws Exception {
+    try (DatagramSocket conflicting = node.call(() -> new DatagramSocket(PORT))) {
+      assertThat(NetworkSupport.checkPortConflict(node, conflicting.getLocalPort()))
           .hasValueSatisfying(text ->
               assertThat(text)
                   .startsWith(
-                      "Tasks reach none on other nodes, since another program has UDP port 4789. `ss"));
+                      "Tasks cannot reach tasks on other nodes because another process is using UDP"
+                          + " port 4789. Find the process with `ss"));
     }
   }
 
   @Test
-  void another_swarm_shares_the_port_and_may_have_the_same_numbers() {
+  void reportsOtherSwarmSharingDataPathPort() {
     try (NetlinkSocket kernel = NetlinkSocket.open(node, Family.ROUTE)) {
-      kernel.run(Links.vxlan("docker", new Link.Tunnel(4097, null, PORT), 1400, 0));
+      kernel.run(Links.createVxlan("docker", new Link.Tunnel(4097, null, PORT), 1400, 0));
 
-      assertThat(NetworkSupport.taken(node, PORT))
+      assertThat(NetworkSupport.checkPortConflict(node, PORT))
           .hasValueSatisfying(text ->
               assertThat(text)
                   .startsWith(
-                      "Another swarm on this host, probably that of Docker, uses UDP port 4789 too"));
+                      "Another swarm on this host, probably Docker Swarm, also uses UDP port"
+                          + " 4789"));
       assertThat(links()).containsExactly("lo", "docker");
     }
   }
 
   @Test
-  void a_host_that_forwards_nothing_is_told_so() throws Exception {
+  void reportsDisabledIpForwarding() throws Exception {
     setForwarding("0");
 
-    assertThat(NetworkSupport.missing(node, Balancing.NFTABLES))
+    assertThat(NetworkSupport.findProblems(node, LoadBalancerMode.NFTABLES))
         .singleElement()
         .asString()
         .contains("sysctl -w net.ipv4.ip_forward=1");
   }
 
   @Test
-  void a_packet_filter_of_the_old_kind_may_be_in_the_way() throws Exception {
+  void reportsIptablesLegacy() throws Exception {
     Process list =
         node.call(() ->
             new ProcessBuilder("iptables-legacy", "--list")
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start());
-    assumeTrue(list.waitFor() == 0, "this kernel has no such filter");
+    assumeTrue(list.waitFor() == 0, "this kernel does not support iptables-legacy");
 
-    assertThat(NetworkSupport.missing(node, Balancing.NFTABLES))
+    assertThat(NetworkSupport.findProblems(node, LoadBalancerMode.NFTABLES))
         .singleElement()
         .asString()
         .contains("iptables-legacy -I FORWARD -i skep-in+ -j ACCEPT");

@@ -3,15 +3,15 @@ package dev.skep.net.overlay;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.session.NodeNetworks.Endpoint;
-import dev.skep.api.session.NodeNetworks.MeshPort;
+import dev.skep.api.session.NodeNetworks.IngressPort;
 import dev.skep.api.session.NodeNetworks.Service;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
-import dev.skep.net.netlink.HardwareAddress;
-import dev.skep.net.netlink.InterfaceAddresses.Assigned;
+import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
 import dev.skep.net.netlink.Link;
-import dev.skep.net.netlink.Neighbours.Forwarding;
-import dev.skep.net.netlink.Neighbours.Neighbour;
+import dev.skep.net.netlink.MacAddress;
+import dev.skep.net.netlink.Neighbors.FdbEntry;
+import dev.skep.net.netlink.Neighbors.Neighbor;
 import dev.skep.net.netlink.NetlinkRequest;
 import java.net.InetAddress;
 import java.util.Arrays;
@@ -27,14 +27,14 @@ class NodePlanTest {
   private static final int MTU = 1450;
   private static final Ipv4 BALANCER = Ipv4.parse("10.0.0.3");
   private static final Ipv4 TASK = Ipv4.parse("10.0.0.9");
-  private static final InetAddress HERE = InetAddress.ofLiteral("192.0.2.1");
-  private static final InetAddress THERE = InetAddress.ofLiteral("192.0.2.2");
-  private static final Link.Tunnel TUNNEL = new Link.Tunnel(VNI, HERE, Overlays.PORT);
+  private static final InetAddress LOCAL_HOST = InetAddress.ofLiteral("192.0.2.1");
+  private static final InetAddress REMOTE_HOST = InetAddress.ofLiteral("192.0.2.2");
+  private static final Link.Tunnel TUNNEL = new Link.Tunnel(VNI, LOCAL_HOST, Overlays.PORT);
 
-  /** On another node; its entries are there. */
+  /** An address on another node. Its FDB and neighbor entries already exist. */
   private static final Ipv4 OTHER = Ipv4.parse("10.0.0.4");
 
-  private static final List<Endpoint> ELSEWHERE = List.of(endpoint(OTHER));
+  private static final List<Endpoint> REMOTE_ENDPOINTS = List.of(endpoint(OTHER));
 
   private static final Link BRIDGE = link(1, "skep7", 0);
   private static final Link VXLAN =
@@ -42,15 +42,15 @@ class NodePlanTest {
   private static final Link PORT = link(3, "skep-lb7", BRIDGE.index());
 
   private static Endpoint endpoint(Ipv4 address) {
-    return new Endpoint(address, THERE.getHostAddress());
+    return new Endpoint(address, REMOTE_HOST.getHostAddress());
   }
 
-  private static Forwarding forwarding(Ipv4 address) {
-    return new Forwarding(VXLAN.index(), HardwareAddress.of(address), THERE);
+  private static FdbEntry fdbEntry(Ipv4 address) {
+    return new FdbEntry(VXLAN.index(), MacAddress.of(address), REMOTE_HOST);
   }
 
-  private static Neighbour neighbour(Ipv4 address) {
-    return new Neighbour(VXLAN.index(), address, HardwareAddress.of(address));
+  private static Neighbor neighbor(Ipv4 address) {
+    return new Neighbor(VXLAN.index(), address, MacAddress.of(address));
   }
 
   private static Link link(int index, String name, int master) {
@@ -62,69 +62,73 @@ class NodePlanTest {
         Overlays.overlay(VNI, BALANCER, endpoints, List.of(services)),
         TUNNEL,
         MTU,
-        Balancing.NFTABLES);
+        LoadBalancerMode.NFTABLES);
   }
 
-  private static Inventory node(Link... links) {
-    return node(Set.of(forwarding(OTHER)), Set.of(neighbour(OTHER)), links);
+  private static NamespaceState node(Link... links) {
+    return node(Set.of(fdbEntry(OTHER)), Set.of(neighbor(OTHER)), links);
   }
 
-  private static Inventory node(
-      Set<Forwarding> forwarding, Set<Neighbour> neighbours, Link... links) {
-    return new Inventory(
+  private static NamespaceState node(
+      Set<FdbEntry> fdbEntries, Set<Neighbor> neighbors, Link... links) {
+    return new NamespaceState(
         Arrays.asList(links),
         List.of(),
         List.of(),
-        Map.of(VXLAN.index(), forwarding),
-        Map.of(VXLAN.index(), neighbours),
+        Map.of(VXLAN.index(), fdbEntries),
+        Map.of(VXLAN.index(), neighbors),
         Map.of(),
         Optional.empty());
   }
 
-  private static List<String> text(List<Step> steps) {
-    return steps.stream().flatMap(NodePlanTest::text).toList();
+  private static List<String> describe(List<KernelOperation> operations) {
+    return operations.stream().flatMap(NodePlanTest::describe).toList();
   }
 
-  private static Stream<String> text(Step step) {
-    return switch (step) {
-      case Step.Devices devices -> devices.requests().stream().map(NetlinkRequest::asked);
-      case Step.Entries entries -> entries.requests().stream().map(NetlinkRequest::asked);
-      default -> Stream.of(step.getClass().getSimpleName());
+  private static Stream<String> describe(KernelOperation operation) {
+    return switch (operation) {
+      case KernelOperation.UpdateDevices devices ->
+          devices.requests().stream().map(NetlinkRequest::operation);
+      case KernelOperation.UpdateNeighbors entries ->
+          entries.requests().stream().map(NetlinkRequest::operation);
+      default -> Stream.of(operation.getClass().getSimpleName());
     };
   }
 
   @Test
-  void a_network_without_a_bridge_waits() {
-    assertThat(new NodePlan(node(), Set.of()).steps(segment(ELSEWHERE))).isEmpty();
+  void plansNothingUntilBridgeExists() {
+    assertThat(new NodePlan(node(), Set.of()).operations(segment(REMOTE_ENDPOINTS))).isEmpty();
   }
 
   @Test
-  void a_bridge_gets_a_way_to_other_nodes_and_a_balancer() {
-    assertThat(text(new NodePlan(node(BRIDGE), Set.of()).steps(segment(ELSEWHERE))))
+  void createsVxlanDeviceAndLoadBalancerForBridge() {
+    assertThat(describe(new NodePlan(node(BRIDGE), Set.of()).operations(segment(REMOTE_ENDPOINTS))))
         .containsExactly(
-            "MakeBalancer", "make the VXLAN device skep-vx7 for segment 7 on UDP port 4789");
+            "CreateLoadBalancer", "create VXLAN device skep-vx7 with VNI 7 on UDP port 4789");
   }
 
   @Test
-  void what_is_as_it_should_be_is_left_alone() {
+  void plansNothingWhenInSync() {
     NodePlan plan = new NodePlan(node(BRIDGE, VXLAN, PORT), Set.of(VNI));
 
-    assertThat(plan.steps(segment(ELSEWHERE))).isEmpty();
-    assertThat(plan.removals(segment(ELSEWHERE))).isEmpty();
-    assertThat(plan.leftovers(List.of(segment(ELSEWHERE)))).isEmpty();
+    assertThat(plan.operations(segment(REMOTE_ENDPOINTS))).isEmpty();
+    assertThat(plan.staleEntryRemovals(segment(REMOTE_ENDPOINTS))).isEmpty();
+    assertThat(plan.orphanRemovals(List.of(segment(REMOTE_ENDPOINTS)))).isEmpty();
   }
 
   @Test
-  void devices_that_lost_their_bridge_join_the_new_one() {
-    Link anew = link(8, "skep7", 0);
+  void reattachesDevicesToRecreatedBridge() {
+    Link newBridge = link(8, "skep7", 0);
 
-    assertThat(text(new NodePlan(node(anew, VXLAN, PORT), Set.of(VNI)).steps(segment(ELSEWHERE))))
-        .containsExactly(
-            "make skep-lb7 a port of its bridge", "make skep-vx7 a port of its bridge");
+    assertThat(
+            describe(
+                new NodePlan(node(newBridge, VXLAN, PORT), Set.of(VNI))
+                    .operations(segment(REMOTE_ENDPOINTS))))
+        .containsExactly("attach skep-lb7 to its bridge", "attach skep-vx7 to its bridge");
   }
 
   @Test
-  void a_tunnel_for_another_port_is_made_anew() {
+  void recreatesVxlanDeviceWithWrongPort() {
     Link old =
         new Link(
             2,
@@ -134,76 +138,96 @@ class NodePlanTest {
             MTU,
             true,
             null,
-            new Link.Tunnel(VNI, HERE, 8472));
+            new Link.Tunnel(VNI, LOCAL_HOST, 8472));
 
-    assertThat(text(new NodePlan(node(BRIDGE, old, PORT), Set.of(VNI)).steps(segment(ELSEWHERE))))
+    assertThat(
+            describe(
+                new NodePlan(node(BRIDGE, old, PORT), Set.of(VNI))
+                    .operations(segment(REMOTE_ENDPOINTS))))
         .containsExactly(
-            "delete skep-vx7", "make the VXLAN device skep-vx7 for segment 7 on UDP port 4789");
+            "delete skep-vx7", "create VXLAN device skep-vx7 with VNI 7 on UDP port 4789");
   }
 
   @Test
-  void half_a_balancer_is_made_whole() {
-    assertThat(text(new NodePlan(node(BRIDGE, VXLAN, PORT), Set.of()).steps(segment(ELSEWHERE))))
-        .containsExactly("delete skep-lb7", "MakeBalancer");
-    assertThat(text(new NodePlan(node(BRIDGE, VXLAN), Set.of(VNI)).steps(segment(ELSEWHERE))))
-        .containsExactly("RemoveBalancer", "MakeBalancer");
+  void recreatesIncompleteLoadBalancer() {
+    assertThat(
+            describe(
+                new NodePlan(node(BRIDGE, VXLAN, PORT), Set.of())
+                    .operations(segment(REMOTE_ENDPOINTS))))
+        .containsExactly("delete skep-lb7", "CreateLoadBalancer");
+    assertThat(
+            describe(
+                new NodePlan(node(BRIDGE, VXLAN), Set.of(VNI))
+                    .operations(segment(REMOTE_ENDPOINTS))))
+        .containsExactly("RemoveLoadBalancer", "CreateLoadBalancer");
   }
 
   @Test
-  void an_address_elsewhere_is_forwarded_before_it_is_a_neighbour_and_after_that() {
+  void addsFdbEntryFirstAndRemovesItLast() {
     List<Endpoint> endpoints = List.of(endpoint(OTHER), endpoint(TASK));
-    Inventory with =
+    NamespaceState withEntries =
         node(
-            Set.of(forwarding(OTHER), forwarding(TASK)),
-            Set.of(neighbour(OTHER), neighbour(TASK)),
+            Set.of(fdbEntry(OTHER), fdbEntry(TASK)),
+            Set.of(neighbor(OTHER), neighbor(TASK)),
             BRIDGE,
             VXLAN,
             PORT);
 
-    assertThat(text(new NodePlan(node(BRIDGE, VXLAN, PORT), Set.of(VNI)).steps(segment(endpoints))))
-        .containsExactly("forward 02:42:0a:00:00:09 to 192.0.2.2", "add the neighbour 10.0.0.9");
-    assertThat(new NodePlan(with, Set.of(VNI)).steps(segment(endpoints))).isEmpty();
-    assertThat(text(new NodePlan(with, Set.of(VNI)).removals(segment(ELSEWHERE))))
+    assertThat(
+            describe(
+                new NodePlan(node(BRIDGE, VXLAN, PORT), Set.of(VNI))
+                    .operations(segment(endpoints))))
         .containsExactly(
-            "remove the neighbour 10.0.0.9",
-            "stop forwarding 02:42:0a:00:00:09 to 192.0.2.2",
-            "forget where 02:42:0a:00:00:09 was");
+            "add the FDB entry for 02:42:0a:00:00:09 via 192.0.2.2",
+            "add the neighbor entry for 10.0.0.9");
+    assertThat(new NodePlan(withEntries, Set.of(VNI)).operations(segment(endpoints))).isEmpty();
+    assertThat(
+            describe(
+                new NodePlan(withEntries, Set.of(VNI))
+                    .staleEntryRemovals(segment(REMOTE_ENDPOINTS))))
+        .containsExactly(
+            "remove the neighbor entry for 10.0.0.9",
+            "remove the FDB entry for 02:42:0a:00:00:09 via 192.0.2.2",
+            "remove the bridge FDB entry for 02:42:0a:00:00:09");
   }
 
   @Test
-  void a_network_that_no_other_node_has_needs_no_tunnel() {
-    Segment alone = segment(List.of());
+  void networkWithoutRemoteEndpointsNeedsNoVxlanDevice() {
+    Segment localOnly = segment(List.of());
 
-    assertThat(text(new NodePlan(node(BRIDGE), Set.of()).steps(alone)))
-        .containsExactly("MakeBalancer");
-    assertThat(text(new NodePlan(node(BRIDGE, VXLAN, PORT), Set.of(VNI)).steps(alone)))
+    assertThat(describe(new NodePlan(node(BRIDGE), Set.of()).operations(localOnly)))
+        .containsExactly("CreateLoadBalancer");
+    assertThat(describe(new NodePlan(node(BRIDGE, VXLAN, PORT), Set.of(VNI)).operations(localOnly)))
         .containsExactly("delete skep-vx7");
   }
 
   @Test
-  void published_ports_need_a_way_from_the_node_to_the_balancer() {
+  void ingressLinkExistsOnlyWhilePortsArePublished() {
     Service published =
         Overlays.service(
-            Ipv4.parse("10.0.0.2"), List.of(new MeshPort(Protocol.TCP, 8080, 80)), List.of());
+            Ipv4.parse("10.0.0.2"), List.of(new IngressPort(Protocol.TCP, 8080, 80)), List.of());
     Link ingress = link(4, "skep-in7", 0);
-    Inventory found = node(BRIDGE, VXLAN, PORT, ingress);
+    NamespaceState found = node(BRIDGE, VXLAN, PORT, ingress);
 
     assertThat(
-            text(
+            describe(
                 new NodePlan(node(BRIDGE, VXLAN, PORT), Set.of(VNI))
-                    .steps(segment(ELSEWHERE, published))))
-        .containsExactly("MakeIngress");
-    assertThat(text(new NodePlan(found, Set.of(VNI)).steps(segment(ELSEWHERE, published))))
-        .containsExactly("add the address " + new Assigned(4, BalancerPlan.NEAR, 30));
-    assertThat(text(new NodePlan(found, Set.of(VNI)).steps(segment(ELSEWHERE))))
+                    .operations(segment(REMOTE_ENDPOINTS, published))))
+        .containsExactly("CreateIngress");
+    assertThat(
+            describe(
+                new NodePlan(found, Set.of(VNI)).operations(segment(REMOTE_ENDPOINTS, published))))
+        .containsExactly(
+            "add address " + new InterfaceAddress(4, LoadBalancerPlan.HOST_ADDRESS, 30));
+    assertThat(describe(new NodePlan(found, Set.of(VNI)).operations(segment(REMOTE_ENDPOINTS))))
         .containsExactly("delete skep-in7");
   }
 
   @Test
-  void only_parts_of_networks_that_are_gone_go() {
-    Inventory found = node(BRIDGE, VXLAN, PORT, link(5, "eth0", 0), link(6, "skep-vpn", 0));
+  void removesOnlyDevicesOfDeletedNetworks() {
+    NamespaceState found = node(BRIDGE, VXLAN, PORT, link(5, "eth0", 0), link(6, "skep-vpn", 0));
 
-    assertThat(text(new NodePlan(found, Set.of(VNI)).leftovers(List.of())))
-        .containsExactly("delete skep-vx7", "delete skep-lb7", "RemoveBalancer");
+    assertThat(describe(new NodePlan(found, Set.of(VNI)).orphanRemovals(List.of())))
+        .containsExactly("delete skep-vx7", "delete skep-lb7", "RemoveLoadBalancer");
   }
 }

@@ -5,7 +5,7 @@ import dev.skep.api.model.Network;
 import dev.skep.api.session.NodeNetworks;
 import dev.skep.api.session.NodeNetworks.Backend;
 import dev.skep.api.session.NodeNetworks.Endpoint;
-import dev.skep.api.session.NodeNetworks.MeshPort;
+import dev.skep.api.session.NodeNetworks.IngressPort;
 import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.session.NodeNetworks.Service;
 import dev.skep.api.value.Cidr;
@@ -13,7 +13,10 @@ import dev.skep.api.value.Ipv4;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Networks to test with: the block 10.0.0.0/16, and the port that swarm uses. */
+/**
+ * Factory methods for test networks, which use the subnet 10.0.0.0/16 and Swarm's default VXLAN
+ * port.
+ */
 final class Overlays {
   static final Cidr RANGE = Cidr.parse("10.0.0.0/16");
   static final int PORT = 4789;
@@ -38,7 +41,7 @@ final class Overlays {
         services);
   }
 
-  static Service service(@Nullable Ipv4 virtual, List<MeshPort> ports, List<Backend> tasks) {
+  static Service service(@Nullable Ipv4 virtual, List<IngressPort> ports, List<Backend> tasks) {
     return new Service(new Id(0, 1), "web", List.of(), virtual, ports, tasks);
   }
 
@@ -47,6 +50,6 @@ final class Overlays {
   }
 
   static Backend serving(Ipv4 address) {
-    return task(address, Backend.State.SERVES);
+    return task(address, Backend.State.SERVING);
   }
 }

@@ -7,7 +7,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Network.Subnet;
 import dev.skep.api.model.Node;
 import dev.skep.api.session.NodeNetworks;
-import dev.skep.api.session.NodeNetworks.MeshPort;
+import dev.skep.api.session.NodeNetworks.IngressPort;
 import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.session.NodeNetworks.Service;
 import dev.skep.api.value.Cidr;
@@ -25,15 +25,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class PublishedPortsTest {
-  private NodeNetworks passedOn = new NodeNetworks(0, 0, List.of());
+  private NodeNetworks forwarded = new NodeNetworks(0, 0, List.of());
 
   private final PublishedPorts ports =
       new PublishedPorts(
-          NetworkNamespace.OWN,
+          NetworkNamespace.CURRENT,
           new DataPlane() {
             @Override
-            public CompletionStage<Drift> reconcile(NodeNetworks wanted) {
-              passedOn = wanted;
+            public CompletionStage<Drift> reconcile(NodeNetworks desired) {
+              forwarded = desired;
               return CompletableFuture.completedFuture(new Drift(0, 0, 0));
             }
 
@@ -47,11 +47,11 @@ class PublishedPortsTest {
   }
 
   private static NodeNetworks publishing(int... published) {
-    List<MeshPort> mesh =
-        Arrays.stream(published).mapToObj(port -> new MeshPort(Protocol.TCP, port, 80)).toList();
+    List<IngressPort> ingressPorts =
+        Arrays.stream(published).mapToObj(port -> new IngressPort(Protocol.TCP, port, 80)).toList();
     Id id = new Id(0, 1);
     Cidr range = Cidr.parse("10.0.0.0/24");
-    Service service = new Service(id, "web", List.of(), null, mesh, List.of());
+    Service service = new Service(id, "web", List.of(), null, ingressPorts, List.of());
     return new NodeNetworks(
         1,
         4789,
@@ -69,7 +69,7 @@ class PublishedPortsTest {
                 List.of(service))));
   }
 
-  /** One that is free now, and a moment ago was somebody's. */
+  /** Returns a port that was just released and is therefore free. */
   private static int freePort() throws IOException {
     try (ServerSocket any = new ServerSocket(0)) {
       return any.getLocalPort();
@@ -77,14 +77,14 @@ class PublishedPortsTest {
   }
 
   @Test
-  void aPublishedPortIsHeldUntilItIsPublishedNoMore() throws IOException {
+  void reservesPortWhileItIsPublished() throws IOException {
     int port = freePort();
-    NodeNetworks wanted = publishing(port);
+    NodeNetworks desired = publishing(port);
 
-    var unused = ports.reconcile(wanted);
+    var unused = ports.reconcile(desired);
 
-    assertThat(passedOn).isSameAs(wanted);
-    assertThat(ports.taken()).isEmpty();
+    assertThat(forwarded).isSameAs(desired);
+    assertThat(ports.conflictingPorts()).isEmpty();
     assertThatThrownBy(() -> new ServerSocket(port)).isInstanceOf(BindException.class);
 
     unused = ports.reconcile(publishing());
@@ -95,17 +95,18 @@ class PublishedPortsTest {
   }
 
   @Test
-  void aPortOfAnotherProgramStaysWithItAndIsTold() throws IOException {
+  void skipsAndReportsPortInUseByAnotherProcess() throws IOException {
     int free = freePort();
     try (ServerSocket other = new ServerSocket(0)) {
       var unused = ports.reconcile(publishing(other.getLocalPort(), free));
 
-      assertThat(ports.taken()).containsExactly(new Node.Port(Protocol.TCP, other.getLocalPort()));
-      assertThat(passedOn).isEqualTo(publishing(free));
+      assertThat(ports.conflictingPorts())
+          .containsExactly(new Node.Port(Protocol.TCP, other.getLocalPort()));
+      assertThat(forwarded).isEqualTo(publishing(free));
     }
 
     var unused = ports.reconcile(publishing(free));
 
-    assertThat(ports.taken()).isEmpty();
+    assertThat(ports.conflictingPorts()).isEmpty();
   }
 }

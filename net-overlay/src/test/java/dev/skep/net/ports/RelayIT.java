@@ -28,31 +28,34 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A host whose packet rules lead port 80 of IPv4 to a task: here, to port 8080. */
+/**
+ * Tests the relays on a host whose nftables rules redirect IPv4 port 80 to a task, simulated by
+ * port 8080.
+ */
 class RelayIT {
-  private static final int PUBLISHED = 80;
-  private static final int TASK = 8080;
-  private static final int MILLIS = 10_000;
+  private static final int PUBLISHED_PORT = 80;
+  private static final int TASK_PORT = 8080;
+  private static final int TIMEOUT_MILLIS = 10_000;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private NamespaceDirectory namespaces;
   private NetworkNamespace node;
 
   @BeforeAll
-  static void needRoot() {
-    assumeTrue(Prerequisites.isRoot(), "network namespaces need root on Linux");
+  static void requireRoot() {
+    assumeTrue(Prerequisites.isRoot(), "network namespaces require root on Linux");
   }
 
   @BeforeEach
-  void makeNode() {
-    namespaces = new NamespaceDirectory(folder.resolve("ns"));
-    node = namespaces.make("node");
+  void createNode() {
+    namespaces = new NamespaceDirectory(directory.resolve("ns"));
+    node = namespaces.create("node");
     try (NetlinkSocket kernel = NetlinkSocket.open(node, Family.ROUTE)) {
-      kernel.run(Links.up(kernel.all(Links.all()).getFirst()));
+      kernel.run(Links.setUp(kernel.query(Links.list()).getFirst()));
     }
   }
 
-  private void leadToTheTask() {
+  private void redirectToTask() {
     String ignored =
         node.call(() ->
             new Nftables()
@@ -79,23 +82,23 @@ class RelayIT {
   private Socket connect(String address) throws IOException {
     return node.call(() -> {
       Socket client = new Socket();
-      client.setSoTimeout(MILLIS);
-      client.connect(new InetSocketAddress(address(address), PUBLISHED), MILLIS);
+      client.setSoTimeout(TIMEOUT_MILLIS);
+      client.connect(new InetSocketAddress(address(address), PUBLISHED_PORT), TIMEOUT_MILLIS);
       return client;
     });
   }
 
   @Test
-  void aConnectionOverIpv6ReachesTheTaskAndEachSideEndsByItself() throws IOException {
-    leadToTheTask();
-    try (ServerSocket task = node.call(() -> new ServerSocket(TASK));
-        Relay relay = TcpRelay.open(node, PUBLISHED, new Semaphore(2));
+  void relaysIpv6ConnectionAndSupportsHalfClose() throws IOException {
+    redirectToTask();
+    try (ServerSocket task = node.call(() -> new ServerSocket(TASK_PORT));
+        Relay relay = TcpRelay.open(node, PUBLISHED_PORT, new Semaphore(2));
         Socket client = connect("::1")) {
       client.getOutputStream().write("question".getBytes(StandardCharsets.UTF_8));
       client.shutdownOutput();
-      try (Socket taken = task.accept()) {
-        assertThat(taken.getInputStream().readAllBytes()).asString().isEqualTo("question");
-        taken.getOutputStream().write("answer".getBytes(StandardCharsets.UTF_8));
+      try (Socket accepted = task.accept()) {
+        assertThat(accepted.getInputStream().readAllBytes()).asString().isEqualTo("question");
+        accepted.getOutputStream().write("answer".getBytes(StandardCharsets.UTF_8));
       }
       assertThat(client.getInputStream().readAllBytes()).asString().isEqualTo("answer");
       assertThat(relay).isNotNull();
@@ -103,11 +106,11 @@ class RelayIT {
   }
 
   @Test
-  void withoutATaskTheConnectionIsReset() throws IOException {
-    leadToTheTask();
-    try (Relay relay = TcpRelay.open(node, PUBLISHED, new Semaphore(2))) {
+  void resetsConnectionWhenNoTaskIsListening() throws IOException {
+    redirectToTask();
+    try (Relay relay = TcpRelay.open(node, PUBLISHED_PORT, new Semaphore(2))) {
       assertThat(relay).isNotNull();
-      // The reset may be there before the client has seen that it is connected.
+      // The reset may arrive before the connect call returns.
       assertThatThrownBy(
               () -> {
                 try (Socket client = connect("::1")) {
@@ -120,8 +123,8 @@ class RelayIT {
   }
 
   @Test
-  void withoutPacketRulesItDoesNotAskItself() throws IOException {
-    try (Relay relay = TcpRelay.open(node, PUBLISHED, new Semaphore(2));
+  void doesNotRelayToItselfWithoutNftablesRules() throws IOException {
+    try (Relay relay = TcpRelay.open(node, PUBLISHED_PORT, new Semaphore(2));
         Socket client = connect("127.0.0.1")) {
       assertThat(relay).isNotNull();
       assertThat(client.getInputStream().read()).isEqualTo(-1);
@@ -129,22 +132,22 @@ class RelayIT {
   }
 
   @Test
-  void datagramsOverIpv6GoThereAndBack() throws IOException {
-    leadToTheTask();
-    try (DatagramSocket task = node.call(() -> new DatagramSocket(TASK));
-        Relay relay = UdpRelay.open(node, PUBLISHED, new Semaphore(2));
+  void relaysIpv6DatagramsInBothDirections() throws IOException {
+    redirectToTask();
+    try (DatagramSocket task = node.call(() -> new DatagramSocket(TASK_PORT));
+        Relay relay = UdpRelay.open(node, PUBLISHED_PORT, new Semaphore(2));
         DatagramSocket client = node.call(() -> new DatagramSocket())) {
       assertThat(relay).isNotNull();
-      client.setSoTimeout(MILLIS);
-      task.setSoTimeout(MILLIS);
-      client.send(packet("question", new InetSocketAddress(address("::1"), PUBLISHED)));
-      DatagramPacket asked = new DatagramPacket(new byte[100], 100);
-      task.receive(asked);
-      assertThat(text(asked)).isEqualTo("question");
-      task.send(packet("answer", asked.getSocketAddress()));
-      DatagramPacket answered = new DatagramPacket(new byte[100], 100);
-      client.receive(answered);
-      assertThat(text(answered)).isEqualTo("answer");
+      client.setSoTimeout(TIMEOUT_MILLIS);
+      task.setSoTimeout(TIMEOUT_MILLIS);
+      client.send(packet("question", new InetSocketAddress(address("::1"), PUBLISHED_PORT)));
+      DatagramPacket request = new DatagramPacket(new byte[100], 100);
+      task.receive(request);
+      assertThat(text(request)).isEqualTo("question");
+      task.send(packet("answer", request.getSocketAddress()));
+      DatagramPacket response = new DatagramPacket(new byte[100], 100);
+      client.receive(response);
+      assertThat(text(response)).isEqualTo("answer");
     }
   }
 

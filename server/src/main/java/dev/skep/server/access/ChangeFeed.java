@@ -1,6 +1,6 @@
 package dev.skep.server.access;
 
-import dev.skep.api.store.Committed;
+import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.store.Subscription;
@@ -10,51 +10,53 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A watch for those who can always look at the state instead: when the history was compacted under
- * it, it says so and goes on from the present state.
+ * A store watch that restarts automatically. If the commit history is compacted before the consumer
+ * has read it, the feed notifies the consumer and resumes from the current state. The consumer must
+ * be able to recover by reading the state again.
  */
 public final class ChangeFeed implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ChangeFeed.class);
 
   private final Store store;
-  private final Consumer<Committed> each;
-  private final Runnable missed;
+  private final Consumer<CommitResult> onCommit;
+  private final Runnable onMissedCommits;
   private @Nullable Subscription current;
   private boolean closed;
 
   /**
-   * Begins with the commits after the present state.
+   * Starts watching for commits after the current revision.
    *
-   * @param each takes a commit, on a thread of the store; must return soon
-   * @param missed commits were missed: everything may have changed; on any thread
+   * @param onCommit receives each commit on a store thread; must return quickly
+   * @param onMissedCommits called, on any thread, when commits were missed and any object may have
+   *     changed
    */
-  public ChangeFeed(Store store, Consumer<Committed> each, Runnable missed) {
+  public ChangeFeed(Store store, Consumer<CommitResult> onCommit, Runnable onMissedCommits) {
     this.store = store;
-    this.each = each;
-    this.missed = missed;
-    begin();
+    this.onCommit = onCommit;
+    this.onMissedCommits = onMissedCommits;
+    subscribe();
   }
 
-  private synchronized void begin() {
+  private synchronized void subscribe() {
     if (!closed) {
-      Subscription begun = store.watch(store.state().revision(), each);
-      current = begun;
-      begun
-          .ended()
+      Subscription subscription = store.watch(store.state().revision(), onCommit);
+      current = subscription;
+      subscription
+          .completion()
           .whenComplete((end, failure) -> {
             if (failure != null) {
-              beginAgain(failure);
+              resubscribe(failure);
             }
           });
     }
   }
 
-  private void beginAgain(Throwable failure) {
+  private void resubscribe(Throwable failure) {
     if (!(failure instanceof StoreException.Compacted)) {
-      LOG.error("a watch failed and begins again", failure);
+      LOG.error("store watch failed; restarting it", failure);
     }
-    begin();
-    missed.run();
+    subscribe();
+    onMissedCommits.run();
   }
 
   @Override

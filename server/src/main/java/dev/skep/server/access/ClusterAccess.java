@@ -1,59 +1,67 @@
 package dev.skep.server.access;
 
-import dev.skep.admission.policy.SchemaCheck;
+import dev.skep.admission.policy.SchemaValidator;
 import dev.skep.api.Bytes;
 import dev.skep.api.store.Store;
 import dev.skep.api.value.PayloadVersion;
 import java.util.concurrent.CompletionStage;
 
-/** The cluster as the interfaces of a manager use it. Safe for any thread; nothing blocks. */
+/**
+ * The operations that a manager's API layers perform on the cluster. All methods are thread-safe
+ * and non-blocking.
+ */
 public interface ClusterAccess {
   /**
-   * The store: {@link Store#state()} for a read that may be behind, {@link Store#latest()} for one
-   * that may not, {@link Store#watch} for what happens.
+   * Returns the cluster store. Use {@link Store#state()} for a read that may be stale, {@link
+   * Store#latest()} for an up-to-date read, and {@link Store#watch} to receive changes.
    */
   Store store();
 
   /**
-   * Decides on the newest state and commits the result as one transaction.
+   * Runs an admission function against the latest state and commits the result as one transaction.
    *
-   * <p>What admission has nothing against may still break a policy, and is refused for that.
+   * <p>A request that passes admission is still rejected if it violates a policy.
    *
-   * <p>Decides again after a conflict; repeats the same transaction after an unknown outcome or
-   * while a new leader is being elected; gives up after a bounded time.
+   * <p>After a conflict, the function is evaluated again. After an unknown outcome or during a
+   * leader election, the same transaction is retried until a timeout expires.
    *
-   * @param by who asks, for events: for example {@code root@/run/skep/skep.sock}
-   * @return fails with {@link dev.skep.admission.decision.RefusedException} when admission refused,
-   *     or with a {@link dev.skep.api.store.StoreException}: {@code Rejected} when the state
-   *     decided on was the newest, {@code Conflict}, {@code NotLeader}, {@code NoQuorum} or {@code
-   *     OutcomeUnknown} when the attempts are used up
+   * @param actor the actor to record in events, for example {@code root@/run/skep/skep.sock}
+   * @return a stage that fails with {@link dev.skep.admission.decision.RejectedException} if
+   *     admission rejects the request, or with a {@link dev.skep.api.store.StoreException}: {@code
+   *     Rejected} if the store rejects a transaction based on the latest state, or {@code
+   *     Conflict}, {@code NotLeader}, {@code NoQuorum} or {@code OutcomeUnknown} when the retries
+   *     are exhausted
    */
-  CompletionStage<Submitted> submit(String by, Decision decision);
-
-  /** What holds services to the cluster's policies; {@link #submit} asks it already. */
-  SchemaCheck schemas();
+  CompletionStage<SubmitResult> submit(String actor, AdmissionFunction admission);
 
   /**
-   * Seals a content under the cluster's key and writes it as a blob that nothing refers to yet. The
-   * decision that refers to it follows soon; what nothing refers to is collected.
-   *
-   * @param by who asks, for events
-   * @return the version to put into a secret or a config: the keyed digest of the content, where it
-   *     is and its size; fails like {@link #submit}
+   * Returns the validator that checks services against the cluster's policies. {@link #submit}
+   * applies it automatically.
    */
-  CompletionStage<PayloadVersion> stage(String by, Bytes content);
+  SchemaValidator schemaValidator();
 
   /**
-   * The keyed digest that {@link #stage} gives to a content: equal contents have equal digests
-   * within a cluster. For a difference without writing anything.
+   * Encrypts content with the cluster key and stores it as an unreferenced blob. The caller should
+   * submit a request that references the blob soon, because unreferenced blobs are
+   * garbage-collected.
+   *
+   * @param actor the actor to record in events
+   * @return the version to store in a secret or config, consisting of the keyed digest, the blob ID
+   *     and the size; fails in the same cases as {@link #submit}
+   */
+  CompletionStage<PayloadVersion> stage(String actor, Bytes content);
+
+  /**
+   * Returns the keyed digest that {@link #stage} would assign to the content, so that a diff can be
+   * computed without writing anything. Within a cluster, equal content always has the same digest.
    */
   String digest(Bytes content);
 
   /**
-   * The content of a staged version.
+   * Returns the decrypted content of a staged version.
    *
-   * @throws IllegalStateException if the blob is gone or was sealed under a key that this manager
-   *     does not have; the message names the digest, never the content
+   * @throws IllegalStateException if the blob no longer exists or was encrypted with a key that
+   *     this manager does not have; the message includes the digest but never the content
    */
-  Bytes reveal(PayloadVersion version);
+  Bytes decrypt(PayloadVersion version);
 }

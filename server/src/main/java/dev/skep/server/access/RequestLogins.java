@@ -1,7 +1,7 @@
 package dev.skep.server.access;
 
-import dev.skep.admission.decision.Refusal;
-import dev.skep.admission.registry.GivenLogins;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.registry.StagedLogins;
 import dev.skep.api.Bytes;
 import dev.skep.api.codec.ApiCodec;
 import dev.skep.api.http.RegistryView;
@@ -25,99 +25,114 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logins at registries that came with a request, and the way into the cluster for them. */
+/**
+ * Holds the registry credentials sent with a request and stages them for storage in the cluster.
+ */
 public final class RequestLogins {
   private static final Logger LOG = LoggerFactory.getLogger(RequestLogins.class);
 
-  /** What each has that is one; clients send an empty object if they know none. */
-  private static final List<String> SECRETS =
+  /**
+   * JSON fields that hold a secret. Valid credentials have at least one; clients without
+   * credentials send an empty object.
+   */
+  private static final List<String> SECRET_FIELDS =
       List.of("password", "identitytoken", "registrytoken", "auth");
 
   private final Map<RegistryName, Bytes> credentials = new HashMap<>();
 
-  /** None. */
-  public static RequestLogins none() {
+  /** Returns an empty set of credentials. */
+  public static RequestLogins empty() {
     return new RequestLogins();
   }
 
-  /** Those of a request of the native API. */
+  /** Returns the credentials sent with a native API request. */
   public static RequestLogins of(List<RegistryView.Login> sent) {
-    RequestLogins logins = none();
+    RequestLogins logins = empty();
     sent.forEach(login -> logins.add(RegistryName.of(login.registry()), login.credentials()));
     return logins;
   }
 
   /**
-   * Adds one.
+   * Adds the credentials for a registry.
    *
-   * @param login as engines take it in the header {@code X-Registry-Auth}
-   * @throws dev.skep.admission.decision.RefusedException if it is none; the message does not repeat
-   *     it
+   * @param login the credentials, encoded as in the Docker Engine's {@code X-Registry-Auth} header
+   * @throws dev.skep.admission.decision.RejectedException if the credentials are malformed; the
+   *     message does not include them
    */
   public RequestLogins add(RegistryName registry, String login) {
-    // Some clients use the other base64; engines of old took both.
+    // Some clients use standard instead of URL-safe base64. Older Docker Engines accepted both.
     String urlSafe = login.strip().replace('+', '-').replace('/', '_');
-    if (!urlSafe.isEmpty() && isOne(registry, urlSafe)) {
+    if (!urlSafe.isEmpty() && containsSecret(registry, urlSafe)) {
       credentials.put(registry, Bytes.utf8(urlSafe));
     }
     return this;
   }
 
-  private static boolean isOne(RegistryName registry, String login) {
+  private static boolean containsSecret(RegistryName registry, String login) {
     try {
       String json = new String(Base64.getUrlDecoder().decode(login), StandardCharsets.UTF_8);
       Map<?, ?> fields = ApiCodec.decode(json, Map.class);
-      return SECRETS.stream()
+      return SECRET_FIELDS.stream()
           .anyMatch(name -> fields.get(name) instanceof String text && !text.isEmpty());
     } catch (IllegalArgumentException e) {
-      throw Refusal.invalid(
-          "invalid X-Registry-Auth header: the login for " + registry + " is damaged");
+      throw Rejection.invalid(
+          "invalid X-Registry-Auth header: the credentials for " + registry + " are malformed");
     }
   }
 
-  /** Seals them and writes them, for {@link GivenLogins#with} a decision. */
-  public CompletionStage<GivenLogins> staged(ClusterAccess cluster, String by) {
+  /**
+   * Encrypts and stores the credentials so that they can be attached to an admission operation
+   * using {@link StagedLogins#applyTo}.
+   */
+  public CompletionStage<StagedLogins> stage(ClusterAccess cluster, String actor) {
     CompletionStage<Map<RegistryName, PayloadVersion>> stage =
         CompletableFuture.completedStage(new HashMap<>());
     for (Map.Entry<RegistryName, Bytes> login : credentials.entrySet()) {
       stage =
-          stage.thenCompose(done ->
+          stage.thenCompose(versions ->
               cluster
-                  .stage(by, login.getValue())
+                  .stage(actor, login.getValue())
                   .thenApply(version -> {
-                    done.put(login.getKey(), version);
-                    return done;
+                    versions.put(login.getKey(), version);
+                    return versions;
                   }));
     }
-    return stage.thenApply(GivenLogins::new);
+    return stage.thenApply(StagedLogins::new);
   }
 
-  /** With what to ask for an image: what came along, else what the cluster has. */
-  public Function<ImageName, Optional<Bytes>> orThoseOf(ClusterAccess cluster) {
+  /**
+   * Returns a function that selects the credentials for an image lookup. Credentials from the
+   * request take precedence over those stored in the cluster.
+   */
+  public Function<ImageName, Optional<Bytes>> withClusterFallback(ClusterAccess cluster) {
     ClusterState state = cluster.store().state();
-    List<RegistryLogin> shared = state.cluster().map(Cluster::logins).orElse(List.of());
-    List<RegistryLogin> ofServices =
+    List<RegistryLogin> clusterLogins = state.cluster().map(Cluster::logins).orElse(List.of());
+    List<RegistryLogin> serviceLogins =
         state
             .services()
             .map(Service::logins)
             .flatMap(List::stream)
-            .sorted(Comparator.comparing(RegistryLogin::givenAt))
+            .sorted(Comparator.comparing(RegistryLogin::storedAt))
             .toList();
     return image ->
         Optional.ofNullable(credentials.get(RegistryName.of(image)))
             .or(() ->
-                RegistryLogin.choose(image.toString(), ofServices, shared)
-                    .flatMap(login -> opened(cluster, login)));
+                RegistryLogin.select(image.toString(), serviceLogins, clusterLogins)
+                    .flatMap(login -> tryDecrypt(cluster, login)));
   }
 
-  /** Many images can be looked up without a login: a lost one must not stand in their way. */
-  private static Optional<Bytes> opened(ClusterAccess cluster, RegistryLogin login) {
+  /**
+   * Decrypts stored credentials, or returns empty on failure. Many images can be resolved
+   * anonymously, so unreadable credentials must not fail the lookup.
+   */
+  private static Optional<Bytes> tryDecrypt(ClusterAccess cluster, RegistryLogin login) {
     try {
-      return Optional.of(cluster.reveal(login.credentials()));
+      return Optional.of(cluster.decrypt(login.credentials()));
     } catch (IllegalStateException e) {
       LOG.warn(
-          "the login for {} (digest {}) cannot be opened, registries are asked without it: {}",
-          login.place(),
+          "cannot decrypt the registry credentials for {} (digest {}); querying the registry"
+              + " anonymously: {}",
+          login.scope(),
           login.credentials().digest(),
           e.getMessage());
       return Optional.empty();

@@ -2,36 +2,37 @@ package dev.skep.server.access;
 
 import dev.skep.admission.Admission;
 import dev.skep.admission.policy.PolicyReview;
-import dev.skep.admission.policy.SchemaCheck;
+import dev.skep.admission.policy.SchemaValidator;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.Blob;
 import dev.skep.api.store.Store;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.SealedValue;
-import dev.skep.server.keys.Envelope;
+import dev.skep.server.keys.EnvelopeCipher;
 import dev.skep.server.policy.PolicySchemas;
 import java.time.InstantSource;
 import java.util.concurrent.CompletionStage;
 import java.util.random.RandomGenerator;
 
-/** A manager's access to the cluster: its store and the cluster's key. */
+/** Implements {@link ClusterAccess} using a manager's store and the cluster key. */
 public final class StoreAccess implements ClusterAccess {
   private final Store store;
-  private final Envelope envelope;
+  private final EnvelopeCipher cipher;
   private final InstantSource clock;
   private final RandomGenerator random;
-  private final SchemaCheck schemas = new PolicySchemas();
+  private final SchemaValidator schemaValidator = new PolicySchemas();
 
   /**
-   * @param store this manager's
-   * @param envelope of the cluster's key
-   * @param clock stamps requests
-   * @param random draws ids and the jitter of retries; safe for any thread
+   * @param store this manager's store
+   * @param cipher the cipher for the cluster key
+   * @param clock the source of request timestamps
+   * @param random a thread-safe generator for IDs and retry jitter
    */
-  public StoreAccess(Store store, Envelope envelope, InstantSource clock, RandomGenerator random) {
+  public StoreAccess(
+      Store store, EnvelopeCipher cipher, InstantSource clock, RandomGenerator random) {
     this.store = store;
-    this.envelope = envelope;
+    this.cipher = cipher;
     this.clock = clock;
     this.random = random;
   }
@@ -42,34 +43,35 @@ public final class StoreAccess implements ClusterAccess {
   }
 
   @Override
-  public CompletionStage<Submitted> submit(String by, Decision decision) {
-    Decision reviewed =
-        (state, request) -> PolicyReview.of(state, decision.on(state, request), schemas);
-    return new Submission(store, clock, random, by, reviewed).start();
+  public CompletionStage<SubmitResult> submit(String actor, AdmissionFunction admission) {
+    AdmissionFunction reviewed =
+        (state, request) ->
+            PolicyReview.of(state, admission.evaluate(state, request), schemaValidator);
+    return new Submission(store, clock, random, actor, reviewed).start();
   }
 
   @Override
-  public SchemaCheck schemas() {
-    return schemas;
+  public SchemaValidator schemaValidator() {
+    return schemaValidator;
   }
 
   @Override
-  public CompletionStage<PayloadVersion> stage(String by, Bytes content) {
-    SealedValue sealed = envelope.seal(content);
-    String digest = envelope.digest(content);
-    return submit(by, (state, request) -> Admission.stageBlob(request, sealed))
-        .thenApply(done ->
+  public CompletionStage<PayloadVersion> stage(String actor, Bytes content) {
+    SealedValue encrypted = cipher.encrypt(content);
+    String digest = cipher.digest(content);
+    return submit(actor, (state, request) -> Admission.stageBlob(request, encrypted))
+        .thenApply(result ->
             new PayloadVersion(
-                digest, Admission.blobId(done.admitted().transaction().id()), content.length()));
+                digest, Admission.blobId(result.admitted().transaction().id()), content.length()));
   }
 
   @Override
   public String digest(Bytes content) {
-    return envelope.digest(content);
+    return cipher.digest(content);
   }
 
   @Override
-  public Bytes reveal(PayloadVersion version) {
+  public Bytes decrypt(PayloadVersion version) {
     Blob blob =
         store
             .state()
@@ -77,7 +79,7 @@ public final class StoreAccess implements ClusterAccess {
             .map(Blob.class::cast)
             .orElseThrow(() ->
                 new IllegalStateException(
-                    "the content of version " + version.digest() + " is gone"));
-    return envelope.open(blob.content());
+                    "the content of version " + version.digest() + " no longer exists"));
+    return cipher.decrypt(blob.content());
   }
 }

@@ -1,11 +1,11 @@
 package dev.skep.server.access;
 
-import dev.skep.admission.decision.Admitted;
+import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Request;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Revision;
-import dev.skep.api.store.Committed;
+import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
@@ -18,162 +18,183 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/** One request on its way into the store; see {@link ClusterAccess#submit}. */
+/** Evaluates and commits a single request, with retries. See {@link ClusterAccess#submit}. */
 final class Submission {
-  /** Several operators who change one object at once still get through. */
+  /**
+   * Maximum number of retries after a conflict. It is high enough for several operators to update
+   * the same object concurrently.
+   */
   private static final int MAX_CONFLICTS = 20;
 
   /**
-   * What the state refused may be told better by admission, or may be right by now, if another
-   * write came between: two who make the same stack at once, for example. More often it is just
-   * refused.
+   * Maximum number of retries after the store rejects a transaction that was based on an outdated
+   * state. After a concurrent write, such as two clients creating the same stack, a retry may
+   * succeed or produce a clearer admission error. The limit is low because most rejections are
+   * final.
    */
   private static final int MAX_REJECTIONS = 3;
 
-  /** Swarm's API lets a write wait this long for a leader before it gives up. */
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  /** Maximum time that a write waits for a leader. Docker Swarm's API uses the same value. */
+  private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(20);
 
-  private static final int MIN_PAUSE_MILLIS = 20;
-  private static final int MAX_PAUSE_MILLIS = 150;
+  private static final int MIN_RETRY_DELAY_MILLIS = 20;
+  private static final int MAX_RETRY_DELAY_MILLIS = 150;
 
   private final Store store;
   private final InstantSource clock;
   private final RandomGenerator random;
-  private final String by;
-  private final Decision decision;
+  private final String actor;
+  private final AdmissionFunction admission;
   private final long startedNanos = System.nanoTime();
-  private final CompletableFuture<Submitted> result = new CompletableFuture<>();
+  private final CompletableFuture<SubmitResult> result = new CompletableFuture<>();
   private int conflicts;
   private int rejections;
-  private boolean perhapsMade;
-  private Revision decidedOn = Revision.ZERO;
+  private boolean possiblyCommitted;
+  private Revision evaluatedRevision = Revision.ZERO;
 
   Submission(
-      Store store, InstantSource clock, RandomGenerator random, String by, Decision decision) {
+      Store store,
+      InstantSource clock,
+      RandomGenerator random,
+      String actor,
+      AdmissionFunction admission) {
     this.store = store;
     this.clock = clock;
     this.random = random;
-    this.by = by;
-    this.decision = decision;
+    this.actor = actor;
+    this.admission = admission;
   }
 
-  CompletionStage<Submitted> start() {
+  CompletionStage<SubmitResult> start() {
     Leadership.View leader = store.leadership().view();
     if (leader.isSelf()) {
       store
-          .latestOfTerm()
+          .latestInTerm()
           .whenComplete((state, failure) -> {
             if (failure == null) {
-              attempt(() -> decideAsLeader(state, leader.term()));
+              attempt(() -> evaluateAsLeader(state, leader.term()));
             } else {
-              failed(failure, this::decide);
+              handleFailure(failure, this::evaluate);
             }
           });
     } else {
-      decide();
+      evaluate();
     }
     return result;
   }
 
-  private void decideAsLeader(ClusterState state, long term) {
-    decidedOn = state.revision();
-    if (decision.on(state, request()) instanceof Admitted admitted && !admitted.changesNothing()) {
+  private void evaluateAsLeader(ClusterState state, long term) {
+    evaluatedRevision = state.revision();
+    if (admission.evaluate(state, newRequest()) instanceof AdmittedRequest admitted
+        && !admitted.changesNothing()) {
       commit(admitted.withTransaction(admitted.transaction().withTerm(term)));
     } else {
-      // No commit will show whether the term lasts.
-      decide();
+      // Without a commit, nothing proves that this node is still the leader, so evaluate again
+      // against the latest confirmed state.
+      evaluate();
     }
   }
 
-  /** A refused transaction is remembered under its id, so another decision needs another one. */
-  private Request request() {
-    return new Request(Id.random(random), clock.instant(), by);
+  /**
+   * Creates a request with a new transaction ID. The store records rejected transactions by ID, so
+   * an ID cannot be reused for another evaluation.
+   */
+  private Request newRequest() {
+    return new Request(Id.random(random), clock.instant(), actor);
   }
 
-  private void decide() {
+  private void evaluate() {
     store
         .latest()
         .whenComplete((state, failure) -> {
           if (failure == null) {
-            attempt(() -> decideOn(state));
+            attempt(() -> evaluateAgainst(state));
           } else {
-            failed(failure, this::decide);
+            handleFailure(failure, this::evaluate);
           }
         });
   }
 
-  private void decideOn(ClusterState state) {
-    decidedOn = state.revision();
-    perhapsMade = false;
-    Request request = request();
-    Admitted admitted = decision.on(state, request).orThrow();
+  private void evaluateAgainst(ClusterState state) {
+    evaluatedRevision = state.revision();
+    possiblyCommitted = false;
+    Request request = newRequest();
+    AdmittedRequest admitted = admission.evaluate(state, request).orThrow();
     if (admitted.changesNothing()) {
-      result.complete(new Submitted(admitted, nothing(state, request)));
+      result.complete(new SubmitResult(admitted, emptyCommit(state, request)));
     } else {
       commit(admitted);
     }
   }
 
-  private static Committed nothing(ClusterState state, Request request) {
-    return new Committed(state.revision(), request.transaction(), state.time(), List.of(), state);
+  private static CommitResult emptyCommit(ClusterState state, Request request) {
+    return new CommitResult(
+        state.revision(), request.transaction(), state.time(), List.of(), state);
   }
 
-  private void commit(Admitted admitted) {
+  private void commit(AdmittedRequest admitted) {
     store
         .commit(admitted.transaction())
         .whenComplete((committed, failure) -> {
           if (failure == null) {
-            result.complete(new Submitted(admitted, committed));
+            result.complete(new SubmitResult(admitted, committed));
           } else {
-            failed(failure, () -> commit(admitted));
+            handleFailure(failure, () -> commit(admitted));
           }
         });
   }
 
-  /** Repeats the step after a pause, or decides anew, or gives up. */
-  private void failed(Throwable failure, Runnable again) {
+  /**
+   * Handles a store failure by retrying the step after a delay, evaluating the request again, or
+   * failing the result.
+   */
+  private void handleFailure(Throwable failure, Runnable retry) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     switch (cause) {
       case StoreException.Conflict conflict when conflicts < MAX_CONFLICTS -> {
         conflicts++;
-        later(this::decide);
+        retryLater(this::evaluate);
       }
       case StoreException.Rejected rejected when isOutdated() && rejections < MAX_REJECTIONS -> {
         rejections++;
-        later(this::decide);
+        retryLater(this::evaluate);
       }
-      case StoreException.OutcomeUnknown unknown when within(PATIENCE) -> {
-        perhapsMade = true;
-        later(again);
+      case StoreException.OutcomeUnknown outcomeUnknown when isWithin(RETRY_TIMEOUT) -> {
+        possiblyCommitted = true;
+        retryLater(retry);
       }
-      case StoreException.TermOver over when within(PATIENCE) -> decide();
-      case StoreException.NotLeader elsewhere when within(PATIENCE) -> later(again);
-      // That nothing was changed is true of the repetition, and not known of the attempt before.
-      case StoreException.NoQuorum none when perhapsMade -> unknown(none);
-      case StoreException.NotLeader elsewhere when perhapsMade -> unknown(elsewhere);
+      case StoreException.StaleTerm termOver when isWithin(RETRY_TIMEOUT) -> evaluate();
+      case StoreException.NotLeader notLeader when isWithin(RETRY_TIMEOUT) -> retryLater(retry);
+      // These errors only show that the retry changed nothing. The earlier attempt may still have
+      // been committed.
+      case StoreException.NoQuorum noQuorum when possiblyCommitted ->
+          failWithUnknownOutcome(noQuorum);
+      case StoreException.NotLeader notLeader when possiblyCommitted ->
+          failWithUnknownOutcome(notLeader);
       case null, default -> result.completeExceptionally(cause == null ? failure : cause);
     }
   }
 
-  private void unknown(StoreException reason) {
+  private void failWithUnknownOutcome(StoreException reason) {
     result.completeExceptionally(
         new StoreException.OutcomeUnknown(String.valueOf(reason.getMessage())));
   }
 
   private boolean isOutdated() {
-    return store.state().revision().compareTo(decidedOn) > 0;
+    return store.state().revision().compareTo(evaluatedRevision) > 0;
   }
 
-  private boolean within(Duration patience) {
-    return System.nanoTime() - startedNanos < patience.toNanos();
+  private boolean isWithin(Duration timeout) {
+    return System.nanoTime() - startedNanos < timeout.toNanos();
   }
 
-  private void later(Runnable step) {
-    int pause = random.nextInt(MIN_PAUSE_MILLIS, MAX_PAUSE_MILLIS);
-    CompletableFuture.delayedExecutor(pause, TimeUnit.MILLISECONDS).execute(() -> attempt(step));
+  private void retryLater(Runnable step) {
+    int delayMillis = random.nextInt(MIN_RETRY_DELAY_MILLIS, MAX_RETRY_DELAY_MILLIS);
+    CompletableFuture.delayedExecutor(delayMillis, TimeUnit.MILLISECONDS)
+        .execute(() -> attempt(step));
   }
 
-  /** A refusal, or a fault in the decision, reaches whoever waits for the result. */
+  /** Runs a step and reports any rejection or unexpected exception through the result future. */
   private void attempt(Runnable step) {
     try {
       step.run();

@@ -1,10 +1,11 @@
 /**
- * How the interfaces reach the cluster: read its state, submit what a user wants, stage payloads.
+ * Gives the API layers access to the cluster: reading its state, submitting user requests, and
+ * staging secret and config content.
  *
- * <p>What always holds: a request is decided by a pure function on one state and committed as one
- * transaction with the preconditions that it named; when another write came between, it is decided
- * again on the newer state. Nothing here is specific to HTTP, and nothing secret leaves it in a
- * text form.
+ * <p>Each request is evaluated by a pure function against a single snapshot of the cluster state
+ * and committed as one transaction with explicit preconditions. If a concurrent write conflicts
+ * with it, the request is evaluated again against the newer state. This package is independent of
+ * HTTP and never includes secrets in messages or string representations.
  */
 @NullMarked
 package dev.skep.server.access;

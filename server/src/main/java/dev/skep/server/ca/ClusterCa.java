@@ -31,22 +31,25 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /**
- * The cluster's certificate authority: a root that signs the nodes' certificates directly. Its
- * private key lives sealed in the store; managers open it for the moment of a signature.
+ * The cluster's certificate authority (CA). The root signs node certificates directly. Its private
+ * key is stored encrypted in the cluster store, and managers decrypt it only to sign a certificate.
  *
- * @param root the root's certificate
+ * @param root the root certificate
  * @param key the root's private key
  */
 public record ClusterCa(X509Certificate root, PrivateKey key) {
-  static final String SIGNATURE = "SHA256withECDSA";
+  static final String SIGNATURE_ALGORITHM = "SHA256withECDSA";
 
-  /** Swarm's validity of a root. */
+  /** Validity period of the root certificate, as in Docker Swarm. */
   static final Period ROOT_VALIDITY = Period.ofYears(20);
 
-  /** Swarm's allowance for clocks that are behind. */
+  /** How far certificates are backdated to tolerate clock skew, as in Docker Swarm. */
   static final Duration BACKDATE = Duration.ofHours(1);
 
-  /** Swarm's bound; a shorter validity would leave no time for renewals. */
+  /**
+   * Minimum validity of a node certificate, as in Docker Swarm. A shorter validity would leave no
+   * time for renewal.
+   */
   public static final Duration MIN_VALIDITY = Duration.ofHours(1);
 
   private static final int SERIAL_BYTES = 16;
@@ -54,39 +57,44 @@ public record ClusterCa(X509Certificate root, PrivateKey key) {
       Pattern.compile("[0-9.]+|[0-9a-fA-F:.]*:[0-9a-fA-F:.]*");
 
   /**
-   * A new authority.
+   * Creates a CA with a new key pair and a self-signed root certificate.
    *
-   * @param now when it begins to be valid
-   * @param random draws the serial number
+   * @param now the current time, from which the validity period is calculated
+   * @param random the generator for the serial number
    */
   public static ClusterCa create(Instant now, RandomGenerator random) {
     KeyPair pair = EcKeys.generate();
     X500Principal name = new X500Principal("CN=swarm-ca");
-    Date end = Date.from(now.atOffset(ZoneOffset.UTC).plus(ROOT_VALIDITY).toInstant());
+    Date notAfter = Date.from(now.atOffset(ZoneOffset.UTC).plus(ROOT_VALIDITY).toInstant());
     try {
       X509v3CertificateBuilder builder =
           new JcaX509v3CertificateBuilder(
-                  name, serial(random), Date.from(now.minus(BACKDATE)), end, name, pair.getPublic())
+                  name,
+                  randomSerial(random),
+                  Date.from(now.minus(BACKDATE)),
+                  notAfter,
+                  name,
+                  pair.getPublic())
               .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
               .addExtension(
                   Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
-      return new ClusterCa(signed(builder, pair.getPrivate()), pair.getPrivate());
+      return new ClusterCa(sign(builder, pair.getPrivate()), pair.getPrivate());
     } catch (IOException e) {
-      throw new IllegalStateException("the extensions can be encoded", e);
+      throw new IllegalStateException("cannot encode the certificate extensions", e);
     }
   }
 
   /**
-   * Certifies a node's key.
+   * Issues a certificate for a node.
    *
-   * @param key the node's public key, whose proof was checked by {@link SigningRequest}
-   * @param identity whom the certificate names
-   * @param addresses host names and IP addresses under which the node is reached
-   * @param now when it begins to be valid
-   * @param validity how long
-   * @param random draws the serial number
+   * @param key the node's public key, already verified by {@link SigningRequest}
+   * @param identity the identity to put in the certificate subject
+   * @param addresses the hostnames and IP addresses at which the node is reachable
+   * @param now the current time, from which the validity period is calculated
+   * @param validity the validity period, raised to {@link #MIN_VALIDITY} if it is shorter
+   * @param random the generator for the serial number
    */
-  public X509Certificate certify(
+  public X509Certificate issueCertificate(
       PublicKey key,
       NodeIdentity identity,
       List<String> addresses,
@@ -95,15 +103,20 @@ public record ClusterCa(X509Certificate root, PrivateKey key) {
       RandomGenerator random) {
     X500Principal subject =
         new X500Principal(
-            "CN=" + identity.node() + ",OU=" + identity.unit() + ",O=" + identity.cluster());
-    Duration bounded = validity.compareTo(MIN_VALIDITY) < 0 ? MIN_VALIDITY : validity;
+            "CN="
+                + identity.node()
+                + ",OU="
+                + identity.organizationalUnit()
+                + ",O="
+                + identity.cluster());
+    Duration effectiveValidity = validity.compareTo(MIN_VALIDITY) < 0 ? MIN_VALIDITY : validity;
     try {
       X509v3CertificateBuilder builder =
           new JcaX509v3CertificateBuilder(
                   root.getSubjectX500Principal(),
-                  serial(random),
+                  randomSerial(random),
                   Date.from(now.minus(BACKDATE)),
-                  Date.from(now.plus(bounded)),
+                  Date.from(now.plus(effectiveValidity)),
                   subject,
                   key)
               .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
@@ -116,15 +129,15 @@ public record ClusterCa(X509Certificate root, PrivateKey key) {
                         KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
                       }))
               .addExtension(Extension.subjectAlternativeName, false, names(identity, addresses));
-      return signed(builder, this.key);
+      return sign(builder, this.key);
     } catch (IOException e) {
-      throw new IllegalStateException("the extensions can be encoded", e);
+      throw new IllegalStateException("cannot encode the certificate extensions", e);
     }
   }
 
   private static GeneralNames names(NodeIdentity identity, List<String> addresses) {
     List<GeneralName> names = new ArrayList<>();
-    names.add(new GeneralName(GeneralName.dNSName, identity.unit()));
+    names.add(new GeneralName(GeneralName.dNSName, identity.organizationalUnit()));
     names.add(new GeneralName(GeneralName.dNSName, identity.node().toString()));
     for (String address : addresses) {
       boolean ip = IP_ADDRESS.matcher(address).matches();
@@ -133,23 +146,27 @@ public record ClusterCa(X509Certificate root, PrivateKey key) {
     return new GeneralNames(names.toArray(GeneralName[]::new));
   }
 
-  private static X509Certificate signed(X509v3CertificateBuilder builder, PrivateKey key) {
+  private static X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey key) {
     try {
       return new JcaX509CertificateConverter()
-          .getCertificate(builder.build(new JcaContentSignerBuilder(SIGNATURE).build(key)));
+          .getCertificate(
+              builder.build(new JcaContentSignerBuilder(SIGNATURE_ALGORITHM).build(key)));
     } catch (OperatorCreationException | GeneralSecurityException e) {
-      throw new IllegalStateException("every Java platform signs with ECDSA on P-256", e);
+      throw new IllegalStateException("cannot sign the certificate with ECDSA P-256", e);
     }
   }
 
-  private static BigInteger serial(RandomGenerator random) {
-    byte[] drawn = new byte[SERIAL_BYTES];
-    random.nextBytes(drawn);
-    // At least one, as RFC 5280 wants it.
-    return new BigInteger(1, drawn).add(BigInteger.ONE);
+  private static BigInteger randomSerial(RandomGenerator random) {
+    byte[] bytes = new byte[SERIAL_BYTES];
+    random.nextBytes(bytes);
+    // RFC 5280 requires a positive serial number.
+    return new BigInteger(1, bytes).add(BigInteger.ONE);
   }
 
-  /** Tells which root it is, never the key. */
+  /**
+   * Returns a description that contains the digest of the root certificate and omits the private
+   * key.
+   */
   @Override
   public String toString() {
     return "ClusterCa[" + SwarmJoinToken.digestOf(root) + "]";

@@ -21,25 +21,28 @@ import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** TLS between nodes, made from credentials that may be renewed at any time. */
+/** Configures TLS between nodes, using credentials that can be renewed at any time. */
 public final class ClusterTls {
   private static final String PROTOCOL = "TLSv1.3";
 
   private final Supplier<Credentials> credentials;
 
   /**
-   * @param credentials those of the moment; asked at every handshake
+   * @param credentials supplies the current credentials; called on every handshake
    */
   public ClusterTls(Supplier<Credentials> credentials) {
     this.credentials = credentials;
   }
 
-  /** The credentials of the moment. */
+  /** Returns the node's current credentials. */
   public Credentials credentials() {
     return credentials.get();
   }
 
-  /** The context for Raft: both sides show certificates; the peer predicate looks at the role. */
+  /**
+   * Creates the TLS context for Raft connections. Both sides present a certificate, and the peer
+   * predicate checks the role.
+   */
   public SSLContext context() throws GeneralSecurityException {
     SSLContext context = SSLContext.getInstance(PROTOCOL);
     context.init(
@@ -50,29 +53,30 @@ public final class ClusterTls {
   }
 
   /**
-   * The options of a server: a client may come without a certificate, because it must in order to
-   * enrol; what it then may do is decided by {@link #peer}.
+   * Configures server options for TLS. Client certificates are optional because an enrolling node
+   * does not have one yet. Use {@link #peerIdentity} to authorize requests.
    */
-  public HttpServerOptions server(HttpServerOptions options) {
-    return member(options).setClientAuth(ClientAuth.REQUEST);
+  public HttpServerOptions configureServer(HttpServerOptions options) {
+    return configureMember(options).setClientAuth(ClientAuth.REQUEST);
   }
 
-  /** The options of a member that calls a manager. */
-  public <O extends ClientOptionsBase> O client(O options) {
-    return member(options);
+  /** Configures client options for a cluster member that connects to a manager. */
+  public <O extends ClientOptionsBase> O configureClient(O options) {
+    return configureMember(options);
   }
 
-  /** The options of a new node that calls a manager with its token. */
-  public static <O extends ClientOptionsBase> O enrolling(O options, SwarmJoinToken token) {
-    return secured(options, ClusterTrust.of(token));
+  /** Configures client options for a new node that connects to a manager with a join token. */
+  public static <O extends ClientOptionsBase> O configureEnrollmentClient(
+      O options, SwarmJoinToken token) {
+    return enableTls(options, ClusterTrust.of(token));
   }
 
-  private <O extends TCPSSLOptions> O member(O options) {
+  private <O extends TCPSSLOptions> O configureMember(O options) {
     options.setKeyCertOptions(KeyCertOptions.wrap(new NodeKeyManager(credentials)));
-    return secured(options, ClusterTrust.of(credentials));
+    return enableTls(options, ClusterTrust.of(credentials));
   }
 
-  private static <O extends TCPSSLOptions> O secured(O options, TrustManager trust) {
+  private static <O extends TCPSSLOptions> O enableTls(O options, TrustManager trust) {
     options
         .setSsl(true)
         .setTrustOptions(TrustOptions.wrap(trust))
@@ -82,18 +86,19 @@ public final class ClusterTls {
   }
 
   /**
-   * Who is at the other end; empty when it showed no certificate.
+   * Returns the identity of the peer, or empty if it did not present a valid certificate.
    *
-   * @param session of a connection to {@link #server}, null without TLS
+   * @param session the TLS session of a connection accepted with the {@link #configureServer}
+   *     options, or null if TLS is not used
    */
-  public static Optional<NodeIdentity> peer(@Nullable SSLSession session) {
+  public static Optional<NodeIdentity> peerIdentity(@Nullable SSLSession session) {
     if (session == null) {
       return Optional.empty();
     }
     try {
       Certificate[] chain = session.getPeerCertificates();
       X509Certificate leaf = (X509Certificate) chain[0];
-      // A resumed session skips the trust manager.
+      // Check the validity here because a resumed session bypasses the trust manager.
       leaf.checkValidity();
       return Optional.of(NodeIdentity.of(leaf));
     } catch (SSLPeerUnverifiedException | CertificateException e) {

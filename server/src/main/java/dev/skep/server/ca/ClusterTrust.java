@@ -10,36 +10,36 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Trusts certificates of one cluster. Clients may be any of its nodes; servers must be managers, so
- * that no worker can pass for one. Names and addresses are not compared: a node may move, its
- * identity is in the subject.
+ * Trusts the certificates of a single cluster. Any node is accepted as a client, but a server must
+ * be a manager so that a worker cannot impersonate one. Hostnames and addresses are not verified,
+ * because a node's address can change and its identity is in the certificate subject.
  */
 final class ClusterTrust extends X509ExtendedTrustManager {
-  private final Root trusted;
+  private final RootSelector rootSelector;
 
-  private ClusterTrust(Root trusted) {
-    this.trusted = trusted;
+  private ClusterTrust(RootSelector rootSelector) {
+    this.rootSelector = rootSelector;
   }
 
-  /** The root that a chain has to end in. */
-  private interface Root {
-    X509Certificate of(X509Certificate[] chain) throws CertificateException;
+  /** Selects the trusted root certificate for a certificate chain. */
+  private interface RootSelector {
+    X509Certificate select(X509Certificate[] chain) throws CertificateException;
   }
 
-  /** Trusts the root that a member knows. */
+  /** Creates a trust manager that trusts the root in a cluster member's credentials. */
   static ClusterTrust of(Supplier<Credentials> credentials) {
     return new ClusterTrust(chain -> credentials.get().root());
   }
 
   /**
-   * Trusts the root whose digest a join token names: the only thing that a new node knows of a
-   * cluster. The root itself comes with the server's chain.
+   * Creates a trust manager that trusts the root whose digest is in the join token. A new node
+   * knows only this digest, so the root certificate is taken from the server's chain.
    */
   static ClusterTrust of(SwarmJoinToken token) {
     return new ClusterTrust(chain -> {
       X509Certificate root = chain[chain.length - 1];
-      if (chain.length < 2 || !token.names(root)) {
-        // Swarm's words.
+      if (chain.length < 2 || !token.matchesRoot(root)) {
+        // This message matches Docker Swarm.
         throw new CertificateException(
             "remote CA does not match fingerprint. Expected: " + token.rootDigest());
       }
@@ -48,33 +48,33 @@ final class ClusterTrust extends X509ExtendedTrustManager {
   }
 
   private NodeIdentity check(X509Certificate[] chain) throws CertificateException {
-    X509Certificate root = trusted.of(chain);
+    X509Certificate root = rootSelector.select(chain);
     X509Certificate leaf = chain[0];
-    checkTime(root);
-    checkTime(leaf);
+    checkValidity(root);
+    checkValidity(leaf);
     try {
       leaf.verify(root.getPublicKey());
     } catch (java.security.GeneralSecurityException e) {
-      throw new CertificateException("the certificate is not of this cluster", e);
+      throw new CertificateException("the certificate was not signed by this cluster's CA", e);
     }
     if (!leaf.getIssuerX500Principal().equals(root.getSubjectX500Principal())) {
-      throw new CertificateException("the certificate names another issuer");
+      throw new CertificateException("the certificate issuer does not match this cluster's CA");
     }
     return NodeIdentity.of(leaf);
   }
 
-  private static void checkTime(X509Certificate certificate) throws CertificateException {
+  private static void checkValidity(X509Certificate certificate) throws CertificateException {
     try {
       certificate.checkValidity();
     } catch (CertificateExpiredException | CertificateNotYetValidException e) {
       throw new CertificateException(
           "the certificate "
               + certificate.getSubjectX500Principal()
-              + " is valid from "
+              + " is only valid from "
               + certificate.getNotBefore().toInstant()
               + " to "
               + certificate.getNotAfter().toInstant()
-              + ", not now: compare the clocks of the hosts",
+              + "; check that the hosts' clocks are in sync",
           e);
     }
   }
@@ -122,7 +122,10 @@ final class ClusterTrust extends X509ExtendedTrustManager {
     checkManager(chain);
   }
 
-  /** Clients need no hint which certificate to show: a node has only one. */
+  /**
+   * Returns an empty array. Each node has only one certificate, so TLS clients do not need a list
+   * of issuers to choose one.
+   */
   @Override
   public X509Certificate[] getAcceptedIssuers() {
     return new X509Certificate[0];

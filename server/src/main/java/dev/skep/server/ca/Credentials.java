@@ -12,13 +12,13 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * What a node proves its identity with. Key and certificates are one file, so they always fit
- * together.
+ * A node's TLS credentials. The key and the certificates are stored in a single file so that they
+ * always match.
  *
  * @param key the node's private key
  * @param certificate the node's certificate
- * @param root the cluster's root, which signed it
- * @param identity whom the certificate names
+ * @param root the cluster's root certificate, which signed the node's certificate
+ * @param identity the identity in the certificate subject
  */
 public record Credentials(
     PrivateKey key, X509Certificate certificate, X509Certificate root, NodeIdentity identity) {
@@ -26,30 +26,31 @@ public record Credentials(
   private static final double LATEST_RENEWAL = 0.8;
 
   /**
-   * Puts together what belongs together.
+   * Creates credentials after verifying the certificate against the root.
    *
-   * @throws CertificateException if the root did not sign the certificate or it names no node
+   * @throws CertificateException if the certificate was not signed by the root or does not identify
+   *     a node
    */
   public static Credentials of(PrivateKey key, X509Certificate certificate, X509Certificate root)
       throws CertificateException {
     try {
       certificate.verify(root.getPublicKey());
     } catch (java.security.GeneralSecurityException e) {
-      throw new CertificateException("the root did not sign the node's certificate", e);
+      throw new CertificateException("the node certificate was not signed by the root CA", e);
     }
     return new Credentials(key, certificate, root, NodeIdentity.of(certificate));
   }
 
-  /** Writes a file that only skepd's user can read, as a whole or not at all. */
+  /** Atomically writes the credentials to a file that only the user running skepd can read. */
   public void save(Path file) throws IOException {
     String text = Pem.of(key) + Pem.of(certificate) + Pem.of(root);
     PrivateFile.write(file, text.getBytes(StandardCharsets.US_ASCII));
   }
 
   /**
-   * Reads what {@link #save} wrote.
+   * Loads credentials written by {@link #save}.
    *
-   * @throws IOException if the file is missing or broken; the message names it
+   * @throws IOException if the file is missing or corrupt; the message includes the file name
    */
   public static Credentials load(Path file) throws IOException {
     String text = PrivateFile.read(file);
@@ -65,19 +66,19 @@ public record Credentials(
   }
 
   /**
-   * When to ask for the next certificate: somewhere between half and four fifths of the validity,
-   * as in swarm, so that the nodes of a cluster do not ask at once.
+   * Returns the time at which to renew the certificate. As in Docker Swarm, this is between 50% and
+   * 80% of the validity period, so that the nodes do not all renew at the same time.
    *
-   * @param fraction from 0 to 1, drawn by the caller
+   * @param fraction a random value between 0 and 1
    */
   public Instant renewAt(double fraction) {
-    Instant begin = certificate.getNotBefore().toInstant();
-    Duration validity = Duration.between(begin, certificate.getNotAfter().toInstant());
-    double share = EARLIEST_RENEWAL + (LATEST_RENEWAL - EARLIEST_RENEWAL) * fraction;
-    return begin.plusSeconds((long) (validity.toSeconds() * share));
+    Instant notBefore = certificate.getNotBefore().toInstant();
+    Duration validity = Duration.between(notBefore, certificate.getNotAfter().toInstant());
+    double elapsedFraction = EARLIEST_RENEWAL + (LATEST_RENEWAL - EARLIEST_RENEWAL) * fraction;
+    return notBefore.plusSeconds((long) (validity.toSeconds() * elapsedFraction));
   }
 
-  /** Tells whose they are, never the key. */
+  /** Returns a description that contains the node's identity and omits the private key. */
   @Override
   public String toString() {
     return "Credentials[" + identity + "]";

@@ -8,31 +8,31 @@ import java.security.PrivateKey;
 import java.security.spec.ECGenParameterSpec;
 import java.security.spec.PKCS8EncodedKeySpec;
 
-/** Key pairs on the curve P-256: what the root and all nodes use. */
+/** Creates and decodes P-256 elliptic curve keys, which the root CA and all nodes use. */
 public final class EcKeys {
   private EcKeys() {}
 
-  /** A new key pair from the platform's strong source of randomness. */
+  /** Generates a key pair using the platform's secure random number generator. */
   public static KeyPair generate() {
     try {
       KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
       generator.initialize(new ECGenParameterSpec("secp256r1"));
       return generator.generateKeyPair();
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java platform has P-256", e);
+      throw new IllegalStateException("the P-256 curve is not available in this Java runtime", e);
     }
   }
 
   /**
-   * A private key from its PKCS #8 form.
+   * Decodes a PKCS #8 private key.
    *
-   * @throws IllegalArgumentException if it is none
+   * @throws IllegalArgumentException if the data is not a valid elliptic curve private key
    */
   static PrivateKey privateKey(byte[] pkcs8) {
     try {
       return KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
     } catch (GeneralSecurityException e) {
-      throw new IllegalArgumentException("no private key of an elliptic curve", e);
+      throw new IllegalArgumentException("invalid elliptic curve private key", e);
     }
   }
 }

@@ -11,23 +11,23 @@ import org.bouncycastle.asn1.x500.style.BCStyle;
 import org.bouncycastle.asn1.x500.style.IETFUtils;
 
 /**
- * Whom a node's certificate names. The subject has swarm's form: {@code O=<cluster>, OU=<role>,
- * CN=<node>}.
+ * The identity in a node certificate. The subject uses Docker Swarm's format: {@code O=<cluster>,
+ * OU=<role>, CN=<node>}.
  *
- * @param node the node
- * @param cluster the cluster whose root signed it
- * @param role what the node may do
+ * @param node the node ID
+ * @param cluster the ID of the cluster whose root signed the certificate
+ * @param role the node's role, which determines its permissions
  */
 public record NodeIdentity(Id node, Id cluster, Node.Role role) {
-  /** The organisational unit of workers. */
+  /** The organizational unit (OU) in worker certificates. */
   static final String WORKER = "swarm-worker";
 
-  /** The organisational unit of managers. */
+  /** The organizational unit (OU) in manager certificates. */
   static final String MANAGER = "swarm-manager";
 
   /**
-   * The role that a node's certificate shall name: a node that is being demoted keeps its manager's
-   * certificate until it has left the store.
+   * Returns the role to put in a node's certificate. A node that is being demoted keeps its manager
+   * certificate until it has left the Raft cluster.
    */
   public static Node.Role roleFor(Node node) {
     return node.role() == Node.Role.MANAGER || node.manager() != null
@@ -35,46 +35,48 @@ public record NodeIdentity(Id node, Id cluster, Node.Role role) {
         : Node.Role.WORKER;
   }
 
-  /** Whether the certificate names a manager. */
+  /** Returns whether this is the identity of a manager. */
   public boolean isManager() {
     return role == Node.Role.MANAGER;
   }
 
-  /** The organisational unit of the role. */
-  String unit() {
+  /** Returns the organizational unit (OU) for the role. */
+  String organizationalUnit() {
     return isManager() ? MANAGER : WORKER;
   }
 
   /**
-   * Reads a certificate, whose signature must have been checked already.
+   * Reads the identity from a certificate. The caller must have verified the certificate's
+   * signature.
    *
-   * @throws CertificateException if its subject is not that of a node
+   * @throws CertificateException if the subject does not identify a node
    */
   public static NodeIdentity of(X509Certificate certificate) throws CertificateException {
     X500Name subject = X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
     try {
       return new NodeIdentity(
-          Id.parse(part(subject, BCStyle.CN)),
-          Id.parse(part(subject, BCStyle.O)),
-          role(part(subject, BCStyle.OU)));
+          Id.parse(attribute(subject, BCStyle.CN)),
+          Id.parse(attribute(subject, BCStyle.O)),
+          role(attribute(subject, BCStyle.OU)));
     } catch (IllegalArgumentException e) {
-      throw new CertificateException("not the certificate of a node: " + subject, e);
+      throw new CertificateException("not a node certificate: " + subject, e);
     }
   }
 
-  private static Node.Role role(String unit) {
-    return switch (unit) {
+  private static Node.Role role(String organizationalUnit) {
+    return switch (organizationalUnit) {
       case MANAGER -> Node.Role.MANAGER;
       case WORKER -> Node.Role.WORKER;
-      default -> throw new IllegalArgumentException("no role: " + unit);
+      default -> throw new IllegalArgumentException("unknown role: " + organizationalUnit);
     };
   }
 
-  private static String part(X500Name name, ASN1ObjectIdentifier type) {
-    RDN[] parts = name.getRDNs(type);
-    if (parts.length != 1) {
-      throw new IllegalArgumentException(parts.length + " parts " + type);
+  private static String attribute(X500Name name, ASN1ObjectIdentifier type) {
+    RDN[] attributes = name.getRDNs(type);
+    if (attributes.length != 1) {
+      throw new IllegalArgumentException(
+          "expected one subject attribute of type " + type + ", found " + attributes.length);
     }
-    return IETFUtils.valueToString(parts[0].getFirst().getValue());
+    return IETFUtils.valueToString(attributes[0].getFirst().getValue());
   }
 }

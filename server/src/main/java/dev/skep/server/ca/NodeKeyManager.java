@@ -9,7 +9,10 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
-/** Shows the credentials of the moment, so that a renewed certificate needs no restart. */
+/**
+ * Presents the node's current credentials on each handshake, so that a renewed certificate takes
+ * effect without a restart.
+ */
 final class NodeKeyManager extends X509ExtendedKeyManager {
   private static final String ALIAS = "node";
 
@@ -53,11 +56,14 @@ final class NodeKeyManager extends X509ExtendedKeyManager {
     return ALIAS;
   }
 
-  /** The root is part of it: a new node compares it with the digest in its token. */
+  /**
+   * Returns the node's certificate chain. The chain includes the root certificate so that a joining
+   * node can compare it with the digest in its join token.
+   */
   @Override
   public X509Certificate[] getCertificateChain(String alias) {
-    Credentials now = credentials.get();
-    return new X509Certificate[] {now.certificate(), now.root()};
+    Credentials current = credentials.get();
+    return new X509Certificate[] {current.certificate(), current.root()};
   }
 
   @Override

@@ -15,81 +15,85 @@ import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemReader;
 import org.bouncycastle.util.io.pem.PemWriter;
 
-/** The text form of certificates and keys (RFC 7468). */
+/** Encodes and decodes certificates and keys in PEM format (RFC 7468). */
 public final class Pem {
   private static final String CERTIFICATE = "CERTIFICATE";
   private static final String KEY = "PRIVATE KEY";
 
   private Pem() {}
 
-  /** The text of a certificate. */
+  /** Encodes a certificate as PEM. */
   public static String of(X509Certificate certificate) {
     try {
-      return block(CERTIFICATE, certificate.getEncoded());
+      return encodeBlock(CERTIFICATE, certificate.getEncoded());
     } catch (GeneralSecurityException e) {
-      throw new IllegalArgumentException("a certificate that cannot be encoded", e);
+      throw new IllegalArgumentException("cannot encode the certificate", e);
     }
   }
 
-  /** The text of a private key (PKCS #8); for sealed values and private files only. */
+  /**
+   * Encodes a private key as PKCS #8 PEM. Store the result only in encrypted values or private
+   * files.
+   */
   public static String of(PrivateKey key) {
-    return block(KEY, key.getEncoded());
+    return encodeBlock(KEY, key.getEncoded());
   }
 
   /**
-   * All certificates of a text, in order.
+   * Parses all certificates in a PEM string, in order.
    *
-   * @throws IllegalArgumentException if one of them cannot be read
+   * @throws IllegalArgumentException if a certificate is invalid
    */
   public static List<X509Certificate> certificates(String text) {
     try {
       CertificateFactory factory = CertificateFactory.getInstance("X.509");
       List<X509Certificate> found = new ArrayList<>();
-      for (byte[] encoded : blocks(CERTIFICATE, text)) {
+      for (byte[] encoded : decodeBlocks(CERTIFICATE, text)) {
         found.add((X509Certificate) factory.generateCertificate(new ByteArrayInputStream(encoded)));
       }
       return found;
     } catch (GeneralSecurityException e) {
-      throw new IllegalArgumentException("a certificate cannot be read: " + e.getMessage(), e);
+      throw new IllegalArgumentException("cannot parse certificate: " + e.getMessage(), e);
     }
   }
 
   /**
-   * The only certificate of a text.
+   * Parses a PEM string that contains a single certificate.
    *
-   * @throws IllegalArgumentException if there is not exactly one
+   * @throws IllegalArgumentException if it does not contain exactly one certificate
    */
   public static X509Certificate certificate(String text) {
-    return only("certificate", certificates(text));
+    return requireSingle("certificate", certificates(text));
   }
 
   /**
-   * The private key of a text.
+   * Parses the private key in a PEM string.
    *
-   * @throws IllegalArgumentException if there is not exactly one; the message does not repeat it
+   * @throws IllegalArgumentException if it does not contain exactly one key; the message does not
+   *     include the key
    */
   public static PrivateKey privateKey(String text) {
-    return EcKeys.privateKey(only("private key", blocks(KEY, text)));
+    return EcKeys.privateKey(requireSingle("private key", decodeBlocks(KEY, text)));
   }
 
-  static <T> T only(String what, List<T> found) {
+  static <T> T requireSingle(String description, List<T> found) {
     if (found.size() != 1) {
-      throw new IllegalArgumentException("expected one " + what + ", found " + found.size());
+      throw new IllegalArgumentException("expected one " + description + ", found " + found.size());
     }
     return found.getFirst();
   }
 
-  static String block(String type, byte[] content) {
+  static String encodeBlock(String type, byte[] content) {
     StringWriter text = new StringWriter();
     try (PemWriter writer = new PemWriter(text)) {
       writer.writeObject(new PemObject(type, content));
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to memory", e);
+      throw new UncheckedIOException("cannot write PEM data to memory", e);
     }
     return text.toString();
   }
 
-  static List<byte[]> blocks(String type, String text) {
+  static List<byte[]> decodeBlocks(String type, String text) {
     List<byte[]> found = new ArrayList<>();
     try (PemReader reader = new PemReader(new StringReader(text))) {
       for (PemObject next = reader.readPemObject(); next != null; next = reader.readPemObject()) {
@@ -98,7 +102,7 @@ public final class Pem {
         }
       }
     } catch (IOException e) {
-      throw new IllegalArgumentException("no PEM text: " + e.getMessage(), e);
+      throw new IllegalArgumentException("invalid PEM data: " + e.getMessage(), e);
     }
     return found;
   }

@@ -17,69 +17,74 @@ import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequest;
 import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequestBuilder;
 
 /**
- * What a node asks the authority to certify (PKCS #10): its public key, with the proof that it has
- * the private one. Everything else in the request is ignored; the authority decides it.
+ * A node's PKCS #10 certificate signing request (CSR). It contains the public key and proves
+ * possession of the private key. All other fields of the request are ignored, because the CA sets
+ * them.
  *
- * @param publicKey on P-256
+ * @param publicKey the node's P-256 public key
  */
 public record SigningRequest(PublicKey publicKey) {
   private static final String TYPE = "CERTIFICATE REQUEST";
   private static final int KEY_BITS = 256;
 
-  /** The request of a key pair, as PEM. */
+  /** Creates a PEM-encoded signing request for a key pair. */
   public static String pem(KeyPair pair) {
     try {
       byte[] encoded =
           new JcaPKCS10CertificationRequestBuilder(
                   new X500Principal("CN=skep-node"), pair.getPublic())
-              .build(new JcaContentSignerBuilder(ClusterCa.SIGNATURE).build(pair.getPrivate()))
+              .build(
+                  new JcaContentSignerBuilder(ClusterCa.SIGNATURE_ALGORITHM)
+                      .build(pair.getPrivate()))
               .getEncoded();
-      return Pem.block(TYPE, encoded);
+      return Pem.encodeBlock(TYPE, encoded);
     } catch (OperatorCreationException | IOException e) {
-      throw new IllegalArgumentException("no key pair of an elliptic curve", e);
+      throw new IllegalArgumentException("invalid elliptic curve key pair", e);
     }
   }
 
   /**
-   * Reads a request and checks the proof.
+   * Parses a signing request and verifies its signature.
    *
-   * @throws IllegalArgumentException if it is none, its proof is wrong, or the key is not on P-256
+   * @throws IllegalArgumentException if the request is malformed, its signature is invalid, or the
+   *     key is not a P-256 key
    */
   public static SigningRequest parse(String pem) {
-    byte[] encoded = Pem.only("request", Pem.blocks(TYPE, pem));
+    byte[] encoded = Pem.requireSingle("request", Pem.decodeBlocks(TYPE, pem));
     try {
       JcaPKCS10CertificationRequest request = new JcaPKCS10CertificationRequest(encoded);
       PublicKey key = request.getPublicKey();
       if (!(key instanceof ECPublicKey ec)
           || ec.getParams().getCurve().getField().getFieldSize() != KEY_BITS) {
-        throw new IllegalArgumentException("the key is not on the curve P-256");
+        throw new IllegalArgumentException("the key is not a P-256 key");
       }
       if (!request.isSignatureValid(new JcaContentVerifierProviderBuilder().build(key))) {
-        throw new IllegalArgumentException("the request is not signed by its own key");
+        throw new IllegalArgumentException("the request signature does not match its public key");
       }
       return new SigningRequest(key);
     } catch (IOException | GeneralSecurityException | OperatorCreationException | PKCSException e) {
-      throw new IllegalArgumentException("no certificate request: " + e.getMessage(), e);
+      throw new IllegalArgumentException(
+          "invalid certificate signing request: " + e.getMessage(), e);
     }
   }
 
   /**
-   * The id of a node that enrols with this key: the first 128 bits of the key's SHA-256. So a node
-   * that repeats an enrolment, because it never saw the answer, is the same node, and nobody can
-   * enrol as a node that exists.
+   * Returns the ID of the node that enrolls with this key: the first 128 bits of the key's SHA-256
+   * hash. A node that retries enrollment after a lost response therefore gets the same ID, and no
+   * client can enroll under the ID of an existing node.
    */
   public Id nodeId() {
     return nodeId(publicKey);
   }
 
-  /** The node id that belongs to a key. */
+  /** Returns the node ID derived from a public key. */
   public static Id nodeId(PublicKey key) {
     try {
       ByteBuffer digest =
           ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(key.getEncoded()));
       return new Id(digest.getLong(), digest.getLong());
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
+      throw new IllegalStateException("SHA-256 is not available in this Java runtime", e);
     }
   }
 }

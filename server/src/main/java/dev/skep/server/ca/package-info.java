@@ -1,11 +1,18 @@
 /**
- * Who is who: the cluster's certificate authority, node certificates, join tokens and the TLS
- * contexts made from them.
+ * Node identity: the cluster's certificate authority (CA), node certificates, join tokens and TLS
+ * contexts.
  *
- * <p>What always holds: a node is what its certificate says (common name: node id, organisational
- * unit: role, organisation: cluster id, as in swarm), never what it claims or where it connects
- * from; a node never sends its private key anywhere; a new node trusts nobody before the chain it
- * sees ends in the root whose digest its join token names; TLS is 1.3 only.
+ * <p>The package maintains these invariants:
+ *
+ * <ul>
+ *   <li>A node is identified only by its certificate, never by its own claims or its source
+ *       address. As in Docker Swarm, the common name is the node ID, the organizational unit is the
+ *       role, and the organization is the cluster ID.
+ *   <li>A node's private key never leaves the node.
+ *   <li>A joining node trusts a server only if its certificate chain ends in the root whose digest
+ *       is in the join token.
+ *   <li>Only TLS 1.3 is used.
+ * </ul>
  */
 @NullMarked
 package dev.skep.server.ca;

@@ -1,4 +1,4 @@
-/** Requests to other HTTP servers. */
+/** Utilities for sending requests to other HTTP servers. */
 @NullMarked
 package dev.skep.server.client;
 

@@ -11,32 +11,39 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Joins a prepared command with a terminal to a WebSocket (RFC 6455), the only connection on which
- * browsers speak while they listen. Each message is what was typed or written, in any portions.
+ * Connects an exec instance with a TTY to a WebSocket (RFC 6455), which is the only full-duplex
+ * connection available to browsers. Messages carry raw terminal input and output, split at
+ * arbitrary boundaries.
  */
 final class BrowserTerminal {
-  private static final String UPGRADED = "HTTP/1.1 101 ";
+  private static final String SWITCHING_PROTOCOLS_PREFIX = "HTTP/1.1 101 ";
   private static final String END_OF_HEAD = "\r\n\r\n";
   private static final int MAX_HEAD_BYTES = 16 * 1024;
 
-  /** "Internal error" of RFC 6455; its reason has room for 123 bytes. */
-  private static final short FAILED = 1011;
+  /**
+   * The WebSocket close code for "internal error" (RFC 6455). The close reason is limited to 123
+   * bytes.
+   */
+  private static final short CLOSE_INTERNAL_ERROR = 1011;
 
-  private static final int MAX_REASON = 100;
+  private static final int MAX_REASON_LENGTH = 100;
 
   /**
-   * Whoever closes a terminal wants an end: of what runs in it, and then of the shell. What does
-   * not take it gets a signal from its node when the connection ends. That one hears only what
-   * comes when it is back, so it is said some times, until the shell has ended and the connection
-   * with it.
+   * Ctrl-C followed by Ctrl-D. When the user closes the terminal, this interrupts the foreground
+   * process and then exits the shell. The shell only sees input that arrives after it regains
+   * control, so the sequence is sent several times until the connection closes. Processes that
+   * ignore it receive a signal from their node when the connection ends.
    */
-  private static final String HANG_UP = "\u0003\u0004";
+  private static final String EXIT_SEQUENCE = "\u0003\u0004";
 
-  private static final int TIMES = 5;
-  private static final long PAUSE_MILLIS = 500;
+  private static final int MAX_EXIT_ATTEMPTS = 5;
+  private static final long EXIT_RETRY_DELAY_MILLIS = 500;
 
-  /** The port for other hosts ends connections on which nothing is said for two minutes. */
-  private static final long PING_MILLIS = 30_000;
+  /**
+   * Interval between WebSocket pings. The remote API port closes connections that are idle for two
+   * minutes.
+   */
+  private static final long PING_INTERVAL_MILLIS = 30_000;
 
   private final Vertx vertx;
   private final NetClient client;
@@ -46,33 +53,37 @@ final class BrowserTerminal {
     this.client = vertx.createNetClient();
   }
 
-  /** How large a terminal is. */
+  /** The size of a terminal in characters. */
   record Size(int rows, int columns) {}
 
   /**
-   * Starts the command; on the thread of the browser's connection, on which all goes on.
+   * Starts the exec instance and connects it to the browser. Must be called on the event loop of
+   * the browser's connection. All further I/O runs on that event loop.
    *
-   * @param engine the daemon of the node where the container is, if that can be reached
+   * @param engine a stage that completes with the address of the daemon on the container's node, or
+   *     fails if that node is unreachable
    */
-  void join(
-      ServerWebSocket browser, CompletionStage<EngineAddress> engine, String command, Size size) {
+  void attach(
+      ServerWebSocket browser, CompletionStage<EngineAddress> engine, String execId, Size size) {
     browser.pause();
     Future.fromCompletionStage(engine, vertx.getOrCreateContext())
         .compose(address -> client.connect(address.toVertx()))
-        .onFailure(failure -> refuse(browser, String.valueOf(failure.getMessage())))
+        .onFailure(failure -> closeWithError(browser, String.valueOf(failure.getMessage())))
         .onSuccess(socket -> {
-          socket.write(start(command, size));
-          listen(socket, browser);
+          socket.write(startRequest(execId, size));
+          awaitUpgrade(socket, browser);
         });
   }
 
-  /** Says why there is no terminal. */
-  private static void refuse(ServerWebSocket browser, String reason) {
-    String words = reason.replaceAll("[^ -~]", " ");
-    browser.close(FAILED, words.substring(0, Math.min(words.length(), MAX_REASON)));
+  /** Closes the WebSocket and reports why the terminal could not be opened. */
+  private static void closeWithError(ServerWebSocket browser, String reason) {
+    String sanitized = reason.replaceAll("[^ -~]", " ");
+    browser.close(
+        CLOSE_INTERNAL_ERROR,
+        sanitized.substring(0, Math.min(sanitized.length(), MAX_REASON_LENGTH)));
   }
 
-  private static String start(String command, Size size) {
+  private static String startRequest(String execId, Size size) {
     String body =
         "{\"Detach\":false,\"Tty\":true,\"ConsoleSize\":[%d,%d]}"
             .formatted(size.rows(), size.columns());
@@ -85,63 +96,67 @@ final class BrowserTerminal {
     Content-Length: %d
 
     """
-            .formatted(ContainerApi.startOn(command), body.length())
+            .formatted(ContainerApi.startExecPath(execId), body.length())
             .replace("\n", "\r\n")
         + body;
   }
 
-  private void listen(NetSocket engine, ServerWebSocket browser) {
-    Buffer heard = Buffer.buffer();
-    engine.closeHandler(gone -> browser.close());
-    engine.handler(part -> {
-      heard.appendBuffer(part);
-      String text = heard.toString(StandardCharsets.ISO_8859_1);
+  private void awaitUpgrade(NetSocket engine, ServerWebSocket browser) {
+    Buffer received = Buffer.buffer();
+    engine.closeHandler(closed -> browser.close());
+    engine.handler(chunk -> {
+      received.appendBuffer(chunk);
+      String text = received.toString(StandardCharsets.ISO_8859_1);
       int end = text.indexOf(END_OF_HEAD);
       if (end >= 0 && browser.isClosed()) {
         engine.handler(_ -> {});
-        hangUp(engine, TIMES);
-      } else if (end >= 0 && text.startsWith(UPGRADED)) {
-        int first = end + END_OF_HEAD.length();
-        if (first < heard.length()) {
-          browser.write(heard.getBuffer(first, heard.length()));
+        sendExitSequence(engine, MAX_EXIT_ATTEMPTS);
+      } else if (end >= 0 && text.startsWith(SWITCHING_PROTOCOLS_PREFIX)) {
+        int bodyStart = end + END_OF_HEAD.length();
+        if (bodyStart < received.length()) {
+          browser.write(received.getBuffer(bodyStart, received.length()));
         }
-        pass(engine, browser);
-      } else if (end >= 0 || heard.length() > MAX_HEAD_BYTES) {
-        refuse(browser, "the engine refused: " + text.substring(Math.max(end, 0)).strip());
+        relay(engine, browser);
+      } else if (end >= 0 || received.length() > MAX_HEAD_BYTES) {
+        closeWithError(
+            browser,
+            "the Docker Engine rejected the request: " + text.substring(Math.max(end, 0)).strip());
         engine.close();
       }
     });
   }
 
-  private void pass(NetSocket engine, ServerWebSocket browser) {
-    engine.handler(written -> {
+  private void relay(NetSocket engine, ServerWebSocket browser) {
+    engine.handler(output -> {
       if (browser.isClosed()) {
-        return; // Nobody reads any more, and the shell is told so.
+        return; // The browser has disconnected, so discard the output until the shell exits.
       }
-      browser.write(written);
+      browser.write(output);
       if (browser.writeQueueFull()) {
         engine.pause();
         browser.drainHandler(_ -> engine.resume());
       }
     });
-    long ping = vertx.setPeriodic(PING_MILLIS, _ -> browser.writePing(Buffer.buffer()));
+    long pingTimer =
+        vertx.setPeriodic(PING_INTERVAL_MILLIS, _ -> browser.writePing(Buffer.buffer()));
     browser
         .pipe()
         .endOnComplete(false)
         .to(engine)
-        .onComplete(gone -> {
-          vertx.cancelTimer(ping);
-          hangUp(engine, TIMES);
+        .onComplete(closed -> {
+          vertx.cancelTimer(pingTimer);
+          sendExitSequence(engine, MAX_EXIT_ATTEMPTS);
         });
   }
 
-  private void hangUp(NetSocket engine, int times) {
+  private void sendExitSequence(NetSocket engine, int attemptsLeft) {
     engine.resume();
     engine
-        .write(HANG_UP)
-        .onComplete(said -> {
-          if (said.succeeded() && times > 1) {
-            vertx.setTimer(PAUSE_MILLIS, _ -> hangUp(engine, times - 1));
+        .write(EXIT_SEQUENCE)
+        .onComplete(result -> {
+          if (result.succeeded() && attemptsLeft > 1) {
+            vertx.setTimer(
+                EXIT_RETRY_DELAY_MILLIS, _ -> sendExitSequence(engine, attemptsLeft - 1));
           } else {
             engine.close();
           }

@@ -1,16 +1,16 @@
 package dev.skep.server.containers;
 
-import dev.skep.admission.decision.Refusal;
-import dev.skep.admission.decision.RefusedException;
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.api.codec.ApiCodec;
 import dev.skep.api.http.ExecRequest;
 import dev.skep.api.http.ExecView;
 import dev.skep.api.session.SessionMessage.ContainerPort;
 import dev.skep.server.docker.proxy.EngineAddress;
+import dev.skep.server.docker.proxy.EngineAddressResolver;
 import dev.skep.server.docker.proxy.EngineProxy;
-import dev.skep.server.docker.proxy.NodeEngines;
+import dev.skep.server.http.AuthorizedRoute;
 import dev.skep.server.http.Caller;
-import dev.skep.server.http.GuardedRoute;
 import dev.skep.server.http.NativeApi;
 import dev.skep.server.node.NodeLifecycle;
 import dev.skep.server.tunnel.UnreachableException;
@@ -27,73 +27,82 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The routes that lead into the containers of tasks. */
+/** The API routes for exec, file copy and port forwarding in task containers. */
 public final class ContainerApi implements AutoCloseable {
-  /** Room for long commands and many variables. */
+  /**
+   * Maximum size of an exec request body. It allows for long commands and many environment
+   * variables.
+   */
   private static final long MAX_COMMAND_BYTES = 1024 * 1024;
 
   private static final int MAX_PORT = 65_535;
 
-  /** No screen has more rows or columns. */
-  private static final int MAX_SIDE = 2_000;
+  /** Maximum number of rows or columns of a terminal. */
+  private static final int MAX_TERMINAL_DIMENSION = 2_000;
 
-  /** Enough to see what was done. */
-  private static final int MAX_LOGGED = 500;
+  /**
+   * Maximum length of an action's description in the audit log, in characters. Longer descriptions
+   * are truncated.
+   */
+  private static final int MAX_AUDIT_LENGTH = 500;
 
   private static final Logger LOG = LoggerFactory.getLogger("dev.skep.server.Audit");
 
   private final NodeLifecycle lifecycle;
-  private final NodeEngines engines;
-  private final NodeEngines daemons;
-  private final Optional<EngineAddress> own;
-  private final EngineCalls calls;
-  private final HangUp hangUp;
+  private final EngineAddressResolver engines;
+  private final EngineAddressResolver daemons;
+  private final Optional<EngineAddress> localEngine;
+  private final EngineExecClient execClient;
+  private final TerminalHangup terminalHangup;
   private final BrowserTerminal terminals;
   private final EngineProxy proxy = new EngineProxy(Optional.empty());
-  private final EngineProxy here;
+  private final EngineProxy localProxy;
 
   /**
-   * Ways into the containers on all nodes.
+   * Creates the API for containers on all nodes.
    *
-   * @param daemons where each node serves its own API
-   * @param own this host's engine; empty if it has none
+   * @param daemons resolves the address of each node's daemon API
+   * @param localEngine the address of the local engine, or empty if this host has none
    */
   public ContainerApi(
       Vertx vertx,
       NodeLifecycle lifecycle,
-      NodeEngines engines,
-      NodeEngines daemons,
-      Optional<EngineAddress> own) {
+      EngineAddressResolver engines,
+      EngineAddressResolver daemons,
+      Optional<EngineAddress> localEngine) {
     this.lifecycle = lifecycle;
     this.engines = engines;
     this.daemons = daemons;
-    this.own = own;
-    this.here = new EngineProxy(own);
-    this.calls = new EngineCalls(vertx);
-    this.hangUp = new HangUp(vertx, calls);
+    this.localEngine = localEngine;
+    this.localProxy = new EngineProxy(localEngine);
+    this.execClient = new EngineExecClient(vertx);
+    this.terminalHangup = new TerminalHangup(vertx, execClient);
     this.terminals = new BrowserTerminal(vertx);
   }
 
-  /** All routes there are. */
-  public static List<GuardedRoute<ContainerApi>> routes() {
+  /** Returns all routes of this API. */
+  public static List<AuthorizedRoute<ContainerApi>> routes() {
     return List.of(
-        new GuardedRoute<>(
-            HttpMethod.POST, "/tasks/{ref}/exec", MAX_COMMAND_BYTES, ContainerApi::prepare),
-        new GuardedRoute<>(HttpMethod.GET, "/tasks/{ref}/exec/{exec}", ContainerApi::look),
-        new GuardedRoute<>(HttpMethod.POST, "/tasks/{ref}/exec/{exec}/start", ContainerApi::start),
-        new GuardedRoute<>(
-            HttpMethod.POST, "/tasks/{ref}/exec/{exec}/resize", ContainerApi::resize),
-        new GuardedRoute<>(
-            HttpMethod.GET, "/tasks/{ref}/exec/{exec}/terminal", ContainerApi::terminal),
-        new GuardedRoute<>(HttpMethod.POST, "/node/exec/{exec}/start", ContainerApi::startHere),
-        new GuardedRoute<>(
-            HttpMethod.POST, "/tasks/{ref}/forward", MAX_COMMAND_BYTES, ContainerApi::forward),
-        new GuardedRoute<>(HttpMethod.HEAD, "/tasks/{ref}/archive", ContainerApi::files),
-        new GuardedRoute<>(HttpMethod.GET, "/tasks/{ref}/archive", ContainerApi::files),
-        new GuardedRoute<>(HttpMethod.PUT, "/tasks/{ref}/archive", ContainerApi::files));
+        new AuthorizedRoute<>(
+            HttpMethod.POST, "/tasks/{ref}/exec", MAX_COMMAND_BYTES, ContainerApi::createExec),
+        new AuthorizedRoute<>(
+            HttpMethod.GET, "/tasks/{ref}/exec/{exec}", ContainerApi::inspectExec),
+        new AuthorizedRoute<>(
+            HttpMethod.POST, "/tasks/{ref}/exec/{exec}/start", ContainerApi::startExec),
+        new AuthorizedRoute<>(
+            HttpMethod.POST, "/tasks/{ref}/exec/{exec}/resize", ContainerApi::resizeExec),
+        new AuthorizedRoute<>(
+            HttpMethod.GET, "/tasks/{ref}/exec/{exec}/terminal", ContainerApi::openTerminal),
+        new AuthorizedRoute<>(
+            HttpMethod.POST, "/node/exec/{exec}/start", ContainerApi::startLocalExec),
+        new AuthorizedRoute<>(
+            HttpMethod.POST, "/tasks/{ref}/forward", MAX_COMMAND_BYTES, ContainerApi::forwardPort),
+        new AuthorizedRoute<>(HttpMethod.HEAD, "/tasks/{ref}/archive", ContainerApi::copyFiles),
+        new AuthorizedRoute<>(HttpMethod.GET, "/tasks/{ref}/archive", ContainerApi::copyFiles),
+        new AuthorizedRoute<>(HttpMethod.PUT, "/tasks/{ref}/archive", ContainerApi::copyFiles));
   }
 
-  /** Adds the routes to a router, before those that are there. */
+  /** Adds the routes to a router, ahead of its existing routes. */
   public void addTo(Router router) {
     routes().forEach(route -> route.addTo(router, this));
   }
@@ -102,135 +111,151 @@ public final class ContainerApi implements AutoCloseable {
     return TaskContainer.of(lifecycle.cluster().store().state(), context.pathParam("ref"));
   }
 
-  /** Only who prepared a command knows its id; the engine draws 256 bits. */
-  private static String exec(RoutingContext context) {
+  /**
+   * Returns the exec ID from the path. The ID consists of 256 random bits, so only the client that
+   * created the exec instance knows it.
+   */
+  private static String execId(RoutingContext context) {
     String id = context.pathParam("exec");
     return id.matches("\\w+") ? id : "none";
   }
 
-  private void prepare(RoutingContext context) {
+  private void createExec(RoutingContext context) {
     TaskContainer container = container(context);
-    ExecRequest wanted = wanted(context);
-    audit(context, container, "exec " + String.join(" ", wanted.command()));
-    answer(context, container, engine -> calls.prepare(engine, container.id(), wanted));
+    ExecRequest execRequest = execRequest(context);
+    audit(context, container, "exec " + String.join(" ", execRequest.command()));
+    respond(
+        context, container, engine -> execClient.createExec(engine, container.id(), execRequest));
   }
 
-  private static ExecRequest wanted(RoutingContext context) {
+  private static ExecRequest execRequest(RoutingContext context) {
     try {
       return ApiCodec.decode(context.body().asString(), ExecRequest.class);
     } catch (IllegalArgumentException e) {
-      throw new RefusedException(
-          new Refusal.Invalid("the body is not as skep.yaml describes it: " + e.getMessage()));
+      throw new RejectedException(
+          new Rejection.Invalid(
+              "the request body does not match the schema in skep.yaml: " + e.getMessage()));
     }
   }
 
-  private void look(RoutingContext context) {
-    answer(context, container(context), engine -> calls.look(engine, exec(context)));
+  private void inspectExec(RoutingContext context) {
+    respond(context, container(context), engine -> execClient.inspectExec(engine, execId(context)));
   }
 
-  private void start(RoutingContext context) {
-    pass(context, daemons.of(container(context).node()), startOn(exec(context)));
+  private void startExec(RoutingContext context) {
+    proxyRequest(
+        context, daemons.addressOf(container(context).node()), startExecPath(execId(context)));
   }
 
-  /** Its node's daemon starts a command, since only that one can end it. */
-  static String startOn(String exec) {
-    return NativeApi.PREFIX + "/node/exec/" + exec + "/start";
+  /**
+   * Returns the URL path for starting an exec instance through a node's daemon. The request goes
+   * through that daemon because only the daemon can terminate the process later.
+   */
+  static String startExecPath(String execId) {
+    return NativeApi.PREFIX + "/node/exec/" + execId + "/start";
   }
 
-  /** Starts a command on this host; whoever leaves its terminal hangs up. */
-  private void startHere(RoutingContext context) {
-    String command = exec(context);
-    own.ifPresent(engine ->
+  /**
+   * Starts an exec instance on this host. When the client disconnects, the terminal's processes
+   * receive SIGHUP.
+   */
+  private void startLocalExec(RoutingContext context) {
+    String execId = execId(context);
+    localEngine.ifPresent(engine ->
         ((HttpServerConnection) context.request().connection())
             .channelHandlerContext()
             .channel()
             .closeFuture()
-            .addListener(_ -> hangUp.on(engine, command)));
-    here.pass(context.request(), "/exec/" + command + "/start");
+            .addListener(_ -> terminalHangup.onDisconnect(engine, execId)));
+    localProxy.forward(context.request(), "/exec/" + execId + "/start");
   }
 
-  private void resize(RoutingContext context) {
-    String uri = "/exec/" + exec(context) + "/resize?" + context.request().query();
-    pass(context, container(context), uri);
+  private void resizeExec(RoutingContext context) {
+    String uri = "/exec/" + execId(context) + "/resize?" + context.request().query();
+    proxyRequest(context, container(context), uri);
   }
 
-  private void terminal(RoutingContext context) {
+  private void openTerminal(RoutingContext context) {
     HttpServerRequest request = context.request();
     TaskContainer container = container(context);
-    String command = exec(context);
+    String execId = execId(context);
     BrowserTerminal.Size size =
-        new BrowserTerminal.Size(number(request, "h", MAX_SIDE), number(request, "w", MAX_SIDE));
-    if (!Caller.isFromHere(request)) {
-      throw new RefusedException(
-          new Refusal.FailedPrecondition(
-              "only pages of this host may open a terminal; a proxy must pass on the Host header"));
+        new BrowserTerminal.Size(
+            parsePositiveInt(request, "h", MAX_TERMINAL_DIMENSION),
+            parsePositiveInt(request, "w", MAX_TERMINAL_DIMENSION));
+    if (!Caller.isSameOrigin(request)) {
+      throw new RejectedException(
+          new Rejection.FailedPrecondition(
+              "a terminal can only be opened from a page served by this host; if you use a reverse"
+                  + " proxy, it must preserve the Host header"));
     }
     request
         .toWebSocket()
         .onFailure(context::fail)
-        .onSuccess(browser -> terminals.join(browser, daemons.of(container.node()), command, size));
+        .onSuccess(browser ->
+            terminals.attach(browser, daemons.addressOf(container.node()), execId, size));
   }
 
-  private void forward(RoutingContext context) {
+  private void forwardPort(RoutingContext context) {
     TaskContainer container = container(context);
-    int port = number(context.request(), "port", MAX_PORT);
+    int port = parsePositiveInt(context.request(), "port", MAX_PORT);
     audit(context, container, "connection to port " + port);
     lifecycle
         .tunnels()
         .toPort(container.node(), new ContainerPort(container.id(), port))
-        .whenComplete((arrival, failure) -> {
+        .whenComplete((tunnel, failure) -> {
           if (failure == null) {
-            arrival.join(context.request());
+            tunnel.join(context.request());
           } else {
             context.fail(new UnreachableException(container.name() + ": " + failure.getMessage()));
           }
         });
   }
 
-  private static int number(HttpServerRequest request, String name, int most) {
+  private static int parsePositiveInt(HttpServerRequest request, String name, int max) {
     String text = request.getParam(name, "");
-    int number = text.matches("\\d{1,5}") ? Integer.parseInt(text) : 0;
-    if (number < 1 || number > most) {
-      throw new RefusedException(
-          new Refusal.Invalid(
-              "%s is '%s': write a number from 1 to %d".formatted(name, text, most)));
+    int value = text.matches("\\d{1,5}") ? Integer.parseInt(text) : 0;
+    if (value < 1 || value > max) {
+      throw new RejectedException(
+          new Rejection.Invalid(
+              "invalid %s '%s': must be a number from 1 to %d".formatted(name, text, max)));
     }
-    return number;
+    return value;
   }
 
-  private void files(RoutingContext context) {
+  private void copyFiles(RoutingContext context) {
     TaskContainer container = container(context);
     if (!context.request().method().equals(HttpMethod.HEAD)) {
-      String verb = context.request().method().equals(HttpMethod.GET) ? "read " : "write ";
-      audit(context, container, verb + context.request().getParam("path"));
+      String action = context.request().method().equals(HttpMethod.GET) ? "read " : "write ";
+      audit(context, container, action + context.request().getParam("path"));
     }
-    pass(
+    proxyRequest(
         context,
         container,
         "/containers/" + container.id() + "/archive?" + context.request().query());
   }
 
-  private static void audit(RoutingContext context, TaskContainer container, String what) {
+  private static void audit(RoutingContext context, TaskContainer container, String action) {
     LOG.atInfo()
-        .addKeyValue("by", Caller.person(context.request()))
+        .addKeyValue("by", Caller.userName(context.request()))
         .addKeyValue("task", container.name())
         .addKeyValue("id", container.task())
-        .log("{}", onOneLine(what));
+        .log("{}", sanitizeForLog(action));
   }
 
-  /** Whoever writes a command shall not write the log. */
-  private static String onOneLine(String text) {
+  /** Replaces control characters to prevent log injection, and truncates long text. */
+  private static String sanitizeForLog(String text) {
     String line = text.replaceAll("\\p{Cc}", " ");
-    return line.length() > MAX_LOGGED ? line.substring(0, MAX_LOGGED) + "…" : line;
+    return line.length() > MAX_AUDIT_LENGTH ? line.substring(0, MAX_AUDIT_LENGTH) + "…" : line;
   }
 
-  private void answer(
+  private void respond(
       RoutingContext context,
       TaskContainer container,
-      Function<EngineAddress, CompletionStage<ExecView>> question) {
+      Function<EngineAddress, CompletionStage<ExecView>> engineCall) {
     engines
-        .of(container.node())
-        .thenCompose(question)
+        .addressOf(container.node())
+        .thenCompose(engineCall)
         .thenApply(ApiCodec::encode)
         .whenComplete((json, failure) -> {
           if (failure == null) {
@@ -241,16 +266,17 @@ public final class ContainerApi implements AutoCloseable {
         });
   }
 
-  private void pass(RoutingContext context, TaskContainer container, String uri) {
-    pass(context, engines.of(container.node()), uri);
+  private void proxyRequest(RoutingContext context, TaskContainer container, String uri) {
+    proxyRequest(context, engines.addressOf(container.node()), uri);
   }
 
-  private void pass(RoutingContext context, CompletionStage<EngineAddress> address, String uri) {
+  private void proxyRequest(
+      RoutingContext context, CompletionStage<EngineAddress> address, String uri) {
     HttpServerRequest request = context.request();
     request.pause();
     address.whenComplete((engine, failure) -> {
       if (failure == null) {
-        proxy.pass(request, engine, uri);
+        proxy.forward(request, engine, uri);
       } else {
         context.fail(failure);
         request.resume();
@@ -261,6 +287,6 @@ public final class ContainerApi implements AutoCloseable {
   @Override
   public void close() {
     proxy.close();
-    here.close();
+    localProxy.close();
   }
 }

@@ -3,34 +3,41 @@ package dev.skep.server.containers;
 import java.util.Optional;
 
 /**
- * A process as the kernel describes it in {@code /proc/PID/stat} (proc_pid_stat(5)).
+ * A process as described by {@code /proc/PID/stat} (proc_pid_stat(5)).
  *
- * @param id its number, which another process may have later
- * @param group its process group
- * @param foreground the process group that its terminal listens to; below 1 without a terminal
- * @param begun when it started, which tells it from a later one with its number; in ticks of the
- *     kernel since it runs
+ * @param pid the process ID, which may later be reused by another process
+ * @param group the process group ID
+ * @param foregroundGroup the foreground process group of the controlling terminal; less than 1 if
+ *     the process has no terminal
+ * @param startTime the start time in clock ticks since boot, which distinguishes this process from
+ *     a later one with the same ID
  */
-record ContainerProcess(int id, int group, int foreground, long begun) {
-  /** Positions after the name, which may contain anything. */
-  private static final int GROUP = 2;
+record ContainerProcess(int pid, int group, int foregroundGroup, long startTime) {
+  /**
+   * Indexes of the fields in {@code /proc/PID/stat}. They are counted from the end of the command
+   * name, because the name can contain any character.
+   */
+  private static final int GROUP_FIELD = 2;
 
-  private static final int FOREGROUND = 5;
-  private static final int BEGUN = 19;
+  private static final int FOREGROUND_GROUP_FIELD = 5;
+  private static final int START_TIME_FIELD = 19;
 
-  /** Reads a description; empty if it is none, or the process has ended and is only remembered. */
+  /**
+   * Parses the content of a stat file. Returns empty if it is malformed or the process is a zombie
+   * or dead.
+   */
   static Optional<ContainerProcess> parse(String stat) {
-    int name = stat.indexOf(" (");
-    int rest = stat.lastIndexOf(") ");
-    String[] fields = rest < 0 ? new String[0] : stat.substring(rest + 2).strip().split(" ");
-    if (name < 0 || fields.length <= BEGUN || fields[0].matches("[ZX]")) {
+    int nameStart = stat.indexOf(" (");
+    int nameEnd = stat.lastIndexOf(") ");
+    String[] fields = nameEnd < 0 ? new String[0] : stat.substring(nameEnd + 2).strip().split(" ");
+    if (nameStart < 0 || fields.length <= START_TIME_FIELD || fields[0].matches("[ZX]")) {
       return Optional.empty();
     }
     return Optional.of(
         new ContainerProcess(
-            Integer.parseInt(stat.substring(0, name)),
-            Integer.parseInt(fields[GROUP]),
-            Integer.parseInt(fields[FOREGROUND]),
-            Long.parseLong(fields[BEGUN])));
+            Integer.parseInt(stat.substring(0, nameStart)),
+            Integer.parseInt(fields[GROUP_FIELD]),
+            Integer.parseInt(fields[FOREGROUND_GROUP_FIELD]),
+            Long.parseLong(fields[START_TIME_FIELD])));
   }
 }

@@ -1,7 +1,7 @@
 package dev.skep.server.containers;
 
-import dev.skep.admission.decision.Refusal;
-import dev.skep.admission.decision.RefusedException;
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.api.Id;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
@@ -10,25 +10,25 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The container of a task.
+ * Identifies the container of a task.
  *
- * @param task its id
- * @param name the task's, for people
- * @param node where it is
- * @param id the engine's
+ * @param task the task ID
+ * @param name the task's display name
+ * @param node the ID of the node that the container is on
+ * @param id the engine's container ID
  */
 record TaskContainer(Id task, String name, Id node, String id) {
   /**
-   * Finds it.
+   * Looks up the container of a task.
    *
-   * @param task the id of the task in full
-   * @throws RefusedException if there is no such task, or it has no container
+   * @param task the full task ID
+   * @throws RejectedException if the task does not exist or has no container
    */
   static TaskContainer of(ClusterState state, String task) {
     Task found =
         parse(task)
             .flatMap(state::task)
-            .orElseThrow(() -> refused(new Refusal.NotFound("task " + task + " not found")));
+            .orElseThrow(() -> reject(new Rejection.NotFound("task " + task + " not found")));
     String name =
         state
             .service(found.service())
@@ -38,9 +38,10 @@ record TaskContainer(Id task, String name, Id node, String id) {
     Task.@Nullable ContainerStatus container = found.status().container();
     @Nullable Id node = found.node();
     if (container == null || node == null) {
-      throw refused(
-          new Refusal.FailedPrecondition(
-              "task %s has no container yet: it is %s".formatted(name, found.state().word())));
+      throw reject(
+          new Rejection.FailedPrecondition(
+              "task %s has no container yet (current state: %s)"
+                  .formatted(name, found.state().wireName())));
     }
     return new TaskContainer(found.id(), name, node, container.id().toString());
   }
@@ -53,7 +54,7 @@ record TaskContainer(Id task, String name, Id node, String id) {
     }
   }
 
-  private static RefusedException refused(Refusal refusal) {
-    return new RefusedException(refusal);
+  private static RejectedException reject(Rejection rejection) {
+    return new RejectedException(rejection);
   }
 }

@@ -1,11 +1,10 @@
 /**
- * Ways into the containers of tasks, whichever node they run on: commands, files and connections.
- * The routes belong to the native API; they stand here because they take over the connections of
- * their clients.
+ * Provides exec, file copy and port forwarding for task containers on any node. The routes are part
+ * of the native API, but are implemented here because they hijack the client's connection.
  *
- * <p>What always holds: who may manage the cluster may use them, and nobody else; each use is in
- * the log of the manager that was asked, with who, where and what, never with environment variables
- * or contents.
+ * <p>Only callers that may manage the cluster can use these routes. The manager that receives a
+ * request writes an audit log entry with the caller, the task and the action. Environment variables
+ * and file contents are never logged.
  */
 @NullMarked
 package dev.skep.server.containers;

@@ -1,25 +1,25 @@
 package dev.skep.server.daemon;
 
 import dev.skep.server.containers.ContainerApi;
-import dev.skep.server.containers.HostDestination;
+import dev.skep.server.containers.HostTunnelTarget;
 import dev.skep.server.dashboard.DashboardFiles;
 import dev.skep.server.docker.DockerApi;
 import dev.skep.server.docker.proxy.EngineAddress;
 import dev.skep.server.docker.proxy.NodeSockets;
 import dev.skep.server.http.NativeApi;
 import dev.skep.server.http.UnixListener;
-import dev.skep.server.images.ImageSearch;
+import dev.skep.server.images.ImageLookup;
 import dev.skep.server.logs.ClusterLogs;
-import dev.skep.server.monitoring.MetricsPage;
+import dev.skep.server.monitoring.MetricsHandler;
 import dev.skep.server.monitoring.NodeMetrics;
 import dev.skep.server.monitoring.ScrapeTargets;
 import dev.skep.server.node.MemberFiles;
 import dev.skep.server.node.NodeEnvironment;
 import dev.skep.server.node.lifecycle.NodeDaemon;
-import dev.skep.server.node.manager.WatchedTransport;
+import dev.skep.server.node.manager.HandshakeLimitingTransport;
 import dev.skep.server.tunnel.NodeTunnels;
 import dev.skep.server.usage.UsageApi;
-import dev.skep.store.atomix.transport.Refusals;
+import dev.skep.store.atomix.transport.RejectionLogger;
 import io.netty.channel.EventLoopGroup;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.vertx.core.Vertx;
@@ -42,51 +42,56 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** All parts of a running daemon. */
+/** Creates and owns all components of a running daemon. */
 final class Daemon implements AutoCloseable {
   private static final int EVENT_LOOPS = 2;
   private static final int WORKERS = 4;
-  private static final long PATIENCE_SECONDS = 10;
+  private static final long TIMEOUT_SECONDS = 10;
 
-  /** A thread of Vert.x that hangs for less may go unnoticed; each look wakes a thread. */
-  private static final long BLOCKED_CHECK_MILLIS = 10_000;
+  /**
+   * Interval of the Vert.x blocked-thread check. Shorter stalls may go unnoticed, but every check
+   * wakes up a thread.
+   */
+  private static final long BLOCKED_THREAD_CHECK_INTERVAL_MILLIS = 10_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
 
   private final Router router;
 
-  /** What to close, the last opened first. */
-  private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+  /** Resources to close on shutdown, in reverse order of creation. */
+  private final Deque<AutoCloseable> resources = new ArrayDeque<>();
 
   /**
-   * Opens everything and goes on where the last process was.
+   * Starts all components and resumes from the state in the data directory.
    *
-   * @throws StartException if it cannot
+   * @throws StartupException if the daemon cannot start
    */
-  Daemon(Settings settings) throws StartException {
+  Daemon(Settings settings) throws StartupException {
     this(
         settings,
         settings.simulated()
             ? address -> HostNetwork.none()
-            : HostNetwork.ofThisHost(settings.socket().resolveSibling("networks")));
+            : HostNetwork.forLocalHost(settings.socket().resolveSibling("networks")));
   }
 
   /**
-   * The same with another way to the kernel's part of the networks.
+   * Starts the daemon with a custom implementation of host networking.
    *
-   * @throws StartException if it cannot
+   * @throws StartupException if the daemon cannot start
    */
-  Daemon(Settings settings, HostNetwork.Factory networks) throws StartException {
+  Daemon(Settings settings, HostNetwork.Factory networks) throws StartupException {
     try {
-      opened.push(DataDirectory.lock(settings.dataDir()));
-      Refusals refusals = Refusals.logged();
-      Vertx vertx = vertx(refusals);
-      opened.push(() -> await(vertx.close().toCompletionStage()));
+      resources.push(DataDirectory.lock(settings.dataDir()));
+      RejectionLogger rejections = RejectionLogger.create();
+      Vertx vertx = vertx(rejections);
+      resources.push(() -> await(vertx.close().toCompletionStage()));
       PrometheusRegistry metrics = new PrometheusRegistry();
-      Runtimes runtimes = Runtimes.of(settings, networks, metrics);
-      EngineAddress own = EngineAddress.parse("unix://" + settings.socket().toAbsolutePath());
-      HostWatch host = new HostWatch(runtimes.probe(), Runtimes.unknown());
-      opened.push(host);
+      RuntimeFactory runtimes = RuntimeFactory.of(settings, networks, metrics);
+      EngineAddress daemonAddress =
+          EngineAddress.parse("unix://" + settings.socket().toAbsolutePath());
+      EngineMonitor engineMonitor =
+          new EngineMonitor(runtimes.probe(), RuntimeFactory.unknownHost());
+      resources.push(engineMonitor);
       NodeDaemon node =
           new NodeDaemon(
               new NodeEnvironment(
@@ -94,15 +99,15 @@ final class Daemon implements AutoCloseable {
                   settings.dataDir(),
                   settings.listen(),
                   settings.raftListen(),
-                  host,
+                  engineMonitor,
                   runtimes.agents(),
-                  new HostDestination(vertx, runtimes.engineAddress(), own),
+                  new HostTunnelTarget(vertx, runtimes.engineAddress(), daemonAddress),
                   this::serve,
-                  refusals,
+                  rejections,
                   metrics,
                   InstantSource.system(),
                   new SecureRandom()));
-      opened.push(node);
+      resources.push(node);
       EventLoopGroup loops = ((VertxInternal) vertx).nettyEventLoopGroup();
       NodeSockets engines =
           new NodeSockets(
@@ -111,40 +116,46 @@ final class Daemon implements AutoCloseable {
               settings.socket().resolveSibling("engines"),
               loops,
               NodeTunnels::toEngine);
-      opened.push(engines);
+      resources.push(engines);
       NodeSockets daemons =
           new NodeSockets(
               node,
-              Optional.of(own),
+              Optional.of(daemonAddress),
               settings.socket().resolveSibling("daemons"),
               loops,
               NodeTunnels::toDaemon);
-      opened.push(daemons);
-      ImageSearch images = runtimes.images();
-      opened.push(images);
+      resources.push(daemons);
+      ImageLookup images = runtimes.images();
+      resources.push(images);
       ClusterLogs logs =
           new ClusterLogs(
               vertx,
-              id -> engines.of(id).thenApply(EngineAddress::toVertx),
+              id -> engines.addressOf(id).thenApply(EngineAddress::toVertx),
               InstantSource.system());
       this.router = new NativeApi(vertx, node, images, logs).router();
-      opened.push(new NodeMetrics(metrics, node, settings.dataDir(), host::images, Skepd.VERSION));
-      MetricsPage page = new MetricsPage(vertx, metrics, ScrapeTargets.of(vertx, node));
-      page.addTo(router);
+      resources.push(
+          new NodeMetrics(
+              metrics, node, settings.dataDir(), engineMonitor::imageDisk, Skepd.VERSION));
+      MetricsHandler metricsHandler =
+          new MetricsHandler(vertx, metrics, ScrapeTargets.of(vertx, node));
+      metricsHandler.addTo(router);
       ContainerApi containers =
-          new ContainerApi(vertx, node, engines::of, daemons::of, runtimes.engineAddress());
-      opened.push(containers);
+          new ContainerApi(
+              vertx, node, engines::addressOf, daemons::addressOf, runtimes.engineAddress());
+      resources.push(containers);
       containers.addTo(router);
-      new UsageApi(vertx, node, daemons::of, InstantSource.system()).addTo(router);
+      new UsageApi(vertx, node, daemons::addressOf, InstantSource.system()).addTo(router);
       new DashboardFiles().addTo(router);
       DockerApi docker = new DockerApi(vertx, node, runtimes.engineAddress(), logs);
-      opened.push(docker);
+      resources.push(docker);
       docker.addTo(router);
       resume(node);
       listen(vertx, settings);
-      showIdentity(settings);
-      settings.metrics().ifPresent(address -> page.listen(address.host(), address.port()));
-    } catch (StartException | RuntimeException e) {
+      linkIdentity(settings);
+      settings
+          .metrics()
+          .ifPresent(address -> metricsHandler.listen(address.host(), address.port()));
+    } catch (StartupException | RuntimeException e) {
       close();
       throw e;
     }
@@ -155,74 +166,81 @@ final class Daemon implements AutoCloseable {
         .log("skepd is ready");
   }
 
-  private static Vertx vertx(Refusals refusals) {
+  private static Vertx vertx(RejectionLogger rejections) {
     VertxOptions options =
         new VertxOptions()
             .setEventLoopPoolSize(EVENT_LOOPS)
             .setWorkerPoolSize(WORKERS)
             .setInternalBlockingPoolSize(WORKERS)
-            .setBlockedThreadCheckInterval(BLOCKED_CHECK_MILLIS)
-            // Nothing is served from the class path, so nothing need be copied to /tmp.
+            .setBlockedThreadCheckInterval(BLOCKED_THREAD_CHECK_INTERVAL_MILLIS)
+            // Vert.x serves nothing from the class path, so it does not need to copy files to /tmp.
             .setFileSystemOptions(
                 new FileSystemOptions()
                     .setFileCachingEnabled(false)
                     .setClassPathResolvingEnabled(false));
-    return Vertx.builder().with(options).withTransport(new WatchedTransport(refusals)).build();
+    return Vertx.builder()
+        .with(options)
+        .withTransport(new HandshakeLimitingTransport(rejections))
+        .build();
   }
 
   private void serve(HttpServerRequest request) {
     router.handle(request);
   }
 
-  private static void resume(NodeDaemon node) throws StartException {
+  private static void resume(NodeDaemon node) throws StartupException {
     try {
       node.resume();
     } catch (IOException e) {
-      throw StartException.failure(
-          "the data directory is broken: "
+      throw StartupException.failure(
+          "the data directory is corrupt: "
               + e.getMessage()
-              + "; restore it, or move it away and join the cluster anew");
+              + "; restore it from a backup, or move it aside and rejoin the cluster");
     }
   }
 
-  private void listen(Vertx vertx, Settings settings) throws StartException {
+  private void listen(Vertx vertx, Settings settings) throws StartupException {
     try {
       await(UnixListener.listen(vertx, settings.socket(), router).toCompletionStage());
     } catch (ExecutionException e) {
-      throw StartException.failure("cannot listen on " + settings.socket() + ": " + words(e));
+      throw StartupException.failure(
+          "cannot listen on " + settings.socket() + ": " + causeMessage(e));
     } catch (TimeoutException | InterruptedException e) {
-      throw StartException.failure("cannot listen on " + settings.socket() + " in time");
+      throw StartupException.failure("cannot listen on " + settings.socket() + ": timed out");
     }
   }
 
-  /** With it root's long-lived commands go on at another manager when this one dies. */
-  private static void showIdentity(Settings settings) {
+  /**
+   * Creates a symbolic link to the node's credentials next to the socket. Long-running CLI commands
+   * that run as root use the credentials to fail over to another manager if this one stops.
+   */
+  private static void linkIdentity(Settings settings) {
     Path link = settings.socket().resolveSibling("identity");
     try {
-      new MemberFiles(settings.dataDir()).linkFrom(link);
+      new MemberFiles(settings.dataDir()).createLink(link);
     } catch (IOException e) {
-      LOG.warn("commands will not find other managers when this one dies: {}", e.toString());
+      LOG.warn("CLI commands will not be able to fail over to other managers: {}", e.toString());
     }
   }
 
-  private static String words(ExecutionException failure) {
+  private static String causeMessage(ExecutionException failure) {
     @Nullable Throwable cause = failure.getCause();
     return String.valueOf(cause == null ? failure.getMessage() : cause.getMessage());
   }
 
   private static <T> T await(java.util.concurrent.CompletionStage<T> stage)
       throws ExecutionException, InterruptedException, TimeoutException {
-    return stage.toCompletableFuture().get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    return stage.toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
-  /** Ends everything in order; containers go on. Blocks for some seconds at most. */
+  /** Stops all components in order, blocking for at most a few seconds. Containers keep running. */
   @Override
   public void close() {
-    while (!opened.isEmpty()) {
+    while (!resources.isEmpty()) {
       try {
-        opened.pop().close();
+        resources.pop().close();
       } catch (Exception e) {
-        LOG.warn("a part did not close well", e);
+        LOG.warn("failed to close a daemon component", e);
       }
     }
   }

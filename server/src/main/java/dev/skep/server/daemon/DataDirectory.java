@@ -12,9 +12,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
-/** The data directory, locked for this process as long as it lives. */
+/** An exclusive lock on the data directory, held for the lifetime of the process. */
 final class DataDirectory implements AutoCloseable {
-  private static final String LOCK = "lock";
+  private static final String LOCK_FILE = "lock";
 
   private final FileChannel channel;
 
@@ -23,23 +23,24 @@ final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Makes it if necessary, and locks it. The kernel gives the lock back however the process ends.
+   * Creates the directory if necessary and locks it. The kernel releases the lock when the process
+   * exits for any reason.
    *
-   * @throws StartException if it cannot be written, or another process has it
+   * @throws StartupException if the directory is not writable or another process holds the lock
    */
-  static DataDirectory lock(Path path) throws StartException {
-    Path file = path.resolve(LOCK);
+  static DataDirectory lock(Path path) throws StartupException {
+    Path file = path.resolve(LOCK_FILE);
     try {
       PrivateFile.directory(path);
       FileChannel channel =
           FileChannel.open(
               file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
-      if (!isLocked(channel)) {
+      if (!tryLock(channel)) {
         channel.close();
-        throw StartException.failure(
+        throw StartupException.failure(
             "another skepd"
-                + holder(file)
-                + " uses the data directory "
+                + describeLockHolder(file)
+                + " is using the data directory "
                 + path
                 + "; stop it, or use another directory with --data-dir");
       }
@@ -48,7 +49,7 @@ final class DataDirectory implements AutoCloseable {
       channel.write(ByteBuffer.wrap(pid.getBytes(StandardCharsets.US_ASCII)), 0);
       return new DataDirectory(channel);
     } catch (IOException e) {
-      throw StartException.failure(
+      throw StartupException.failure(
           "cannot write to the data directory "
               + path
               + " ("
@@ -57,7 +58,7 @@ final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private static boolean isLocked(FileChannel channel) throws IOException {
+  private static boolean tryLock(FileChannel channel) throws IOException {
     try {
       @Nullable FileLock lock = channel.tryLock();
       return lock != null;
@@ -66,7 +67,7 @@ final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private static String holder(Path file) {
+  private static String describeLockHolder(Path file) {
     try {
       String pid = Files.readString(file).strip();
       return pid.isEmpty() ? "" : " (process " + pid + ")";

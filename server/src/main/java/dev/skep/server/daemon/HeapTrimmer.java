@@ -4,53 +4,62 @@ import java.time.Duration;
 import java.util.function.Supplier;
 
 /**
- * Collects garbage when the daemon has come to rest after work. The JVM gives memory back only
- * after a full collection, and makes one only when the heap is full: an idle daemon would keep for
- * weeks what its busiest minute took. The pause is as long as those by which the heap has grown.
- * For one thread.
+ * Triggers a full garbage collection when the daemon becomes idle after a busy period. The JVM
+ * returns memory to the operating system only after a full collection, and normally runs one only
+ * when the heap is full. An idle daemon would otherwise keep its peak heap size for weeks. The
+ * resulting GC pause is no longer than the pauses during the busy period. Not thread-safe.
  */
 final class HeapTrimmer {
-  /** How often {@link #look} is to be called. */
-  static final Duration PERIOD = Duration.ofSeconds(10);
+  /** Interval between calls to {@link #trimIfIdle}. */
+  static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
 
-  /** Processor time in a period from which on it counts as work; an idle leader takes a third. */
-  private static final Duration WORK = Duration.ofMillis(400);
+  /**
+   * CPU time per interval at or above which the daemon counts as busy. An idle leader uses about a
+   * third of this.
+   */
+  private static final Duration BUSY_THRESHOLD = Duration.ofMillis(400);
 
-  /** So many times as much work as the last collection took comes before the next. */
+  /**
+   * Limits the garbage collection overhead. The daemon must use this many times the CPU time of the
+   * previous collection before another one is triggered.
+   */
   private static final int WORK_PER_COLLECTION = 10;
 
-  private final Supplier<Duration> processorTime;
+  private final Supplier<Duration> cpuTime;
   private final Runnable collect;
-  private Duration seen = Duration.ZERO;
-  private Duration worked = Duration.ZERO;
+  private Duration lastCpuTime = Duration.ZERO;
+  private Duration busyTime = Duration.ZERO;
   private Duration lastCost = Duration.ZERO;
 
   /**
-   * @param processorTime of the process since it began
-   * @param collect makes a full collection
+   * @param cpuTime supplies the total CPU time used by the process
+   * @param collect runs a full garbage collection
    */
-  HeapTrimmer(Supplier<Duration> processorTime, Runnable collect) {
-    this.processorTime = processorTime;
+  HeapTrimmer(Supplier<Duration> cpuTime, Runnable collect) {
+    this.cpuTime = cpuTime;
     this.collect = collect;
   }
 
-  static HeapTrimmer ofThisProcess() {
+  static HeapTrimmer forCurrentProcess() {
     return new HeapTrimmer(
         () -> ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO), System::gc);
   }
 
-  /** Collects if the last period was quiet, and there was enough work before it. */
-  void look() {
-    Duration now = processorTime.get();
-    Duration used = now.minus(seen);
-    seen = now;
-    if (used.compareTo(WORK) >= 0) {
-      worked = worked.plus(used);
-    } else if (worked.compareTo(lastCost.multipliedBy(WORK_PER_COLLECTION)) > 0) {
+  /**
+   * Runs a collection if the daemon was idle during the last interval and has done enough work
+   * since the previous collection.
+   */
+  void trimIfIdle() {
+    Duration now = cpuTime.get();
+    Duration used = now.minus(lastCpuTime);
+    lastCpuTime = now;
+    if (used.compareTo(BUSY_THRESHOLD) >= 0) {
+      busyTime = busyTime.plus(used);
+    } else if (busyTime.compareTo(lastCost.multipliedBy(WORK_PER_COLLECTION)) > 0) {
       collect.run();
-      seen = processorTime.get();
-      lastCost = seen.minus(now);
-      worked = Duration.ZERO;
+      lastCpuTime = cpuTime.get();
+      lastCost = lastCpuTime.minus(now);
+      busyTime = Duration.ZERO;
     }
   }
 }

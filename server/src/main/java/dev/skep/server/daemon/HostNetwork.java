@@ -6,13 +6,13 @@ import dev.skep.api.model.Node;
 import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.value.Ipv4;
 import dev.skep.net.DataPlane;
-import dev.skep.net.NameRedirect;
-import dev.skep.net.NamedDataPlane;
-import dev.skep.net.ServiceConnections;
-import dev.skep.net.dns.NameServer;
+import dev.skep.net.DnsDataPlane;
+import dev.skep.net.DnsRedirect;
+import dev.skep.net.ServiceConnectionCount;
+import dev.skep.net.dns.DnsServer;
 import dev.skep.net.netlink.NetworkNamespace;
-import dev.skep.net.overlay.Balancing;
 import dev.skep.net.overlay.KernelDataPlane;
+import dev.skep.net.overlay.LoadBalancerMode;
 import dev.skep.net.overlay.NetworkSupport;
 import dev.skep.net.ports.PublishedPorts;
 import java.net.InetAddress;
@@ -27,85 +27,100 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The kernel's part of this host's networks.
+ * The kernel networking components of this host.
  *
- * @param dataPlane keeps the kernel level; closed with the agent
- * @param mtu the largest packet that containers on a network may send, in bytes
- * @param taken the published ports that another program on this host has; quick
- * @param used whether containers are on the cluster's networks; otherwise they are on the engine's
+ * @param dataPlane keeps the kernel's network configuration in sync with the cluster; closed
+ *     together with the agent
+ * @param mtu returns the MTU, in bytes, for containers on a network
+ * @param portsInUse returns the published ports that another process on this host is already using;
+ *     returns quickly
+ * @param enabled whether containers are attached to cluster networks instead of the engine's
  *     default bridge
- * @param nameservers is to be told by which addresses to know containers with name servers of their
- *     own
- * @param connections those that were begun to services by way of this host; takes a moment
+ * @param nameservers accepts a predicate that identifies, by IP address, the containers that have
+ *     custom name servers
+ * @param connections returns the connections to services that were opened through this host; may
+ *     block briefly
  */
 record HostNetwork(
     DataPlane dataPlane,
     ToIntFunction<Overlay> mtu,
-    Supplier<List<Node.Port>> taken,
-    boolean used,
+    Supplier<List<Node.Port>> portsInUse,
+    boolean enabled,
     Consumer<Predicate<Ipv4>> nameservers,
-    Supplier<List<ServiceConnections>> connections) {
+    Supplier<List<ServiceConnectionCount>> connections) {
   private static final Logger LOG = LoggerFactory.getLogger(HostNetwork.class);
 
-  /** Opens it when this host becomes a member of a cluster. */
+  /** Creates the host network when this host joins a cluster. */
   @FunctionalInterface
   interface Factory {
     /**
-     * @param address the host's own for the traffic between nodes: an IP address or a host name
+     * @param address the IP address or hostname that this host uses for data path traffic between
+     *     nodes
      */
     HostNetwork open(String address);
   }
 
   /**
-   * Programs this host's kernel and answers for the names on its networks. What the host lacks for
-   * that is logged, and so is what follows from it.
+   * Returns a factory for a host network that configures the kernel and serves DNS for the cluster
+   * networks. If a prerequisite is missing, a log message explains which features are affected.
    *
-   * @param namespaces directory for those of the balancers
+   * @param namespaces the directory for the load balancers' network namespaces
    */
-  static Factory ofThisHost(Path namespaces) {
+  static Factory forLocalHost(Path namespaces) {
     if (!NetworkSupport.isPermitted()) {
       LOG.warn(
-          "networks of the cluster need root: containers here are on the engine's default bridge,"
-              + " where names of services do not resolve, and no port of the mesh answers");
+          "cluster networks require root: containers on this node use the engine's default bridge,"
+              + " service names do not resolve, and routing mesh ports are not served");
       return address -> none();
     }
-    Balancing balancing = NetworkSupport.balancing();
-    NetworkSupport.missing(NetworkNamespace.OWN, balancing).forEach(LOG::warn);
-    LOG.info("connections to services are dealt out by {}", balancing.title());
+    LoadBalancerMode loadBalancerMode = NetworkSupport.loadBalancerMode();
+    NetworkSupport.findProblems(NetworkNamespace.CURRENT, loadBalancerMode).forEach(LOG::warn);
+    LOG.info("service load balancer: {}", loadBalancerMode.description());
     return address -> {
       KernelDataPlane kernel =
-          new KernelDataPlane(NetworkNamespace.OWN, namespaces, resolved(address), balancing);
+          new KernelDataPlane(
+              NetworkNamespace.CURRENT, namespaces, resolve(address), loadBalancerMode);
       PublishedPorts ports =
-          new PublishedPorts(NetworkNamespace.OWN, new SharedPort(NetworkNamespace.OWN, kernel));
-      NameServer names = new NameServer(NameServer.Settings.ofThisHost());
+          new PublishedPorts(
+              NetworkNamespace.CURRENT, new VxlanPortCheck(NetworkNamespace.CURRENT, kernel));
+      DnsServer dnsServer = new DnsServer(DnsServer.Settings.forLocalHost());
       return new HostNetwork(
-          new NamedDataPlane(ports, names, NameRedirect.ofThisHost()::show),
+          new DnsDataPlane(ports, dnsServer, DnsRedirect.forLocalHost()::update),
           kernel::mtu,
-          ports::taken,
+          ports::conflictingPorts,
           true,
-          names::leaveToOthers,
-          kernel::connections);
+          dnsServer::disableForwardingFor,
+          kernel::connectionCounts);
     };
   }
 
-  private static InetAddress resolved(String address) {
+  private static InetAddress resolve(String address) {
     try {
       return InetAddress.getByName(address);
     } catch (UnknownHostException e) {
-      throw new IllegalStateException(
-          "this host's address for the traffic between nodes, " + address + ", is not known", e);
+      throw new IllegalStateException("cannot resolve this host's data path address " + address, e);
     }
   }
 
-  /** The network of simulated containers, which need none. */
+  /** Returns a host network for simulated containers, which need no kernel configuration. */
   static HostNetwork simulated() {
     return new HostNetwork(
-        new SimulatedDataPlane(), DockerRuntime::defaultMtu, List::of, true, any -> {}, List::of);
+        new SimulatedDataPlane(),
+        DockerRuntime::defaultMtu,
+        List::of,
+        true,
+        ignored -> {},
+        List::of);
   }
 
-  /** Leaves the kernel as it is. */
+  /** Returns a host network that does not modify the kernel's configuration. */
   static HostNetwork none() {
     return new HostNetwork(
-        new SimulatedDataPlane(), DockerRuntime::defaultMtu, List::of, false, any -> {}, List::of);
+        new SimulatedDataPlane(),
+        DockerRuntime::defaultMtu,
+        List::of,
+        false,
+        ignored -> {},
+        List::of);
   }
 }

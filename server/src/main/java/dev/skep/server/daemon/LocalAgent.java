@@ -2,23 +2,23 @@ package dev.skep.server.daemon;
 
 import dev.skep.agent.Agent;
 import dev.skep.agent.AssignmentCache;
-import dev.skep.agent.Outbox;
+import dev.skep.agent.StatusOutbox;
 import dev.skep.agent.Timers;
-import dev.skep.agent.guard.Leases;
+import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.ContainerRuntime;
-import dev.skep.agent.usage.KernelCounters;
+import dev.skep.agent.usage.CgroupUsageSource;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.model.Node;
 import dev.skep.api.session.AssignedTask;
 import dev.skep.api.session.SessionMessage;
 import dev.skep.api.session.SessionMessage.Assignments;
-import dev.skep.api.session.SessionMessage.Granted;
 import dev.skep.api.session.SessionMessage.Heartbeat;
-import dev.skep.api.session.SessionMessage.ImagesUnneeded;
+import dev.skep.api.session.SessionMessage.LeaseGrant;
 import dev.skep.api.session.SessionMessage.Networks;
 import dev.skep.api.session.SessionMessage.Reports;
+import dev.skep.api.session.SessionMessage.UnusedImages;
+import dev.skep.net.PeerProbingDataPlane;
 import dev.skep.net.Ping;
-import dev.skep.net.WatchfulDataPlane;
 import dev.skep.server.metrics.AgentMetrics;
 import dev.skep.server.node.NodeAgent;
 import java.nio.file.Path;
@@ -35,17 +35,22 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The agent of this host, with threads and time. */
+/** Runs this host's agent with production threads, timers and the system clock. */
 final class LocalAgent implements NodeAgent {
-  private static final Duration POLL = Duration.ofMillis(20);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
-  /** The engine takes a fraction of a second for each. */
-  private static final Duration NETWORK_PATIENCE = Duration.ofSeconds(15);
+  /**
+   * Timeout for removing the cluster networks. The engine needs a fraction of a second per network.
+   */
+  private static final Duration NETWORK_REMOVAL_TIMEOUT = Duration.ofSeconds(15);
 
-  /** After the loss of a leader the next session begins sooner. */
-  private static final Duration ALONE_AFTER = Duration.ofSeconds(5);
+  /**
+   * Time without a session after which the node is considered isolated. A leader failover takes
+   * less time than this.
+   */
+  private static final Duration ISOLATION_TIMEOUT = Duration.ofSeconds(5);
 
-  private static final Duration LOOK_AROUND_EVERY = Duration.ofSeconds(2);
+  private static final Duration PEER_PROBE_INTERVAL = Duration.ofSeconds(2);
 
   private static final Logger LOG = LoggerFactory.getLogger(LocalAgent.class);
 
@@ -53,18 +58,21 @@ final class LocalAgent implements NodeAgent {
   private final boolean ownsRuntime;
   private final HostNetwork network;
 
-  /** Revision of the networks that were told last, where they are not used. */
-  private volatile long unused;
+  /**
+   * The revision of the last network update received, tracked only when cluster networks are
+   * disabled.
+   */
+  private volatile long ignoredNetworkRevision;
 
-  private final WatchfulDataPlane dataPlane;
+  private final PeerProbingDataPlane dataPlane;
 
-  private volatile boolean served;
+  private volatile boolean sessionOpen;
 
-  /** When the last session ended, by {@link System#nanoTime}. */
-  private volatile long left = System.nanoTime();
+  /** The {@link System#nanoTime} value at which the last session ended. */
+  private volatile long sessionEndNanos = System.nanoTime();
 
   private final DataPath dataPath;
-  private final Outbox outbox;
+  private final StatusOutbox outbox;
   private final AgentMetrics metrics;
   private final Agent agent;
   private final UsageMeter usage;
@@ -75,50 +83,51 @@ final class LocalAgent implements NodeAgent {
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("skep-agent-", 0).factory());
 
   /**
-   * An agent that works.
+   * Creates and starts the agent.
    *
-   * @param settings of the agent
-   * @param ownsRuntime whether the runtime is closed with it
-   * @param leases of singletons
-   * @param network the kernel's part of the networks; closed with the agent
-   * @param dataPath where other nodes send what is for containers here
-   * @param metrics of this agent; closed with it
+   * @param settings the agent's settings
+   * @param ownsRuntime whether to close the runtime when the agent is closed
+   * @param leases the lease manager for singleton tasks
+   * @param network the host's kernel networking; closed together with the agent
+   * @param dataPath the address to which other nodes send traffic for this node's containers
+   * @param metrics the agent's metrics; closed together with the agent
    */
   LocalAgent(
       Agent.Settings settings,
       ContainerRuntime runtime,
       boolean ownsRuntime,
       Path assignments,
-      Leases leases,
+      LeaseManager leases,
       HostNetwork network,
       DataPath dataPath,
       AgentMetrics metrics,
       Runnable reportsAvailable) {
     this.metrics = metrics;
     this.network = network;
-    this.dataPlane = new WatchfulDataPlane(metrics.measured(network.dataPlane()), Ping::answering);
+    this.dataPlane =
+        new PeerProbingDataPlane(metrics.instrument(network.dataPlane()), Ping::findReachable);
     this.dataPath = dataPath;
     this.runtime = runtime;
     this.ownsRuntime = ownsRuntime;
-    this.outbox = new Outbox(reportsAvailable);
+    this.outbox = new StatusOutbox(reportsAvailable);
     InstantSource clock = InstantSource.system();
     this.agent =
         new Agent(
             settings,
             runtime,
-            AssignmentCache.in(assignments),
+            AssignmentCache.inFile(assignments),
             outbox,
-            new Agent.Machinery(clock, Timers.on(timers, clock), executor),
+            new Agent.ExecutionContext(clock, Timers.backedBy(timers, clock), executor),
             leases,
             dataPlane);
     network.nameservers().accept(agent::hasNameservers);
     agent.start();
-    this.usage = new UsageMeter(new KernelCounters(), agent::statuses, clock);
-    metrics.follow(agent, usage, network.connections());
-    long period = UsageMeter.EVERY.toMillis();
+    this.usage = new UsageMeter(new CgroupUsageSource(), agent::statuses, clock);
+    metrics.attach(agent, usage, network.connections());
+    long period = UsageMeter.SAMPLE_INTERVAL.toMillis();
     timers.scheduleAtFixedRate(
         () -> executor.execute(usage::tick), 0, period, TimeUnit.MILLISECONDS);
-    executor.execute(this::lookAround);
+    executor.execute(this::probePeers);
   }
 
   @Override
@@ -126,123 +135,125 @@ final class LocalAgent implements NodeAgent {
     return usage;
   }
 
-  private void lookAround() {
+  private void probePeers() {
     try {
       while (!executor.isShutdown()) {
-        Thread.sleep(LOOK_AROUND_EVERY);
+        Thread.sleep(PEER_PROBE_INTERVAL);
         try {
-          dataPlane.lookAround(this::isAlone);
+          dataPlane.probePeers(this::isIsolated);
         } catch (RuntimeException e) {
-          LOG.error("looking which hosts are there failed, and is tried again", e);
+          LOG.error("failed to probe peer hosts; will retry", e);
         }
       }
     } catch (InterruptedException e) {
-      // Closed.
+      // The agent was closed.
     }
   }
 
-  private boolean isAlone() {
-    return !served && System.nanoTime() - left > ALONE_AFTER.toNanos();
+  private boolean isIsolated() {
+    return !sessionOpen && System.nanoTime() - sessionEndNanos > ISOLATION_TIMEOUT.toNanos();
   }
 
   @Override
   public Node.Description describe() {
     return agent
         .describe()
-        .withDataPathAddress(dataPath.chosen() ? dataPath.address() : "")
-        .withTakenPorts(network.taken().get());
+        .withDataPathAddress(dataPath.explicit() ? dataPath.address() : "")
+        .withConflictingPorts(network.portsInUse().get());
   }
 
   @Override
-  public boolean networks(Networks change) {
-    if (network.used()) {
+  public boolean applyNetworks(Networks change) {
+    if (network.enabled()) {
       return agent.networks(change);
     }
-    unused = Math.max(unused, change.revision());
+    ignoredNetworkRevision = Math.max(ignoredNetworkRevision, change.revision());
     return true;
   }
 
   @Override
   public Heartbeat heartbeat() {
-    return new Heartbeat(network.used() ? agent.networkRevision() : unused, network.taken().get());
+    return new Heartbeat(
+        network.enabled() ? agent.networkRevision() : ignoredNetworkRevision,
+        network.portsInUse().get());
   }
 
   @Override
-  public void sessionBegins() {
-    served = true;
-    agent.sessionBegins();
+  public void onSessionStart() {
+    sessionOpen = true;
+    agent.onSessionStart();
   }
 
   @Override
-  public void sessionEnds() {
-    left = System.nanoTime();
-    served = false;
+  public void onSessionEnd() {
+    sessionEndNanos = System.nanoTime();
+    sessionOpen = false;
   }
 
   @Override
   public boolean assign(Assignments assignments) {
-    metrics.assigned(assignments);
-    return agent.assign(network.used() ? assignments : withoutNetworks(assignments));
+    metrics.onAssignments(assignments);
+    return agent.assign(network.enabled() ? assignments : withoutNetworks(assignments));
   }
 
-  private static Assignments withoutNetworks(Assignments told) {
+  private static Assignments withoutNetworks(Assignments assignments) {
     return new Assignments(
-        told.number(),
-        told.complete(),
-        told.put().stream().map(AssignedTask::withoutNetworks).toList(),
-        told.removed(),
-        told.payloads());
+        assignments.number(),
+        assignments.complete(),
+        assignments.put().stream().map(AssignedTask::withoutNetworks).toList(),
+        assignments.removed(),
+        assignments.payloads());
   }
 
   @Override
   public Optional<Reports> nextReports() {
     Optional<Reports> reports = outbox.poll();
-    reports.ifPresent(metrics::reported);
+    reports.ifPresent(metrics::onReports);
     return reports;
   }
 
   @Override
-  public List<SessionMessage> questions(boolean due) {
+  public List<SessionMessage> pendingRequests(boolean due) {
     return Stream.<Optional<? extends SessionMessage>>of(
-            agent.question(due), agent.imagesInQuestion())
+            agent.pollLeaseRequest(due), agent.pollImageUsageQuery())
         .<SessionMessage>flatMap(Optional::stream)
         .toList();
   }
 
   @Override
-  public void answered(SessionMessage answer) {
-    switch (answer) {
-      case Granted granted -> agent.granted(granted);
-      case ImagesUnneeded images -> agent.unneeded(images);
-      default -> throw new IllegalArgumentException("nobody asked for this answer");
+  public void onResponse(SessionMessage response) {
+    switch (response) {
+      case LeaseGrant granted -> agent.onLeasesGranted(granted);
+      case UnusedImages images -> agent.onUnusedImages(images);
+      default -> throw new IllegalArgumentException("unexpected response type");
     }
   }
 
   @Override
-  public void acknowledged(long number) {
-    outbox.acknowledged(number);
+  public void onAcknowledged(long number) {
+    outbox.acknowledge(number);
   }
 
   @Override
-  public boolean drain(Duration patience) {
+  public boolean drain(Duration timeout) {
     agent.assign(new Assignments(1, true, List.of(), List.of(), List.of()));
-    boolean idle = waitFor(agent::idle, patience);
-    // What this node leaves behind is in its way when it is in a cluster again.
+    boolean idle = waitFor(agent::isIdle, timeout);
+    // Leftover networks would cause conflicts when this node joins a cluster again.
     agent.leaveNetworks();
-    if (!waitFor(agent::hasLeftNetworks, NETWORK_PATIENCE)) {
-      LOG.warn("networks of the cluster are left on this host; see docker network ls");
+    if (!waitFor(agent::hasLeftNetworks, NETWORK_REMOVAL_TIMEOUT)) {
+      LOG.warn("some cluster networks could not be removed from this host; see docker network ls");
     }
     return idle;
   }
 
-  private static boolean waitFor(BooleanSupplier condition, Duration patience) {
-    long deadline = System.nanoTime() + patience.toNanos();
+  private static boolean waitFor(BooleanSupplier condition, Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadline >= 0) {
         return false;
       }
       try {
-        Thread.sleep(POLL);
+        Thread.sleep(POLL_INTERVAL);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         return false;

@@ -3,43 +3,73 @@ package dev.skep.server.daemon;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** A setting of the daemon: a flag on the command line and a key in the file. */
+/**
+ * A daemon setting, available both as a command-line flag and as a key in the configuration file.
+ */
 enum Setting {
-  DATA_DIR("data-dir", "/var/lib/skep", "where the node's identity and state are kept"),
-  SOCKET("socket", "/run/skep/skep.sock", "the Unix socket on which commands are served"),
-  ENGINE("engine", "unix:///var/run/docker.sock", "the container engine of this host"),
-  RUNTIME("runtime", "docker", "docker, or simulated to run no containers at all"),
-  LISTEN_ADDR("listen-addr", "0.0.0.0:2377", "where a manager serves other hosts"),
-  RAFT_ADDR("raft-addr", "0.0.0.0:2378", "where a manager's store replicates"),
+  DATA_DIR("data-dir", "DIR", "/var/lib/skep", "Directory for the node's identity and state"),
+  SOCKET("socket", "PATH", "/run/skep/skep.sock", "Unix socket on which to serve the API"),
+  ENGINE("engine", "URL", "unix:///var/run/docker.sock", "Address of this host's container engine"),
+  RUNTIME(
+      "runtime",
+      "NAME",
+      "docker",
+      "Container runtime: 'docker', or 'simulated' to run without real containers"),
+  LISTEN_ADDR(
+      "listen-addr",
+      "HOST:PORT",
+      "0.0.0.0:2377",
+      "Address on which a manager listens for other nodes"),
+  RAFT_ADDR(
+      "raft-addr",
+      "HOST:PORT",
+      "0.0.0.0:2378",
+      "Address on which a manager listens for Raft replication"),
   METRICS_ADDR(
       "metrics-addr",
+      "HOST:PORT",
       "",
-      "where everybody may read /metrics and, of managers, /targets: names, ids, roles, states and"
-          + " internal addresses of all nodes; nowhere if it is empty"),
-  IMAGE_LIMIT("image-limit", "80", "percent of the engine's disk; above it unneeded images go"),
-  LOG_LEVEL("log-level", "info", "error, warn, info, debug or trace");
+      "Address on which to serve /metrics and, on managers, /targets without authentication."
+          + " Exposes the names, IDs, roles, states and internal addresses of all nodes. Disabled"
+          + " if empty"),
+  IMAGE_LIMIT(
+      "image-limit",
+      "PERCENT",
+      "80",
+      "Disk usage threshold, in percent, above which unused images are removed"),
+  LOG_LEVEL("log-level", "LEVEL", "info", "Log level: error, warn, info, debug or trace");
 
   private final String key;
-  private final String preset;
+  private final String placeholder;
+  private final String defaultValue;
   private final String help;
 
-  Setting(String key, String preset, String help) {
+  Setting(String key, String placeholder, String defaultValue, String help) {
     this.key = key;
-    this.preset = preset;
+    this.placeholder = placeholder;
+    this.defaultValue = defaultValue;
     this.help = help;
   }
 
-  /** The flag without its dashes; also the key in the file. */
+  /**
+   * Returns the flag name without the leading dashes, which is also the key in the configuration
+   * file.
+   */
   String key() {
     return key;
   }
 
-  /** The value if nobody says another. */
-  String preset() {
-    return preset;
+  /** Returns the name that {@code --help} shows for the flag's value, such as {@code DIR}. */
+  String placeholder() {
+    return placeholder;
   }
 
-  /** What the setting is for. */
+  /** Returns the default value. */
+  String defaultValue() {
+    return defaultValue;
+  }
+
+  /** Returns the description shown by {@code --help}. */
   String help() {
     return help;
   }

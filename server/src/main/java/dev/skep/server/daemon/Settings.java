@@ -1,9 +1,11 @@
 package dev.skep.server.daemon;
 
+import dev.skep.api.engine.SpellingSuggester;
 import dev.skep.server.session.HostPort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.Iterator;
@@ -12,22 +14,24 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /**
- * How this daemon runs: flags, over the file, over the presets.
+ * The daemon's effective configuration. Flags override the configuration file, which overrides the
+ * defaults.
  *
  * @param dataDir see {@link Setting#DATA_DIR}
  * @param socket see {@link Setting#SOCKET}
  * @param engine see {@link Setting#ENGINE}
- * @param simulated whether no containers run
+ * @param simulated whether containers are simulated instead of run
  * @param listen see {@link Setting#LISTEN_ADDR}
  * @param raftListen see {@link Setting#RAFT_ADDR}
- * @param metrics see {@link Setting#METRICS_ADDR}; empty if no port is open for them
- * @param imageLimit see {@link Setting#IMAGE_LIMIT}; 0 if all images stay
+ * @param metrics see {@link Setting#METRICS_ADDR}; empty if the metrics port is disabled
+ * @param imageLimit see {@link Setting#IMAGE_LIMIT}; 0 to keep all images
  * @param logLevel see {@link Setting#LOG_LEVEL}
  */
 record Settings(
@@ -43,34 +47,37 @@ record Settings(
   static final Path DEFAULT_FILE = Path.of("/etc/skep/skepd.yml");
 
   private static final String CONFIG = "config";
+  private static final int HELP_WIDTH = 100;
+  private static final int HELP_INDENT = 28;
   private static final int DEFAULT_PORT = 2377;
   private static final int DEFAULT_RAFT_PORT = 2378;
   private static final int DEFAULT_METRICS_PORT = 9377;
   private static final List<String> LEVELS = List.of("error", "warn", "info", "debug", "trace");
 
   /**
-   * Reads the command line and the file.
+   * Reads the settings from the command line and the configuration file.
    *
-   * @param defaultFile read if it exists and no other is named
-   * @throws StartException if something is wrong; the message names the flag, or the file and key
+   * @param defaultFile the file to read, if it exists, when {@code --config} is not specified
+   * @throws StartupException if a setting is invalid; the message identifies the flag, or the file
+   *     and key
    */
-  static Settings read(List<String> arguments, Path defaultFile) throws StartException {
+  static Settings read(List<String> arguments, Path defaultFile) throws StartupException {
     Map<Setting, String> flags = new EnumMap<>(Setting.class);
     Optional<Path> file = Optional.empty();
-    Iterator<String> rest = arguments.iterator();
-    while (rest.hasNext()) {
-      String flag = rest.next();
+    Iterator<String> remaining = arguments.iterator();
+    while (remaining.hasNext()) {
+      String flag = remaining.next();
       int equals = flag.indexOf('=');
       String key = equals < 0 ? flag : flag.substring(0, equals);
       Optional<Setting> setting =
           key.startsWith("--") ? Setting.of(key.substring(2)) : Optional.empty();
       if (setting.isEmpty() && !key.equals("--" + CONFIG)) {
-        throw StartException.usage("unknown flag " + flag + "; skepd --help lists all");
+        throw unknownFlag(key);
       }
-      if (equals < 0 && !rest.hasNext()) {
-        throw StartException.usage("flag " + flag + " needs a value");
+      if (equals < 0 && !remaining.hasNext()) {
+        throw StartupException.usage("flag " + flag + " requires a value");
       }
-      String value = equals < 0 ? rest.next() : flag.substring(equals + 1);
+      String value = equals < 0 ? remaining.next() : flag.substring(equals + 1);
       if (setting.isPresent()) {
         flags.put(setting.get(), value);
       } else {
@@ -82,55 +89,68 @@ record Settings(
     return of(values);
   }
 
-  private static Map<Setting, String> fromFile(Optional<Path> named, Path defaultFile)
-      throws StartException {
-    Path file = named.orElse(defaultFile);
+  private static StartupException unknownFlag(String flag) {
+    List<String> names =
+        Stream.concat(
+                Arrays.stream(Setting.values()).map(Setting::key),
+                Stream.of(CONFIG, "help", "version"))
+            .toList();
+    String hint =
+        SpellingSuggester.findClosest(flag.replaceFirst("^-+", ""), names)
+            .map(name -> "did you mean '--" + name + "'?")
+            .orElse("see 'skepd --help'");
+    return StartupException.usage("unknown flag " + flag + "; " + hint);
+  }
+
+  private static Map<Setting, String> fromFile(Optional<Path> explicitFile, Path defaultFile)
+      throws StartupException {
+    Path file = explicitFile.orElse(defaultFile);
     Map<Setting, String> values = new EnumMap<>(Setting.class);
-    if (named.isEmpty() && !Files.exists(file)) {
+    if (explicitFile.isEmpty() && !Files.exists(file)) {
       return values;
     }
     Object content = load(file);
     if (!(content instanceof Map<?, ?> map)) {
-      throw StartException.usage(file + ": expected settings, one per line, as key: value");
+      throw StartupException.usage(file + ": expected one 'key: value' setting per line");
     }
     for (Map.Entry<?, ?> entry : map.entrySet()) {
       String key = String.valueOf(entry.getKey());
       Setting setting =
           Setting.of(key)
               .orElseThrow(() ->
-                  StartException.usage(
-                      file + ": unknown setting " + key + "; there are " + known()));
+                  StartupException.usage(
+                      file + ": unknown setting " + key + "; valid settings are " + knownKeys()));
       values.put(setting, String.valueOf(entry.getValue()));
     }
     return values;
   }
 
-  private static Object load(Path file) throws StartException {
+  private static Object load(Path file) throws StartupException {
     try {
       @Nullable Object content =
           new Load(LoadSettings.builder().setLabel(file.toString()).build())
               .loadFromString(Files.readString(file));
       return content == null ? Map.of() : content;
     } catch (IOException e) {
-      throw StartException.usage("cannot read " + file + ": " + e.getMessage());
+      throw StartupException.usage("cannot read " + file + ": " + e.getMessage());
     } catch (YamlEngineException e) {
-      throw StartException.usage(
+      throw StartupException.usage(
           file + ": " + String.valueOf(e.getMessage()).lines().collect(Collectors.joining(" ")));
     }
   }
 
-  private static String known() {
+  private static String knownKeys() {
     return Arrays.stream(Setting.values()).map(Setting::key).collect(Collectors.joining(", "));
   }
 
-  private static Settings of(Map<Setting, String> values) throws StartException {
+  private static Settings of(Map<Setting, String> values) throws StartupException {
     String runtime = value(values, Setting.RUNTIME);
     if (!runtime.equals("docker") && !runtime.equals("simulated")) {
-      throw StartException.usage("runtime must be docker or simulated, not " + runtime);
+      throw StartupException.usage("runtime must be docker or simulated, not " + runtime);
     }
     String level = value(values, Setting.LOG_LEVEL).toLowerCase(Locale.ROOT);
     if (!LEVELS.contains(level)) {
-      throw StartException.usage(
+      throw StartupException.usage(
           "log-level must be one of " + String.join(", ", LEVELS) + ", not " + level);
     }
     return new Settings(
@@ -143,47 +163,65 @@ record Settings(
         value(values, Setting.METRICS_ADDR).isEmpty()
             ? Optional.empty()
             : Optional.of(address(values, Setting.METRICS_ADDR, DEFAULT_METRICS_PORT)),
-        percent(value(values, Setting.IMAGE_LIMIT)),
+        parsePercent(value(values, Setting.IMAGE_LIMIT)),
         level);
   }
 
-  private static int percent(String value) throws StartException {
+  private static int parsePercent(String value) throws StartupException {
     if (!value.matches("[0-9]{1,2}")) {
-      throw StartException.usage(
+      throw StartupException.usage(
           "image-limit must be a percentage from 1 to 99, or 0 to keep all images, not " + value);
     }
     return Integer.parseInt(value);
   }
 
   private static HostPort address(Map<Setting, String> values, Setting setting, int port)
-      throws StartException {
+      throws StartupException {
     try {
       return HostPort.parse(value(values, setting), port);
     } catch (IllegalArgumentException e) {
-      throw StartException.usage(
-          setting.key() + " must be an address with an optional port: " + value(values, setting));
+      throw StartupException.usage(
+          setting.key() + " must be HOST or HOST:PORT, not " + value(values, setting));
     }
   }
 
   private static String value(Map<Setting, String> values, Setting setting) {
-    return values.getOrDefault(setting, setting.preset());
+    return values.getOrDefault(setting, setting.defaultValue());
   }
 
-  private static String preset(Setting setting) {
-    return setting.preset().isEmpty() ? "" : " (" + setting.preset() + ")";
-  }
-
-  /** What {@code --help} prints. */
+  /** Returns the text printed by {@code --help}. */
   static String help() {
-    String flags =
-        Arrays.stream(Setting.values())
+    return "Usage: skepd [flags]\n\nRun the skep daemon. Each host runs one instance.\n\nFlags:\n"
+        + Arrays.stream(Setting.values())
             .map(setting ->
-                String.format("  --%-12s %s%s", setting.key(), setting.help(), preset(setting)))
-            .collect(Collectors.joining("\n"));
-    return "Usage: skepd [flags]\n\nThe daemon of skep, one on each host.\n\n"
-        + flags
-        + String.format(
-            "%n  --%-12s a file with the same settings as key: value (%s)%n", CONFIG, DEFAULT_FILE)
-        + String.format("  --%-12s%n  --%-12s%n", "help", "version");
+                formatFlag(
+                    setting.key() + " " + setting.placeholder(),
+                    setting.help(),
+                    setting.defaultValue()))
+            .collect(Collectors.joining())
+        + formatFlag(
+            CONFIG + " FILE",
+            "Configuration file with these settings as 'key: value' lines",
+            DEFAULT_FILE.toString())
+        + formatFlag("help", "Show this help and exit", "")
+        + formatFlag("version", "Show the version and exit", "");
+  }
+
+  /** Formats the help for one flag, wrapped at {@link #HELP_WIDTH} columns. */
+  private static String formatFlag(String flag, String description, String defaultValue) {
+    List<String> words = new ArrayList<>(List.of(description.split(" ")));
+    if (!defaultValue.isEmpty()) {
+      words.add("(default: " + defaultValue + ")");
+    }
+    StringBuilder text = new StringBuilder();
+    String line = String.format("%-" + (HELP_INDENT - 1) + "s", "  --" + flag);
+    for (String word : words) {
+      if (line.length() + 1 + word.length() > HELP_WIDTH) {
+        text.append(line).append('\n');
+        line = " ".repeat(HELP_INDENT - 1);
+      }
+      line += " " + word;
+    }
+    return text.append(line).append('\n').toString();
   }
 }

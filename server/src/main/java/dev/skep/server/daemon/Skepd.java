@@ -8,70 +8,73 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** The daemon's main. */
+/** The entry point of the daemon. */
 public final class Skepd {
-  /** The version of this build. */
-  public static final String VERSION = "0.1.0";
+  /** The version of this build. A test checks that it matches the Maven project version. */
+  public static final String VERSION = "0.1.0-SNAPSHOT";
 
   private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(Skepd.class);
 
   private Skepd() {}
 
   /**
-   * Runs until a signal ends it.
+   * Runs the daemon until it receives a termination signal.
    *
-   * @param arguments see {@code --help}
+   * @param arguments the command-line flags; see {@code --help}
    */
   public static void main(String[] arguments) {
-    List<String> given = List.of(arguments);
-    if (given.contains("--help") || given.contains("-h")) {
+    List<String> flags = List.of(arguments);
+    if (flags.contains("--help") || flags.contains("-h")) {
       System.out.print(Settings.help());
       return;
     }
-    if (given.contains("--version")) {
-      System.out.println("skepd " + VERSION);
+    if (flags.contains("--version")) {
+      System.out.println("skepd version " + VERSION);
       return;
     }
     try {
-      run(given);
-    } catch (StartException e) {
+      run(flags);
+    } catch (StartupException e) {
       System.err.println("skepd: " + e.getMessage());
       System.exit(e.exitCode());
     } catch (RuntimeException e) {
-      // A fault: threads of what was opened must not keep half a daemon alive.
+      // Exit explicitly after an unexpected error. Otherwise, threads that were already started
+      // would keep a partially initialized daemon alive.
       LOG.error("skepd failed to start", e);
-      System.exit(StartException.FAILURE);
+      System.exit(StartupException.FAILURE);
     }
   }
 
-  private static void run(List<String> arguments) throws StartException {
+  private static void run(List<String> arguments) throws StartupException {
     Settings settings = Settings.read(arguments, Settings.DEFAULT_FILE);
     if (LoggerFactory.getLogger("dev.skep") instanceof Logger logger) {
       logger.setLevel(Level.valueOf(settings.logLevel()));
     }
-    // From the start script.
-    @Nullable String uncached = System.getProperty("skep.uncached");
-    if (uncached != null) {
-      LOG.warn("skepd starts slowly, without the cache of its classes. {}", uncached);
+    // The start script sets this property.
+    @Nullable String cacheWarning = System.getProperty("skep.uncached");
+    if (cacheWarning != null) {
+      LOG.warn(
+          "skepd is starting without its class cache, so startup will be slow. {}", cacheWarning);
     }
     serve(new Daemon(settings));
   }
 
-  /** Returns when a signal has ended the daemon. */
+  /** Blocks until a termination signal has shut down the daemon. */
   static void serve(Daemon daemon) {
-    CountDownLatch ended = new CountDownLatch(1);
+    CountDownLatch stopped = new CountDownLatch(1);
     Runtime.getRuntime()
         .addShutdownHook(
             Thread.ofPlatform()
                 .name("skep-shutdown")
                 .unstarted(() -> {
+                  LOG.info("shutting down");
                   daemon.close();
-                  ended.countDown();
+                  stopped.countDown();
                 }));
-    HeapTrimmer heap = HeapTrimmer.ofThisProcess();
+    HeapTrimmer heap = HeapTrimmer.forCurrentProcess();
     try {
-      while (!ended.await(HeapTrimmer.PERIOD.toMillis(), TimeUnit.MILLISECONDS)) {
-        heap.look();
+      while (!stopped.await(HeapTrimmer.CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+        heap.trimIfIdle();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -1,9 +1,9 @@
 /**
- * The process {@code skepd}: settings, data directory, logging, and the one place where all parts
- * are put together by plain constructors.
+ * The {@code skepd} process: its settings, data directory and logging, and the composition root
+ * that wires all components together with plain constructors.
  *
- * <p>What always holds: at most one process uses a data directory; what keeps it from starting is
- * one line on standard error and an exit code; ending it, in whatever way, leaves containers alone.
+ * <p>At most one process uses a data directory at a time. A startup failure is reported as one line
+ * on standard error and an exit code. Containers keep running no matter how the daemon exits.
  */
 @NullMarked
 package dev.skep.server.daemon;

@@ -16,19 +16,19 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Serves the dashboard's page at {@code /} and what it consists of below {@code /dashboard}. */
+/** Serves the dashboard page at {@code /} and its assets under {@code /dashboard}. */
 public final class DashboardFiles {
-  /** Preact and htm, as their project bundles them. */
-  private static final String LIBRARY =
+  /** Resource path of the upstream standalone bundle of Preact and htm. */
+  private static final String PREACT_BUNDLE =
       "/META-INF/resources/_static/htm/3.1.1/preact/standalone.module.js";
 
-  /** Only what lies here runs, and nobody may show the page within another one. */
-  private static final String CONTENT_POLICY =
+  /** Content Security Policy that allows only same-origin resources and forbids framing. */
+  private static final String CONTENT_SECURITY_POLICY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
           + " base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
           + " require-trusted-types-for 'script'; trusted-types 'none'";
 
-  private static final Map<String, String> TYPES =
+  private static final Map<String, String> CONTENT_TYPES =
       Map.of(
           "html", "text/html; charset=utf-8",
           "css", "text/css; charset=utf-8",
@@ -37,62 +37,66 @@ public final class DashboardFiles {
 
   private static final int NOT_MODIFIED = 304;
   private static final int NOT_FOUND = 404;
-  private static final int TAG_DIGITS = 16;
+  private static final int ETAG_LENGTH = 16;
 
-  private final Map<String, Optional<File>> files = new ConcurrentHashMap<>();
+  private final Map<String, Optional<Asset>> files = new ConcurrentHashMap<>();
 
-  private record File(Buffer content, String type, String tag) {}
+  private record Asset(Buffer content, String type, String etag) {}
 
-  /** Adds the files to the routes of a daemon. */
+  /** Registers the dashboard routes with the daemon's router. */
   public void addTo(Router router) {
-    router.get("/").handler(NativeApi::onlyForManagers).handler(it -> send(it, "index.html"));
+    router
+        .get("/")
+        .handler(NativeApi::requireManager)
+        .handler(context -> send(context, "index.html"));
     router
         .getWithRegex("/dashboard/(?<file>[a-z-]+\\.(css|js|svg))")
-        .handler(NativeApi::onlyForManagers)
-        .handler(it -> send(it, it.pathParam("file")));
+        .handler(NativeApi::requireManager)
+        .handler(context -> send(context, context.pathParam("file")));
   }
 
   private void send(RoutingContext context, String name) {
     HttpServerResponse response = context.response();
-    @Nullable File file = files.computeIfAbsent(name, DashboardFiles::read).orElse(null);
+    @Nullable Asset file = files.computeIfAbsent(name, DashboardFiles::read).orElse(null);
     if (file == null) {
       response.setStatusCode(NOT_FOUND).end();
       return;
     }
     response
         .putHeader("Content-Type", file.type())
-        .putHeader("Content-Security-Policy", CONTENT_POLICY)
+        .putHeader("Content-Security-Policy", CONTENT_SECURITY_POLICY)
         .putHeader("X-Content-Type-Options", "nosniff")
         .putHeader("Referrer-Policy", "no-referrer")
         .putHeader("Cache-Control", "no-cache")
-        .putHeader("ETag", file.tag());
-    if (file.tag().equals(context.request().getHeader("If-None-Match"))) {
+        .putHeader("ETag", file.etag());
+    if (file.etag().equals(context.request().getHeader("If-None-Match"))) {
       response.setStatusCode(NOT_MODIFIED).end();
     } else {
       response.end(file.content());
     }
   }
 
-  private static Optional<File> read(String name) {
-    String path = name.equals("preact.js") ? LIBRARY : name;
+  private static Optional<Asset> read(String name) {
+    String path = name.equals("preact.js") ? PREACT_BUNDLE : name;
     try (@Nullable InputStream content = DashboardFiles.class.getResourceAsStream(path)) {
       if (content == null) {
         return Optional.empty();
       }
       byte[] bytes = content.readAllBytes();
-      String type = TYPES.getOrDefault(name.substring(name.lastIndexOf('.') + 1), "text/plain");
-      return Optional.of(new File(Buffer.buffer(bytes), type, tag(bytes)));
+      String type =
+          CONTENT_TYPES.getOrDefault(name.substring(name.lastIndexOf('.') + 1), "text/plain");
+      return Optional.of(new Asset(Buffer.buffer(bytes), type, etag(bytes)));
     } catch (IOException e) {
-      throw new UncheckedIOException("a file of the dashboard cannot be read: " + name, e);
+      throw new UncheckedIOException("cannot read dashboard file " + name, e);
     }
   }
 
-  private static String tag(byte[] content) {
+  private static String etag(byte[] content) {
     try {
       byte[] digest = MessageDigest.getInstance("SHA-256").digest(content);
-      return '"' + HexFormat.of().formatHex(digest).substring(0, TAG_DIGITS) + '"';
+      return '"' + HexFormat.of().formatHex(digest).substring(0, ETAG_LENGTH) + '"';
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
+      throw new IllegalStateException("SHA-256 is not available in this JDK", e);
     }
   }
 }

@@ -1,9 +1,10 @@
 /**
- * The dashboard: files for browsers, which read the native API as any other client does. They lie
- * beside this package's classes; {@code app.js} is where to begin reading.
+ * The web dashboard, a set of static files that use the native API like any other client. The files
+ * are resources of this package, and {@code app.js} is the entry point.
  *
- * <p>What always holds: nothing is built, generated or fetched from elsewhere; names and labels of
- * others never become script or markup; the page asks for nothing twice that the watch tells.
+ * <p>Invariants: there is no build step, and nothing is generated or loaded from other sites.
+ * User-supplied names and labels are never interpreted as script or markup. The page does not poll
+ * for data that the watch stream provides.
  */
 @NullMarked
 package dev.skep.server.dashboard;

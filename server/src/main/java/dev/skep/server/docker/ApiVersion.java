@@ -5,18 +5,21 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A version of Docker's API, which clients put before the path: {@code /v1.41/nodes}. */
+/** A Docker Engine API version, which clients send as a path prefix, as in {@code /v1.41/nodes}. */
 record ApiVersion(int major, int minor) implements Comparable<ApiVersion> {
-  /** As engine 28 has it. */
-  static final ApiVersion LOWEST = new ApiVersion(1, 24);
+  /** The range of supported versions, which matches Docker Engine 28. */
+  static final ApiVersion MIN_SUPPORTED = new ApiVersion(1, 24);
 
-  static final ApiVersion HIGHEST = new ApiVersion(1, 51);
+  static final ApiVersion MAX_SUPPORTED = new ApiVersion(1, 51);
 
   private static final Pattern PREFIX = Pattern.compile("/v(\\d{1,3})\\.(\\d{1,3})(?=/)");
   private static final Comparator<ApiVersion> ORDER =
       Comparator.comparingInt(ApiVersion::major).thenComparingInt(ApiVersion::minor);
 
-  /** The version that a path asks for; empty when it names none, which means the highest. */
+  /**
+   * Returns the version requested by a path. Returns empty if the path has no version prefix, which
+   * selects the latest version.
+   */
   static Optional<ApiVersion> of(String path) {
     Matcher prefix = PREFIX.matcher(path);
     return prefix.lookingAt()
@@ -26,27 +29,33 @@ record ApiVersion(int major, int minor) implements Comparable<ApiVersion> {
   }
 
   /**
-   * What clients are told: what the engine speaks, but no more than is spoken here.
+   * Returns the version to advertise to clients: the engine's version, capped at the latest version
+   * that skep supports.
    *
-   * @param engine as the engine has it, for example {@code 1.41}
+   * @param engineVersion the engine's API version, such as {@code 1.41}
    */
-  static ApiVersion spoken(String engine) {
-    return of("/v" + engine + "/").filter(it -> it.compareTo(HIGHEST) < 0).orElse(HIGHEST);
+  static ApiVersion advertised(String engineVersion) {
+    return of("/v" + engineVersion + "/")
+        .filter(it -> it.compareTo(MAX_SUPPORTED) < 0)
+        .orElse(MAX_SUPPORTED);
   }
 
-  /** Why it cannot be spoken, in Docker's words; empty when it can. */
-  Optional<String> problem() {
-    if (compareTo(LOWEST) < 0) {
+  /** Returns Docker's error message if this version is not supported, or empty if it is. */
+  Optional<String> unsupportedReason() {
+    if (compareTo(MIN_SUPPORTED) < 0) {
       return Optional.of(
           "client version "
               + this
               + " is too old. Minimum supported API version is "
-              + LOWEST
+              + MIN_SUPPORTED
               + ", please upgrade your client to a newer version");
     }
-    return compareTo(HIGHEST) > 0
+    return compareTo(MAX_SUPPORTED) > 0
         ? Optional.of(
-            "client version " + this + " is too new. Maximum supported API version is " + HIGHEST)
+            "client version "
+                + this
+                + " is too new. Maximum supported API version is "
+                + MAX_SUPPORTED)
         : Optional.empty();
   }
 

@@ -8,9 +8,9 @@ import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.store.Committed;
+import dev.skep.api.store.CommitResult;
+import dev.skep.api.tree.JsonObjectBuilder;
 import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.RecordBuilder;
 import dev.skep.api.tree.Tree;
 import dev.skep.api.value.Kind;
 import java.time.Instant;
@@ -23,40 +23,42 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What a commit means to those who watch {@code docker events}. */
+/** Converts store commits to the events that {@code docker events} shows. */
 final class ClusterEvents {
   private static final Set<Kind> KINDS =
       Set.of(Kind.SERVICE, Kind.NODE, Kind.NETWORK, Kind.SECRET, Kind.CONFIG);
 
-  private static final long NANOS = 1_000_000_000;
+  private static final long NANOS_PER_SECOND = 1_000_000_000;
 
   private final DockerFilters filters;
 
   /**
-   * Events that somebody wants to see.
+   * Creates a converter that returns only the events that match the filters.
    *
-   * @param filters by {@code type}, {@code event}, {@code scope}, or the id or name of an object
-   *     under its kind; what asks for containers and other things of engines matches none
+   * @param filters filters on {@code type}, {@code event} and {@code scope}, or on an object's ID
+   *     or name with its kind as the key. Filters on containers and other engine objects match no
+   *     cluster events.
    */
   ClusterEvents(DockerFilters filters) {
     this.filters = filters;
   }
 
-  List<Mapping> of(Committed committed) {
+  List<Mapping> toEvents(CommitResult committed) {
     return committed.changes().stream().flatMap(change -> event(change, committed)).toList();
   }
 
-  private Stream<Mapping> event(Change change, Committed committed) {
+  private Stream<Mapping> event(Change change, CommitResult committed) {
     return switch (change) {
       case Change.Created(Resource after) -> event("create", after, Map.of(), committed.at());
-      // Its tasks may go on for some time, but for users it is gone.
+      // Report the service as removed now, even though its tasks may take a while to stop.
       case Change.Updated(Service before, Service after)
           when after.isRemoving() && !before.isRemoving() ->
           event("remove", after, Map.of(), committed.at());
       case Change.Updated(Service before, Service after) when !after.isRemoving() ->
-          event("update", after, changed(committed.state(), before, after), committed.at());
+          event(
+              "update", after, changedAttributes(committed.state(), before, after), committed.at());
       case Change.Updated(Node before, Node after) ->
-          event("update", after, changed(before, after), committed.at());
+          event("update", after, changedAttributes(before, after), committed.at());
       case Change.Updated(Resource before, Resource after)
           when before.meta().version() != after.meta().version() ->
           event("update", after, Map.of(), committed.at());
@@ -67,50 +69,53 @@ final class ClusterEvents {
   }
 
   private Stream<Mapping> event(
-      String action, Resource about, Map<String, String> attributes, Instant at) {
-    if (!KINDS.contains(about.kind()) || !isWanted(action, about)) {
+      String action, Resource resource, Map<String, String> attributes, Instant timestamp) {
+    if (!KINDS.contains(resource.kind()) || !matchesFilters(action, resource)) {
       return Stream.empty();
     }
-    Map<String, Tree> told = new LinkedHashMap<>();
-    told.put("name", Tree.of(about.meta().name()));
-    attributes.forEach((name, value) -> told.put(name, Tree.of(value)));
+    Map<String, Tree> actorAttributes = new LinkedHashMap<>();
+    actorAttributes.put("name", Tree.of(resource.meta().name()));
+    attributes.forEach((name, value) -> actorAttributes.put(name, Tree.of(value)));
     return Stream.of(
-        new RecordBuilder()
-            .put("Type", Tree.of(about.kind().word()))
+        new JsonObjectBuilder()
+            .put("Type", Tree.of(resource.kind().displayName()))
             .put("Action", Tree.of(action))
-            .put("Actor.ID", Tree.of(about.id().toString()))
-            .put("Actor.Attributes", Tree.of(told))
+            .put("Actor.ID", Tree.of(resource.id().toString()))
+            .put("Actor.Attributes", Tree.of(actorAttributes))
             .put("scope", Tree.of("swarm"))
-            .put("time", Tree.of(at.getEpochSecond()))
-            .put("timeNano", Tree.of(at.getEpochSecond() * NANOS + at.getNano()))
+            .put("time", Tree.of(timestamp.getEpochSecond()))
+            .put(
+                "timeNano",
+                Tree.of(timestamp.getEpochSecond() * NANOS_PER_SECOND + timestamp.getNano()))
             .build());
   }
 
-  private boolean isWanted(String action, Resource about) {
-    String kind = about.kind().word();
-    return filters.wanted().keySet().stream()
+  private boolean matchesFilters(String action, Resource resource) {
+    String kind = resource.kind().displayName();
+    return filters.valuesByKey().keySet().stream()
         .allMatch(key ->
             switch (key) {
-              case "type" -> filters.allowsExactly(key, kind);
-              case "event" -> filters.allowsExactly(key, action);
-              case "scope" -> filters.allowsExactly(key, "swarm");
-              case "label" -> filters.allowsLabels(key, about.meta().labels());
+              case "type" -> filters.matchesExactly(key, kind);
+              case "event" -> filters.matchesExactly(key, action);
+              case "scope" -> filters.matchesExactly(key, "swarm");
+              case "label" -> filters.matchesLabels(key, resource.meta().labels());
               default ->
                   key.equals(kind)
-                      && (filters.allowsExactly(key, about.meta().name())
-                          || filters.allowsStart(key, about.id().toString()));
+                      && (filters.matchesExactly(key, resource.meta().name())
+                          || filters.matchesPrefix(key, resource.id().toString()));
             });
   }
 
-  private static Map<String, String> changed(ClusterState state, Service before, Service after) {
+  private static Map<String, String> changedAttributes(
+      ClusterState state, Service before, Service after) {
     Map<String, String> changes = new TreeMap<>();
-    compare("updatestate", word(before.update()), word(after.update()), changes);
-    compare("replicas", replicas(state, before), replicas(state, after), changes);
+    addIfChanged("updatestate", wireName(before.update()), wireName(after.update()), changes);
+    addIfChanged("replicas", replicas(state, before), replicas(state, after), changes);
     return changes;
   }
 
-  private static String word(@Nullable UpdateStatus update) {
-    return update == null ? "" : update.state().word();
+  private static String wireName(@Nullable UpdateStatus update) {
+    return update == null ? "" : update.state().wireName();
   }
 
   private static String replicas(ClusterState state, Service service) {
@@ -122,19 +127,21 @@ final class ClusterEvents {
         .orElse("");
   }
 
-  private static Map<String, String> changed(Node before, Node after) {
+  private static Map<String, String> changedAttributes(Node before, Node after) {
     Map<String, String> changes = new TreeMap<>();
-    compare("state", word(before.status().state()), word(after.status().state()), changes);
-    compare("availability", word(before.availability()), word(after.availability()), changes);
-    compare("role", word(before.role()), word(after.role()), changes);
+    addIfChanged(
+        "state", wireName(before.status().state()), wireName(after.status().state()), changes);
+    addIfChanged(
+        "availability", wireName(before.availability()), wireName(after.availability()), changes);
+    addIfChanged("role", wireName(before.role()), wireName(after.role()), changes);
     return changes;
   }
 
-  private static String word(Enum<?> constant) {
+  private static String wireName(Enum<?> constant) {
     return constant.name().toLowerCase(Locale.ROOT);
   }
 
-  private static void compare(
+  private static void addIfChanged(
       String name, String before, String after, Map<String, String> changes) {
     if (!before.equals(after)) {
       if (!before.isEmpty()) {

@@ -2,10 +2,10 @@ package dev.skep.server.docker;
 
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Store;
+import dev.skep.api.tree.JsonObjectBuilder;
 import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.RecordBuilder;
 import dev.skep.api.tree.Tree;
-import dev.skep.server.client.HttpReply;
+import dev.skep.server.client.BufferedResponse;
 import dev.skep.server.docker.proxy.EngineAddress;
 import dev.skep.server.docker.proxy.EngineProxy;
 import dev.skep.server.http.Caller;
@@ -25,26 +25,29 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
-/** Docker's Engine API as one daemon serves it. */
+/** Serves the Docker Engine API for one daemon. */
 public final class DockerApi implements AutoCloseable {
   private static final int OK = 200;
   private static final int TOO_LARGE = 413;
 
-  /** Larger bodies take longer than other requests on the same thread should wait. */
-  private static final int BRIEF_BYTES = 16 * 1024;
+  /**
+   * Maximum size of a request body that is handled on the event loop, in bytes. Larger bodies would
+   * delay other requests on the same thread.
+   */
+  private static final int MAX_INLINE_BODY_BYTES = 16 * 1024;
 
   private final Vertx vertx;
   private final NodeLifecycle lifecycle;
   private final LocalEngine engine;
   private final EngineProxy proxy;
-  private final ServiceTexts texts = new ServiceTexts();
-  private final LogCalls logs;
+  private final ServiceJsonCache serviceJsonCache = new ServiceJsonCache();
+  private final LogHandlers logs;
 
   /**
-   * The API of a node.
+   * Creates the API for a node.
    *
-   * @param engine where its container engine answers; empty where there is none
-   * @param logs those of all tasks
+   * @param engine the address of the node's container engine, or empty if it has none
+   * @param logs provides the logs of all tasks in the cluster
    */
   public DockerApi(
       Vertx vertx, NodeLifecycle lifecycle, Optional<EngineAddress> engine, ClusterLogs logs) {
@@ -52,42 +55,46 @@ public final class DockerApi implements AutoCloseable {
     this.lifecycle = lifecycle;
     this.engine = new LocalEngine(vertx, engine);
     this.proxy = new EngineProxy(engine);
-    this.logs = new LogCalls(logs);
+    this.logs = new LogHandlers(logs);
   }
 
-  /** All paths that are not the engine's alone. The more exact of two stands first. */
+  /**
+   * Returns all routes that are not simply proxied to the engine. More specific routes come first.
+   */
   static List<DockerRoute> routes() {
     List<DockerRoute> routes = new ArrayList<>();
-    routes.addAll(SystemCalls.all());
-    routes.addAll(SwarmCalls.all());
-    routes.addAll(NodeCalls.all());
-    routes.addAll(ServiceCalls.all());
-    routes.addAll(TaskCalls.all());
-    routes.addAll(PayloadCalls.all());
-    routes.addAll(NetworkCalls.all());
-    routes.addAll(JoinCalls.all());
-    routes.addAll(VolumeCalls.all());
+    routes.addAll(SystemHandlers.routes());
+    routes.addAll(SwarmHandlers.routes());
+    routes.addAll(NodeHandlers.routes());
+    routes.addAll(ServiceHandlers.routes());
+    routes.addAll(TaskHandlers.routes());
+    routes.addAll(PayloadHandlers.routes());
+    routes.addAll(NetworkHandlers.routes());
+    routes.addAll(NetworkConnectHandlers.routes());
+    routes.addAll(VolumeHandlers.routes());
     return List.copyOf(routes);
   }
 
-  /** Adds the API to the others of the daemon. */
+  /** Registers the API's routes with the daemon's router. */
   public void addTo(Router router) {
-    router.route().handler(this::admit);
+    router.route().handler(this::checkAccess);
     router.routeWithRegex("(?:/v[0-9.]+)?/_ping").handler(this::ping);
     router
         .routeWithRegex(HttpMethod.GET, "(?:/v[0-9.]+)?/events")
-        .handler(context -> events(context, new DockerCall(context, lifecycle, engine, texts)));
+        .handler(context ->
+            events(context, new DockerRequest(context, lifecycle, engine, serviceJsonCache)));
     router
-        .routeWithRegex(HttpMethod.GET, LogCalls.PATH)
-        .handler(context -> logs(context, new DockerCall(context, lifecycle, engine, texts)));
+        .routeWithRegex(HttpMethod.GET, LogHandlers.PATH)
+        .handler(context ->
+            logs(context, new DockerRequest(context, lifecycle, engine, serviceJsonCache)));
     for (DockerRoute route : routes()) {
       router
           .routeWithRegex(route.method(), route.pattern())
           .handler(BodyHandler.create(false).setBodyLimit(DockerRoute.MAX_BODY_BYTES))
-          .handler(context -> answer(context, route))
-          .failureHandler(this::refused);
+          .handler(context -> handle(context, route))
+          .failureHandler(this::handleFailure);
     }
-    router.route().handler(context -> proxy.pass(context.request()));
+    router.route().handler(context -> proxy.forward(context.request()));
   }
 
   @Override
@@ -95,44 +102,56 @@ public final class DockerApi implements AutoCloseable {
     proxy.close();
   }
 
-  /** Whoever may not manage the cluster has no business with its engines either. */
-  private void admit(RoutingContext context) {
-    Optional<String> problem = ApiVersion.of(context.request().path()).flatMap(ApiVersion::problem);
-    if (!Caller.of(context.request()).mayManage()) {
-      fail(context, new DockerException(403, "only the local socket and managers may use this"));
-    } else if (problem.isPresent()) {
-      fail(context, DockerException.invalid(problem.get()));
+  /**
+   * Checks authorization and the API version. Access to an engine requires permission to manage the
+   * cluster.
+   */
+  private void checkAccess(RoutingContext context) {
+    Optional<String> versionError =
+        ApiVersion.of(context.request().path()).flatMap(ApiVersion::unsupportedReason);
+    if (!Caller.of(context.request()).canManage()) {
+      fail(
+          context,
+          new DockerException(
+              403, "the Docker API is available only on the local socket and to managers"));
+    } else if (versionError.isPresent()) {
+      fail(context, DockerException.invalid(versionError.get()));
     } else {
       context.next();
     }
   }
 
-  private void answer(RoutingContext context, DockerRoute route) {
-    DockerCall call = new DockerCall(context, lifecycle, engine, texts);
-    begun(call, route, context.body().length() <= BRIEF_BYTES && route.brief())
+  private void handle(RoutingContext context, DockerRoute route) {
+    DockerRequest request = new DockerRequest(context, lifecycle, engine, serviceJsonCache);
+    invokeHandler(
+            request, route, context.body().length() <= MAX_INLINE_BODY_BYTES && route.inline())
         .compose(stage -> Future.fromCompletionStage(stage, vertx.getOrCreateContext()))
-        .compose(answer -> written(answer).onSuccess(json -> send(context, answer.status(), json)))
+        .compose(response ->
+            serializeBody(response).onSuccess(json -> send(context, response.status(), json)))
         .onFailure(failure -> fail(context, failure));
   }
 
-  /** To hand a short one to a worker would take longer than to do it. */
-  private Future<CompletionStage<DockerAnswer>> begun(
-      DockerCall call, DockerRoute route, boolean here) {
-    return here
-        ? Future.succeededFuture(call).map(route.handler()::on)
-        : vertx.executeBlocking(() -> route.handler().on(call), false);
+  /**
+   * Invokes the route's handler. Fast handlers run on the event loop, because dispatching to a
+   * worker would take longer than the handler itself.
+   */
+  private Future<CompletionStage<DockerResponse>> invokeHandler(
+      DockerRequest request, DockerRoute route, boolean inline) {
+    return inline
+        ? Future.succeededFuture(request).map(route.handler()::handle)
+        : vertx.executeBlocking(() -> route.handler().handle(request), false);
   }
 
-  private Future<Optional<String>> written(DockerAnswer answer) {
-    return answer.isShort()
-        ? Future.succeededFuture(answer.body().map(Supplier::get))
-        : vertx.executeBlocking(() -> answer.body().map(Supplier::get), false);
+  private Future<Optional<String>> serializeBody(DockerResponse response) {
+    return response.isSmall()
+        ? Future.succeededFuture(response.body().map(Supplier::get))
+        : vertx.executeBlocking(() -> response.body().map(Supplier::get), false);
   }
 
   private void fail(RoutingContext context, Throwable failure) {
     DockerException error = DockerErrors.of(failure);
     Tree body =
-        new RecordBuilder().put("message", Tree.of(String.valueOf(error.getMessage()))).build();
+        new JsonObjectBuilder().put("message", Tree.of(String.valueOf(error.getMessage()))).build();
     send(context, error.status(), Optional.of(JsonWriter.compact(body)));
   }
 
@@ -143,7 +162,7 @@ public final class DockerApi implements AutoCloseable {
     }
     response
         .setStatusCode(status)
-        .putHeader("Api-Version", ApiVersion.HIGHEST.toString())
+        .putHeader("Api-Version", ApiVersion.MAX_SUPPORTED.toString())
         .putHeader("Docker-Experimental", "false")
         .putHeader("Ostype", "linux");
     if (json.isPresent()) {
@@ -153,57 +172,60 @@ public final class DockerApi implements AutoCloseable {
     }
   }
 
-  /** What the router itself refuses has a status instead of a failure. */
-  private void refused(RoutingContext context) {
+  /**
+   * Handles routing failures. Requests that the router rejects may have only a status code and no
+   * exception.
+   */
+  private void handleFailure(RoutingContext context) {
     Throwable failure = context.failure();
     fail(
         context,
         context.statusCode() == TOO_LARGE
-            ? new DockerException(TOO_LARGE, "the body is larger than any object may be")
+            ? new DockerException(TOO_LARGE, "request body is too large")
             : failure == null ? DockerException.invalid("malformed request") : failure);
   }
 
-  private void events(RoutingContext context, DockerCall call) {
+  private void events(RoutingContext context, DockerRequest request) {
     MergedEvents merged;
     Optional<Store> store;
     try {
       store =
           lifecycle.info().controlAvailable()
-              ? Optional.of(call.cluster().store())
+              ? Optional.of(request.cluster().store())
               : Optional.empty();
       merged =
           new MergedEvents(
               vertx.getOrCreateContext(),
               context.response(),
-              new ClusterEvents(DockerFilters.read(call.query("filters"))),
-              MergedEvents.time(call.query("since")),
-              MergedEvents.time(call.query("until")));
+              new ClusterEvents(DockerFilters.parse(request.query("filters"))),
+              MergedEvents.parseTime(request.query("since")),
+              MergedEvents.parseTime(request.query("until")));
     } catch (RuntimeException e) {
       fail(context, e);
       return;
     }
-    EngineProxy.letBeSilent(context.request());
+    EngineProxy.disableIdleTimeout(context.request());
     engine
-        .open(context.request().uri())
+        .openStream(context.request().uri())
         .onFailure(failure -> fail(context, failure))
         .onSuccess(response -> {
           if (response.statusCode() != OK) {
-            HttpReply.read(response)
+            BufferedResponse.read(response)
                 .onSuccess(reply ->
                     send(context, reply.status(), Optional.of(reply.body().toString().strip())))
                 .onFailure(failure -> fail(context, failure));
             return;
           }
-          merged.begin(response, store);
+          merged.start(response, store);
         });
   }
 
-  private void logs(RoutingContext context, DockerCall call) {
+  private void logs(RoutingContext context, DockerRequest request) {
     LogQuery query;
     CompletionStage<ClusterState> latest;
     try {
-      query = LogCalls.query(call);
-      latest = call.latest();
+      query = LogHandlers.query(request);
+      latest = request.latestState();
     } catch (RuntimeException e) {
       fail(context, e);
       return;
@@ -211,7 +233,7 @@ public final class DockerApi implements AutoCloseable {
     Future.fromCompletionStage(latest, vertx.getOrCreateContext())
         .onSuccess(state -> {
           try {
-            logs.stream(context, call, query, state);
+            logs.stream(context, request, query, state);
           } catch (RuntimeException e) {
             fail(context, e);
           }
@@ -219,10 +241,13 @@ public final class DockerApi implements AutoCloseable {
         .onFailure(failure -> fail(context, failure));
   }
 
-  /** The engine says which version it speaks; what it cannot do itself it cannot pass on. */
+  /**
+   * Handles {@code /_ping}. The advertised API version is capped at the engine's version, because
+   * proxied requests must be valid for the engine.
+   */
   private void ping(RoutingContext context) {
     engine
-        .ask(HttpMethod.GET, "/_ping", io.vertx.core.buffer.Buffer.buffer())
+        .send(HttpMethod.GET, "/_ping", io.vertx.core.buffer.Buffer.buffer())
         .whenComplete((reply, failure) -> {
           HttpServerResponse response = context.response();
           if (reply != null) {
@@ -234,13 +259,13 @@ public final class DockerApi implements AutoCloseable {
                   }
                 });
             String version = String.valueOf(reply.headers().get("Api-Version"));
-            response.putHeader("Api-Version", ApiVersion.spoken(version).toString());
+            response.putHeader("Api-Version", ApiVersion.advertised(version).toString());
           } else {
             response
-                .putHeader("Api-Version", ApiVersion.HIGHEST.toString())
+                .putHeader("Api-Version", ApiVersion.MAX_SUPPORTED.toString())
                 .putHeader("Ostype", "linux");
           }
-          response.putHeader("Swarm", SystemCalls.header(lifecycle.info()));
+          response.putHeader("Swarm", SystemHandlers.swarmHeader(lifecycle.info()));
           response.end(context.request().method().equals(HttpMethod.HEAD) ? "" : "OK");
         });
   }

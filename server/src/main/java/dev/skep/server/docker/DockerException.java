@@ -1,13 +1,15 @@
 package dev.skep.server.docker;
 
-/** A request that this API itself turns down, in Docker's words. */
+/**
+ * An error response of the Docker Engine API, with the status code and message that Docker uses.
+ */
 final class DockerException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final int status;
 
   DockerException(int status, String message) {
-    // Expected outcomes, not faults: a stack trace would cost time and tell nothing.
+    // These errors are expected, so skip the cost of capturing a stack trace.
     super(message, null, false, false);
     this.status = status;
   }
@@ -20,7 +22,10 @@ final class DockerException extends RuntimeException {
     return new DockerException(404, message);
   }
 
-  /** Somebody else changed the object since the client read it. Clients know this very text. */
+  /**
+   * Creates the error for an object that was modified after the client read it. Clients match this
+   * exact message.
+   */
   static DockerException outOfSequence() {
     return new DockerException(500, DockerErrors.rpc("Unknown", "update out of sequence"));
   }

@@ -12,34 +12,37 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 
 /**
- * What a list shall show. Within one key one of the values must fit, of {@code label} all.
+ * The filters of a list request. An object matches a key if it matches any of the key's values. For
+ * {@code label}, it must match all values.
  *
- * @param wanted the values by key
+ * @param valuesByKey the filter values by key
  */
-record DockerFilters(Map<String, List<String>> wanted) {
+record DockerFilters(Map<String, List<String>> valuesByKey) {
   /**
-   * Reads both forms that clients send: {@code {"name":["web"]}} and {@code {"name":{"web":true}}}.
+   * Parses both formats that clients send: {@code {"name":["web"]}} and {@code
+   * {"name":{"web":true}}}.
    *
-   * @param known the keys that the list has
-   * @throws DockerException in Docker's words if it is no JSON, or has another key
+   * @param allowedKeys the filter keys that the endpoint supports
+   * @throws DockerException with Docker's message if the input is not valid JSON or contains an
+   *     unsupported key
    */
-  static DockerFilters read(String text, Set<String> known) {
-    DockerFilters filters = read(text);
-    for (String key : filters.wanted.keySet()) {
-      if (!known.contains(key)) {
+  static DockerFilters parse(String text, Set<String> allowedKeys) {
+    DockerFilters filters = parse(text);
+    for (String key : filters.valuesByKey.keySet()) {
+      if (!allowedKeys.contains(key)) {
         throw DockerException.invalid("invalid filter '" + key + "'");
       }
     }
     return filters;
   }
 
-  /** Those of a list that has all keys. */
-  static DockerFilters read(String text) {
-    Map<String, List<String>> wanted = new LinkedHashMap<>();
+  /** Parses filters without restricting their keys. */
+  static DockerFilters parse(String text) {
+    Map<String, List<String>> valuesByKey = new LinkedHashMap<>();
     if (!text.isEmpty()) {
-      json(text).fields().forEach((key, values) -> wanted.put(key, values(values)));
+      json(text).fields().forEach((key, values) -> valuesByKey.put(key, values(values)));
     }
-    return new DockerFilters(wanted);
+    return new DockerFilters(valuesByKey);
   }
 
   private static Mapping json(String text) {
@@ -48,14 +51,15 @@ record DockerFilters(Map<String, List<String>> wanted) {
         return filters;
       }
     } catch (IllegalArgumentException e) {
-      // The engine does not say either what it stumbled over.
+      // The Docker Engine does not report the details of the parse error either.
     }
     throw DockerException.invalid("invalid filter");
   }
 
   private static List<String> values(Tree values) {
     return switch (values) {
-      case Sequence list when list.items().stream().allMatch(DockerFilters::isText) -> list.texts();
+      case Sequence list when list.items().stream().allMatch(DockerFilters::isText) ->
+          list.strings();
       case Mapping set when set.fields().values().stream().noneMatch(DockerFilters::isText) ->
           List.copyOf(set.fields().keySet());
       default -> throw DockerException.invalid("invalid filter");
@@ -67,28 +71,31 @@ record DockerFilters(Map<String, List<String>> wanted) {
   }
 
   boolean has(String key) {
-    return wanted.containsKey(key);
+    return valuesByKey.containsKey(key);
   }
 
   List<String> values(String key) {
-    return wanted.getOrDefault(key, List.of());
+    return valuesByKey.getOrDefault(key, List.of());
   }
 
-  /** Whether a key is not filtered by, or one of its values fits. */
-  boolean allows(String key, BiPredicate<String, String> fits, String own) {
-    return !has(key) || values(key).stream().anyMatch(value -> fits.test(own, value));
+  /** Returns whether the filter is absent or one of its values matches. */
+  boolean matches(String key, BiPredicate<String, String> matcher, String actual) {
+    return !has(key) || values(key).stream().anyMatch(value -> matcher.test(actual, value));
   }
 
-  boolean allowsStart(String key, String own) {
-    return allows(key, String::startsWith, own);
+  boolean matchesPrefix(String key, String actual) {
+    return matches(key, String::startsWith, actual);
   }
 
-  boolean allowsExactly(String key, String own) {
-    return allows(key, String::equals, own);
+  boolean matchesExactly(String key, String actual) {
+    return matches(key, String::equals, actual);
   }
 
-  /** Whether all labels are there that are asked for: {@code key}, or {@code key=value}. */
-  boolean allowsLabels(String key, Map<String, String> labels) {
+  /**
+   * Returns whether the labels satisfy all label filters, each of the form {@code key} or {@code
+   * key=value}.
+   */
+  boolean matchesLabels(String key, Map<String, String> labels) {
     return values(key).stream()
         .map(label -> label.split("=", 2))
         .allMatch(label ->

@@ -6,25 +6,33 @@ import io.vertx.core.http.HttpMethod;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A path of Docker's API that is answered here.
+ * A Docker Engine API route that skep handles itself.
  *
- * @param path without the version; {@code {ref}} stands for what names an object
- * @param handler called on a worker thread, or on the network's if it is brief
- * @param brief whether it takes well under a millisecond for a small body
+ * @param path the path without the version prefix, in which {@code {ref}} matches an object name or
+ *     ID
+ * @param handler the handler, which runs on a worker thread unless it can run on the event loop
+ * @param inline whether the handler takes well under a millisecond for a small body, and can
+ *     therefore run on the event loop
  */
-record DockerRoute(HttpMethod method, String path, Handler handler, boolean brief) {
-  /** The name of the path's parameter. */
+record DockerRoute(HttpMethod method, String path, Handler handler, boolean inline) {
+  /** Name of the path parameter that identifies an object. */
   static final String REF = "ref";
 
-  /** Room for the largest config in base64, and for a service with some thousand variables. */
+  /**
+   * Maximum size of a request body. It is enough for the largest config in base64, or for a service
+   * with several thousand environment variables.
+   */
   static final long MAX_BODY_BYTES = 4 * 1024 * 1024;
 
-  /** A route that shows the newest state. */
+  /** Creates a GET route that renders the latest cluster state. */
   static DockerRoute read(String path, View view) {
     return new DockerRoute(
         HttpMethod.GET,
         path,
-        call -> call.latest().thenApply(state -> DockerAnswer.ok(view.of(state, call))),
+        request ->
+            request
+                .latestState()
+                .thenApply(state -> DockerResponse.ok(view.render(state, request))),
         false);
   }
 
@@ -36,8 +44,10 @@ record DockerRoute(HttpMethod method, String path, Handler handler, boolean brie
     return new DockerRoute(HttpMethod.POST, path, handler, false);
   }
 
-  /** The same, called on the network's thread when little was sent. */
-  DockerRoute briefly() {
+  /**
+   * Returns a copy of this route whose handler runs on the event loop if the request body is small.
+   */
+  DockerRoute asInline() {
     return new DockerRoute(method, path, handler, true);
   }
 
@@ -45,19 +55,19 @@ record DockerRoute(HttpMethod method, String path, Handler handler, boolean brie
     return new DockerRoute(HttpMethod.DELETE, path, handler, false);
   }
 
-  /** From a state to what is sent. */
+  /** Renders a response body from the cluster state. */
   @FunctionalInterface
   interface View {
-    Tree of(ClusterState state, DockerCall call);
+    Tree render(ClusterState state, DockerRequest request);
   }
 
-  /** From a call to its answer. */
+  /** Handles a request and produces its response. */
   @FunctionalInterface
   interface Handler {
-    CompletionStage<DockerAnswer> on(DockerCall call);
+    CompletionStage<DockerResponse> handle(DockerRequest request);
   }
 
-  /** As a regular expression, with or without a version before it. */
+  /** Returns the route's path as a regular expression with an optional version prefix. */
   String pattern() {
     return "(?:/v[0-9.]+)?" + path.replace("{" + REF + "}", "(?<" + REF + ">[^/]+)") + "/?";
   }

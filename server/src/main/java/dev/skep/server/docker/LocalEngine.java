@@ -1,6 +1,6 @@
 package dev.skep.server.docker;
 
-import dev.skep.server.client.HttpReply;
+import dev.skep.server.client.BufferedResponse;
 import dev.skep.server.docker.proxy.EngineAddress;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -15,84 +15,101 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** The container engine of this host, asked for what Docker's API tells beside the cluster's. */
+/**
+ * A client for the local container engine, which provides the parts of the Docker API that do not
+ * come from the cluster.
+ */
 final class LocalEngine {
-  private static final long PATIENCE_MILLIS = 20_000;
+  private static final long REQUEST_TIMEOUT_MILLIS = 20_000;
 
   private final Vertx vertx;
 
-  /** Connections for short calls; more of them wait. */
-  private static final int CALLS = 64;
+  /** Size of the connection pool for short requests. Further requests are queued. */
+  private static final int MAX_REQUEST_CONNECTIONS = 64;
 
-  /** Connections that last; each costs some kilobytes. */
-  private static final int STREAMS = 8_192;
+  /**
+   * Size of the connection pool for long-running requests. Each connection uses a few kilobytes.
+   */
+  private static final int MAX_STREAM_CONNECTIONS = 8_192;
 
-  /** Networks whose ids are remembered; far more than a host has at a time. */
-  private static final int MOST_PARTS = 4_096;
+  /** Maximum number of cached network IDs. This is far more than a host has at any one time. */
+  private static final int MAX_NETWORK_IDS = 4_096;
 
-  private final Map<String, String> parts = new LinkedHashMap<>();
+  private final Map<String, String> clusterIdsByEngineId = new LinkedHashMap<>();
   private final HttpClientAgent client;
-  private final HttpClientAgent streams;
+  private final HttpClientAgent streamClient;
   private final Optional<EngineAddress> address;
 
   LocalEngine(Vertx vertx, Optional<EngineAddress> address) {
     this.vertx = vertx;
-    this.client = vertx.createHttpClient(new PoolOptions().setHttp1MaxSize(CALLS));
-    this.streams = vertx.createHttpClient(new PoolOptions().setHttp1MaxSize(STREAMS));
+    this.client =
+        vertx.createHttpClient(new PoolOptions().setHttp1MaxSize(MAX_REQUEST_CONNECTIONS));
+    this.streamClient =
+        vertx.createHttpClient(new PoolOptions().setHttp1MaxSize(MAX_STREAM_CONNECTIONS));
     this.address = address;
   }
 
   /**
-   * Remembers the engine's parts of the cluster's networks, see {@link NetworkParts}.
+   * Records the engine's IDs for cluster networks. See {@link NetworkIdMap}.
    *
-   * @return the cluster's ids by those of the engine, of all that were seen lately
+   * @return the cluster IDs of all recently seen networks, keyed by engine ID
    */
-  synchronized Map<String, String> remember(Map<String, String> ids) {
-    ids.forEach((cluster, engine) -> parts.put(engine, cluster));
-    var oldest = parts.keySet().iterator();
-    for (int surplus = parts.size() - MOST_PARTS; surplus > 0; surplus--) {
+  synchronized Map<String, String> cacheNetworkIds(Map<String, String> ids) {
+    ids.forEach((cluster, engine) -> clusterIdsByEngineId.put(engine, cluster));
+    var oldest = clusterIdsByEngineId.keySet().iterator();
+    for (int surplus = clusterIdsByEngineId.size() - MAX_NETWORK_IDS; surplus > 0; surplus--) {
       oldest.next();
       oldest.remove();
     }
-    return Map.copyOf(parts);
+    return Map.copyOf(clusterIdsByEngineId);
   }
 
-  /** Asks; fails if the engine does not answer. */
-  CompletionStage<HttpReply> ask(HttpMethod method, String uri, Buffer body) {
+  /** Sends a request. The returned stage fails if the engine does not respond in time. */
+  CompletionStage<BufferedResponse> send(HttpMethod method, String uri, Buffer body) {
     return address
         .map(engine ->
-            HttpReply.to(
-                vertx, client, engine.request(method, uri).setTimeout(PATIENCE_MILLIS), body))
-        .orElseGet(LocalEngine::nobody)
+            BufferedResponse.send(
+                vertx,
+                client,
+                engine.request(method, uri).setTimeout(REQUEST_TIMEOUT_MILLIS),
+                body))
+        .orElseGet(LocalEngine::failWithoutEngine)
         .toCompletionStage();
   }
 
-  /** Asks for something that may take as long as it takes. */
-  CompletionStage<HttpReply> await(HttpMethod method, String uri, Buffer body) {
+  /** Sends a request without a timeout. */
+  CompletionStage<BufferedResponse> sendWithoutTimeout(HttpMethod method, String uri, Buffer body) {
     return address
         .map(engine ->
-            HttpReply.to(vertx, streams, engine.request(method, uri), body)
-                .<HttpReply>recover(_ ->
+            BufferedResponse.send(vertx, streamClient, engine.request(method, uri), body)
+                .<BufferedResponse>recover(_ ->
                     Future.failedFuture(
                         new DockerException(
                             503,
-                            "no answer from the engine at "
+                            "no response from the Docker Engine at "
                                 + engine.text()
-                                + ": see whether it runs, and its log"))))
-        .orElseGet(LocalEngine::nobody)
+                                + ": check that it is running and inspect its logs"))))
+        .orElseGet(LocalEngine::failWithoutEngine)
         .toCompletionStage();
   }
 
-  /** Asks for an answer that goes on and on; on an event loop, which then gets all of it. */
-  Future<HttpClientResponse> open(String uri) {
+  /**
+   * Opens a streaming response. Call this method on an event loop, which then receives all events
+   * of the stream.
+   */
+  Future<HttpClientResponse> openStream(String uri) {
     return address
         .map(engine ->
-            streams.request(engine.request(HttpMethod.GET, uri)).compose(HttpClientRequest::send))
-        .orElseGet(LocalEngine::nobody);
+            streamClient
+                .request(engine.request(HttpMethod.GET, uri))
+                .compose(HttpClientRequest::send))
+        .orElseGet(LocalEngine::failWithoutEngine);
   }
 
-  private static <T> Future<T> nobody() {
+  private static <T> Future<T> failWithoutEngine() {
     return Future.failedFuture(
-        new DockerException(503, "this node has no Docker Engine: ask one that runs containers"));
+        new DockerException(
+            503,
+            "this node has no Docker Engine: send the request to a node that runs containers"));
   }
 }

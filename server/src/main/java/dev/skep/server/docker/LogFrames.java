@@ -14,20 +14,23 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Logs as {@code docker service logs} reads them: a frame for each line, or bare text where the
- * service has a terminal.
+ * Writes logs in the format that {@code docker service logs} expects: one frame per line, or raw
+ * text if the service has a TTY.
  */
 final class LogFrames implements LogSink {
   private static final int STDOUT = 1;
   private static final int STDERR = 2;
 
-  /** Clients end with an error when they read such a frame, so it is the last one. */
+  /**
+   * Stream type for errors. Clients exit with an error when they read such a frame, so it must be
+   * the last one.
+   */
   private static final int SYSTEM_ERROR = 3;
 
-  /** Lines are sent in packets of this size. */
-  private static final int PACKET_BYTES = 32 * 1024;
+  /** Lines are buffered and sent in chunks of about this many bytes. */
+  private static final int CHUNK_BYTES = 32 * 1024;
 
-  private static final String INCOMPLETE =
+  private static final String INCOMPLETE_STREAM_PREFIX =
       "Error grabbing logs: "
           + DockerErrors.rpc(
               "Unknown",
@@ -37,19 +40,21 @@ final class LogFrames implements LogSink {
   private final HttpServerResponse response;
   private final LogQuery query;
   private final boolean framed;
-  private final boolean timed;
+  private final boolean timestamps;
   private final List<LogGap> gaps = new ArrayList<>();
-  private Buffer packet = Buffer.buffer();
+  private Buffer chunk = Buffer.buffer();
 
   /**
-   * @param framed whether the service has no terminal
-   * @param timed whether lines begin with their times
+   * Creates a writer for one response.
+   *
+   * @param framed whether to multiplex the stream, which is the case if the service has no TTY
+   * @param timestamps whether to prefix each line with its timestamp
    */
-  LogFrames(HttpServerResponse response, LogQuery query, boolean framed, boolean timed) {
+  LogFrames(HttpServerResponse response, LogQuery query, boolean framed, boolean timestamps) {
     this.response = response;
     this.query = query;
     this.framed = framed;
-    this.timed = timed;
+    this.timestamps = timestamps;
   }
 
   @Override
@@ -59,22 +64,22 @@ final class LogFrames implements LogSink {
 
   @Override
   public void line(LogLine line) {
-    StringBuilder head = new StringBuilder();
-    // Clients that ask for details look for them in each frame.
-    if (timed && (query.details() || !line.continued())) {
-      head.append(LogTime.text(line.nanos())).append(' ');
+    StringBuilder prefix = new StringBuilder();
+    // Clients that request details expect the prefix in every frame, including continuation lines.
+    if (timestamps && (query.details() || !line.continued())) {
+      prefix.append(LogTime.format(line.nanos())).append(' ');
     }
     if (query.details()) {
-      head.append(context(line.task()));
+      prefix.append(taskAttributes(line.task()));
       if (!line.details().isEmpty()) {
-        head.append(',').append(line.details());
+        prefix.append(',').append(line.details());
       }
-      head.append(' ');
+      prefix.append(' ');
     }
-    frame(line.error() ? STDERR : STDOUT, head.toString(), line.text());
+    writeFrame(line.error() ? STDERR : STDOUT, prefix.toString(), line.text());
   }
 
-  private static String context(LoggedTask task) {
+  private static String taskAttributes(LoggedTask task) {
     return "com.docker.swarm.node.id="
         + task.node()
         + ",com.docker.swarm.service.id="
@@ -83,18 +88,21 @@ final class LogFrames implements LogSink {
         + task.id();
   }
 
-  private void frame(int stream, String head, Buffer text) {
-    Buffer begin = Buffer.buffer(head);
+  private void writeFrame(int stream, String prefix, Buffer text) {
+    Buffer prefixBytes = Buffer.buffer(prefix);
     if (framed) {
-      packet.appendInt(stream << 24).appendInt(begin.length() + text.length());
+      chunk.appendInt(stream << 24).appendInt(prefixBytes.length() + text.length());
     }
-    packet.appendBuffer(begin).appendBuffer(text);
-    if (packet.length() >= PACKET_BYTES) {
+    chunk.appendBuffer(prefixBytes).appendBuffer(text);
+    if (chunk.length() >= CHUNK_BYTES) {
       flush();
     }
   }
 
-  /** Who follows reads on, so it is told among the lines of the task. */
+  /**
+   * Reports missing logs. In follow mode, a warning is written to the task's output so that the
+   * stream can continue. Otherwise, the error is reported at the end of the stream.
+   */
   @Override
   public void gap(LogGap gap) {
     if (!query.follow()) {
@@ -102,11 +110,11 @@ final class LogFrames implements LogSink {
       return;
     }
     switch (gap) {
-      case LogGap.NodeAway away -> warn(away.task(), away);
-      case LogGap.BrokenOff broken -> warn(broken.task(), broken);
+      case LogGap.NodeUnreachable unavailable -> warn(unavailable.task(), unavailable);
+      case LogGap.Interrupted interrupted -> warn(interrupted.task(), interrupted);
       case LogGap.Unreadable unreadable -> warn(unreadable.task(), unreadable);
-      case LogGap.NotScheduled _, LogGap.TooMany _ -> {
-        // There is no task yet by which clients could call it.
+      case LogGap.NotScheduled _, LogGap.TooManyLogs _ -> {
+        // There is no task yet to attribute the warning to.
       }
     }
   }
@@ -119,9 +127,9 @@ final class LogFrames implements LogSink {
 
   @Override
   public void flush() {
-    if (packet.length() > 0 && !response.closed()) {
-      response.write(packet);
-      packet = Buffer.buffer();
+    if (chunk.length() > 0 && !response.closed()) {
+      response.write(chunk);
+      chunk = Buffer.buffer();
     }
   }
 
@@ -129,7 +137,7 @@ final class LogFrames implements LogSink {
   public void end() {
     if (!gaps.isEmpty()) {
       String reasons = gaps.stream().map(LogFrames::reason).collect(Collectors.joining(", "));
-      frame(SYSTEM_ERROR, INCOMPLETE, Buffer.buffer(reasons + "\n"));
+      writeFrame(SYSTEM_ERROR, INCOMPLETE_STREAM_PREFIX, Buffer.buffer(reasons + "\n"));
       flush();
     }
     if (!response.closed()) {
@@ -137,15 +145,18 @@ final class LogFrames implements LogSink {
     }
   }
 
-  /** In swarm's words, as far as it has any. */
+  /** Returns the reason why logs are missing, using Swarm's wording where it has an equivalent. */
   private static String reason(LogGap gap) {
     return switch (gap) {
-      case LogGap.NotScheduled waiting -> "task " + waiting.task() + " has not been scheduled";
-      case LogGap.NodeAway away -> node(away.task().node()) + "is not available";
-      case LogGap.BrokenOff broken -> node(broken.task().node()) + "disconnected unexpectedly";
+      case LogGap.NotScheduled unscheduled ->
+          "task " + unscheduled.task() + " has not been scheduled";
+      case LogGap.NodeUnreachable unavailable ->
+          node(unavailable.task().node()) + "is not available";
+      case LogGap.Interrupted interrupted ->
+          node(interrupted.task().node()) + "disconnected unexpectedly";
       case LogGap.Unreadable unreadable ->
           "task " + unreadable.task().id() + ": " + unreadable.reason();
-      case LogGap.TooMany many -> many.message();
+      case LogGap.TooManyLogs tooMany -> tooMany.message();
     };
   }
 

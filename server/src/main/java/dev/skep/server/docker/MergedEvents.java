@@ -1,7 +1,7 @@
 package dev.skep.server.docker;
 
 import dev.skep.api.state.Revision;
-import dev.skep.api.store.Committed;
+import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.store.Subscription;
@@ -19,35 +19,37 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /events}: what the engine tells, line by line, and between the lines what happens to the
- * cluster. Both are written on the connection's event loop. The engine's stream decides when this
- * one ends.
+ * Serves {@code /events} by merging the local engine's event stream with cluster events. All writes
+ * happen on the connection's event loop. The merged stream ends when the engine's stream ends.
  */
 final class MergedEvents {
-  /** Lines that may wait for a slow client, who is then cut off. */
-  private static final int MAX_WAITING = 10_000;
+  /**
+   * Maximum number of events buffered for a slow client. The stream is closed if the limit is
+   * exceeded.
+   */
+  private static final int MAX_BUFFERED_EVENTS = 10_000;
 
-  private static final BigDecimal NANOS = BigDecimal.valueOf(1_000_000_000);
+  private static final BigDecimal NANOS_PER_SECOND = BigDecimal.valueOf(1_000_000_000);
 
   private final Context loop;
   private final HttpServerResponse response;
   private final ClusterEvents events;
   private final Optional<Instant> since;
   private final Optional<Instant> until;
-  private final Queue<String> waiting = new ArrayDeque<>();
+  private final Queue<String> pending = new ArrayDeque<>();
   private @Nullable Subscription subscription;
-  private Revision awaited = Revision.ZERO;
-  private Revision seen = Revision.ZERO;
+  private Revision catchUpRevision = Revision.ZERO;
+  private Revision lastRevision = Revision.ZERO;
   private @Nullable HttpClientResponse engine;
   private boolean engineEnded;
-  private boolean allIsTold;
+  private boolean caughtUp;
   private boolean ended;
 
   /**
-   * A stream to a client.
+   * Creates an event stream for one client.
    *
-   * @param since from when on to tell of the cluster; empty for from now on
-   * @param until what happens later is not told; the engine knows when that is
+   * @param since the time of the earliest cluster event to send, or empty to send only new events
+   * @param until the time after which events are not sent; the engine ends its stream at that time
    */
   MergedEvents(
       Context loop,
@@ -63,11 +65,12 @@ final class MergedEvents {
   }
 
   /**
-   * The time of a parameter such as {@code since}: seconds since 1970, with a fraction.
+   * Parses a timestamp parameter such as {@code since}, given as Unix time in seconds with an
+   * optional fraction.
    *
-   * @return empty if it is not given
+   * @return the timestamp, or empty if the string is empty
    */
-  static Optional<Instant> time(String text) {
+  static Optional<Instant> parseTime(String text) {
     if (text.isEmpty()) {
       return Optional.empty();
     }
@@ -75,17 +78,18 @@ final class MergedEvents {
       BigDecimal seconds = new BigDecimal(text);
       long whole = seconds.longValue();
       BigDecimal fraction = seconds.subtract(BigDecimal.valueOf(whole));
-      return Optional.of(Instant.ofEpochSecond(whole, fraction.multiply(NANOS).longValue()));
+      return Optional.of(
+          Instant.ofEpochSecond(whole, fraction.multiply(NANOS_PER_SECOND).longValue()));
     } catch (ArithmeticException | NumberFormatException | java.time.DateTimeException e) {
       throw DockerException.invalid("invalid time: " + text);
     }
   }
 
-  /** Begins; the engine has agreed to tell its part. */
-  void begin(HttpClientResponse engine, Optional<Store> store) {
+  /** Starts streaming, after the engine has accepted the request. */
+  void start(HttpClientResponse engine, Optional<Store> store) {
     this.engine = engine;
     if (response.closed()) {
-      // The client did not wait for the engine.
+      // The client disconnected before the engine responded.
       end();
       return;
     }
@@ -93,83 +97,94 @@ final class MergedEvents {
     response.drainHandler(_ -> drain());
     response.closeHandler(_ -> end());
     RecordParser lines = RecordParser.newDelimited("\n", engine);
-    lines.handler(line -> tell(line.toString()));
+    lines.handler(line -> onEngineEvent(line.toString()));
     lines.endHandler(_ -> engineEnded());
     lines.exceptionHandler(_ -> engineEnded());
     store.ifPresent(this::watch);
-    // Clients wait for the head before they begin to count.
+    // Send the headers now, because clients wait for them before they consider the subscription
+    // active.
     response.writeHead();
   }
 
-  /** Of the swarm that the engine itself may be in nothing is told. */
-  private void tell(String line) {
+  /**
+   * Forwards an engine event. If the engine is itself a member of a Docker Swarm cluster, that
+   * cluster's events are dropped.
+   */
+  private void onEngineEvent(String line) {
     if (!JsonReader.read(line).at("scope").text().equals("swarm")) {
       write(line);
     }
   }
 
   private void watch(Store store) {
-    awaited = store.state().revision();
-    seen = since.isPresent() ? Revision.ZERO : awaited;
-    follow(store, seen);
+    catchUpRevision = store.state().revision();
+    lastRevision = since.isPresent() ? Revision.ZERO : catchUpRevision;
+    watchFrom(store, lastRevision);
   }
 
-  /** What is older than the kept history is not told, as with engines. */
-  private void follow(Store store, Revision after) {
+  /**
+   * Watches the store from a revision. As with the Docker Engine, events older than the retained
+   * history are skipped.
+   */
+  private void watchFrom(Store store, Revision after) {
     if (ended) {
       return;
     }
-    Subscription following = store.watch(after, each -> loop.runOnContext(_ -> arrived(each)));
-    subscription = following;
-    following
-        .ended()
+    Subscription newSubscription =
+        store.watch(after, commit -> loop.runOnContext(_ -> onCommit(commit)));
+    subscription = newSubscription;
+    newSubscription
+        .completion()
         .whenComplete((_, failure) -> {
           if (failure instanceof StoreException.Compacted compacted) {
             loop.runOnContext(_ -> {
-              seen = compacted.oldest();
-              follow(store, seen);
-              endIfAllIsTold();
+              lastRevision = compacted.oldest();
+              watchFrom(store, lastRevision);
+              endIfCaughtUp();
             });
           }
         });
   }
 
-  private void arrived(Committed committed) {
-    seen = committed.revision();
+  private void onCommit(CommitResult committed) {
+    lastRevision = committed.revision();
     Instant at = committed.at();
     if (since.filter(at::isBefore).isEmpty() && until.filter(at::isAfter).isEmpty()) {
-      events.of(committed).forEach(event -> write(JsonWriter.compact(event)));
+      events.toEvents(committed).forEach(event -> write(JsonWriter.compact(event)));
     }
-    endIfAllIsTold();
+    endIfCaughtUp();
   }
 
   private void write(String line) {
-    if (waiting.size() >= MAX_WAITING) {
+    if (pending.size() >= MAX_BUFFERED_EVENTS) {
       end();
       return;
     }
-    waiting.add(line);
+    pending.add(line);
     drain();
   }
 
   private void drain() {
-    while (!ended && !waiting.isEmpty() && !response.writeQueueFull()) {
-      response.write(waiting.remove() + "\n");
+    while (!ended && !pending.isEmpty() && !response.writeQueueFull()) {
+      response.write(pending.remove() + "\n");
     }
-    if (allIsTold && waiting.isEmpty()) {
+    if (caughtUp && pending.isEmpty()) {
       end();
     }
   }
 
   private void engineEnded() {
     engineEnded = true;
-    endIfAllIsTold();
+    endIfCaughtUp();
   }
 
-  /** Who asks for what has been gets all of it before the end. */
-  private void endIfAllIsTold() {
-    if (engineEnded && seen.compareTo(awaited) >= 0) {
-      allIsTold = true;
+  /**
+   * Ends the response once the engine's stream has ended and all requested past cluster events have
+   * been sent.
+   */
+  private void endIfCaughtUp() {
+    if (engineEnded && lastRevision.compareTo(catchUpRevision) >= 0) {
+      caughtUp = true;
       drain();
     }
   }
@@ -177,7 +192,7 @@ final class MergedEvents {
   private void end() {
     if (!ended) {
       ended = true;
-      waiting.clear();
+      pending.clear();
       if (engine != null && !engineEnded) {
         engine.request().reset();
       }

@@ -1,11 +1,12 @@
 /**
- * Docker's Engine API on the same socket: swarm's part of it is answered from the cluster's state
- * and by the verbs of admission, all else by the container engine of this host. {@link
- * dev.skep.server.docker.DockerApi} is the way in.
+ * Serves the Docker Engine API on skep's socket. Swarm endpoints are implemented with the cluster
+ * state and admission operations. All other requests are proxied to the local container engine.
+ * {@link dev.skep.server.docker.DockerApi} is the entry point.
  *
- * <p>What always holds: nothing is decided here; objects are written and read by {@link
- * dev.skep.api.swarm} alone; {@link dev.skep.server.docker.DockerErrors} alone turns failures into
- * the statuses and texts of Docker's engine 28, also where those are odd, since clients match them.
+ * <p>This package contains no business logic. Objects are encoded and decoded only by {@link
+ * dev.skep.api.swarm}. Only {@link dev.skep.server.docker.DockerErrors} maps failures to status
+ * codes and messages. These match Docker Engine 28, including its quirks, because clients depend on
+ * them.
  */
 @NullMarked
 package dev.skep.server.docker;

@@ -1,8 +1,8 @@
 package dev.skep.server.http;
 
-import dev.skep.admission.decision.Refusal;
-import dev.skep.admission.decision.RefusedException;
-import dev.skep.api.http.ErrorBody;
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.api.http.ErrorResponse;
 import dev.skep.api.store.StoreException;
 import dev.skep.server.node.LifecycleException;
 import dev.skep.server.tunnel.UnreachableException;
@@ -12,93 +12,94 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one table from what may go wrong to what a client gets. What is not in it is a fault: it is
- * logged with everything there is to know, and the client learns only that it happened.
+ * Maps exceptions to HTTP error responses. Any exception that is not listed here is treated as an
+ * internal error: it is logged in full, and the client receives only a generic message.
  */
 final class ApiErrors {
   private static final Logger LOG = LoggerFactory.getLogger(ApiErrors.class);
 
   private ApiErrors() {}
 
-  /** A status with its body. */
-  record Answer(int status, ErrorBody body) {}
+  /** An HTTP status code and its error body. */
+  record HttpError(int status, ErrorResponse body) {}
 
-  /** What a client gets for a failure. */
-  static Answer of(Throwable failure) {
-    return switch (unwrapped(failure)) {
-      case ApiException known -> new Answer(known.status(), known.body());
-      case RefusedException refused -> ofRefusal(refused.refusal());
-      case StoreException store -> ofStore(store);
-      case LifecycleException lifecycle -> ofLifecycle(lifecycle);
-      case UnreachableException away ->
-          answer(503, ErrorBody.NODE_UNREACHABLE, String.valueOf(away.getMessage()));
-      case Throwable fault -> {
-        LOG.error("a request failed by a fault", fault);
-        yield answer(500, ErrorBody.FAULT, "skepd failed on this request; its log says more");
+  /** Returns the error response for a failure. */
+  static HttpError of(Throwable failure) {
+    return switch (unwrap(failure)) {
+      case ApiException apiError -> new HttpError(apiError.status(), apiError.body());
+      case RejectedException rejected -> fromRejection(rejected.rejection());
+      case StoreException store -> fromStoreFailure(store);
+      case LifecycleException lifecycle -> fromLifecycleFailure(lifecycle);
+      case UnreachableException unreachable ->
+          error(503, ErrorResponse.NODE_UNREACHABLE, String.valueOf(unreachable.getMessage()));
+      case Throwable unexpected -> {
+        LOG.error("request failed with an internal error", unexpected);
+        yield error(500, ErrorResponse.INTERNAL, "internal error; see the skepd log for details");
       }
     };
   }
 
-  private static Answer ofRefusal(Refusal refusal) {
-    String message = refusal.message();
-    return switch (refusal) {
-      case Refusal.NotFound ignored -> answer(404, ErrorBody.NOT_FOUND, message);
-      case Refusal.Ambiguous ignored -> answer(400, ErrorBody.AMBIGUOUS, message);
-      case Refusal.AlreadyExists ignored -> answer(409, ErrorBody.ALREADY_EXISTS, message);
-      case Refusal.Invalid ignored -> answer(400, ErrorBody.INVALID, message);
-      case Refusal.FailedPrecondition _, Refusal.Passing _, Refusal.Forbidden _ ->
-          answer(409, ErrorBody.REFUSED, message);
-      case Refusal.Unsupported ignored -> answer(501, ErrorBody.UNSUPPORTED, message);
+  private static HttpError fromRejection(Rejection rejection) {
+    String hint = rejection.hint();
+    String message = rejection.message() + (hint.isEmpty() ? "" : "\n" + hint);
+    return switch (rejection) {
+      case Rejection.NotFound ignored -> error(404, ErrorResponse.NOT_FOUND, message);
+      case Rejection.Ambiguous ignored -> error(400, ErrorResponse.AMBIGUOUS, message);
+      case Rejection.AlreadyExists _, Rejection.NetworkExists _ ->
+          error(409, ErrorResponse.ALREADY_EXISTS, message);
+      case Rejection.Invalid _, Rejection.MalformedConstraint _ ->
+          error(400, ErrorResponse.INVALID, message);
+      case Rejection.FailedPrecondition _, Rejection.Temporary _, Rejection.Forbidden _ ->
+          error(409, ErrorResponse.REJECTED, message);
+      case Rejection.Unsupported ignored -> error(501, ErrorResponse.UNSUPPORTED, message);
     };
   }
 
-  private static Answer ofStore(StoreException failure) {
+  private static HttpError fromStoreFailure(StoreException failure) {
     String message = String.valueOf(failure.getMessage());
     return switch (failure) {
       case StoreException.Conflict ignored ->
-          answer(409, ErrorBody.CONFLICT, message + "; others keep changing it: try again");
-      case StoreException.Rejected ignored -> answer(409, ErrorBody.REFUSED, message);
+          error(
+              409,
+              ErrorResponse.CONFLICT,
+              message + "; the object is being modified concurrently, try again");
+      case StoreException.Rejected ignored -> error(409, ErrorResponse.REJECTED, message);
       case StoreException.NotLeader ignored ->
-          answer(503, ErrorBody.NO_QUORUM, StoreException.NoQuorum.MESSAGE);
-      case StoreException.NoQuorum ignored -> answer(503, ErrorBody.NO_QUORUM, message);
+          error(503, ErrorResponse.NO_QUORUM, StoreException.NoQuorum.MESSAGE);
+      case StoreException.NoQuorum ignored -> error(503, ErrorResponse.NO_QUORUM, message);
       case StoreException.OutcomeUnknown ignored ->
-          answer(
+          error(
               504,
-              ErrorBody.OUTCOME_UNKNOWN,
-              message + "; it may have happened: look before trying again");
-      case StoreException.Compacted ignored -> answer(410, ErrorBody.COMPACTED, message);
+              ErrorResponse.OUTCOME_UNKNOWN,
+              message + "; the change may have been applied; check before retrying");
+      case StoreException.Compacted ignored -> error(410, ErrorResponse.COMPACTED, message);
     };
   }
 
-  private static Answer ofLifecycle(LifecycleException failure) {
-    String message = nativeWords(String.valueOf(failure.getMessage()));
+  private static HttpError fromLifecycleFailure(LifecycleException failure) {
+    String message = String.valueOf(failure.getMessage());
     return switch (failure.reason()) {
-      case ALREADY_MEMBER, NOT_MEMBER -> answer(409, ErrorBody.MEMBERSHIP, message);
-      case NOT_MANAGER -> answer(503, ErrorBody.NOT_MANAGER, message);
-      case LOADING -> answer(503, ErrorBody.LOADING, message);
-      case BAD_ADDRESS, BAD_TOKEN, WRONG_CLUSTER -> answer(400, ErrorBody.INVALID, message);
-      case TOKEN_REFUSED -> answer(403, ErrorBody.REFUSED, message);
-      case LEAVE_REFUSED -> answer(409, ErrorBody.REFUSED, message);
-      case TIMEOUT -> answer(504, ErrorBody.TIMEOUT, message);
-      case CANNOT_SERVE -> answer(500, ErrorBody.REFUSED, message);
+      case ALREADY_MEMBER, NOT_MEMBER -> error(409, ErrorResponse.MEMBERSHIP, message);
+      case NOT_MANAGER -> error(503, ErrorResponse.NOT_MANAGER, message);
+      case LOADING -> error(503, ErrorResponse.LOADING, message);
+      case BAD_ADDRESS, BAD_TOKEN, WRONG_CLUSTER -> error(400, ErrorResponse.INVALID, message);
+      case TOKEN_REJECTED -> error(403, ErrorResponse.REJECTED, message);
+      case LEAVE_REJECTED -> error(409, ErrorResponse.REJECTED, message);
+      case TIMEOUT -> error(504, ErrorResponse.TIMEOUT, message);
+      case CANNOT_SERVE -> error(500, ErrorResponse.REJECTED, message);
     };
   }
 
-  /** Swarm's texts name Docker's commands; who reads this has skep's at hand. */
-  private static String nativeWords(String message) {
-    return message.replace("\"docker ", "\"skep ");
+  private static HttpError error(int status, String code, String message) {
+    return new HttpError(status, ErrorResponse.of(code, message));
   }
 
-  private static Answer answer(int status, String code, String message) {
-    return new Answer(status, ErrorBody.of(code, message));
-  }
-
-  /** The failure itself, without what stages wrap around it. */
-  static Throwable unwrapped(Throwable failure) {
+  /** Returns the underlying cause of a failure, without the wrappers added by futures. */
+  static Throwable unwrap(Throwable failure) {
     Throwable cause = failure.getCause();
     return (failure instanceof CompletionException || failure instanceof ExecutionException)
             && cause != null
-        ? unwrapped(cause)
+        ? unwrap(cause)
         : failure;
   }
 }

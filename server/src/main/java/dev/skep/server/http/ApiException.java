@@ -1,34 +1,34 @@
 package dev.skep.server.http;
 
-import dev.skep.api.http.ErrorBody;
+import dev.skep.api.http.ErrorResponse;
 
-/** A request that the API itself turns down. */
+/** Thrown when the API layer itself rejects a request. */
 final class ApiException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final int status;
-  private final transient ErrorBody body;
+  private final transient ErrorResponse body;
 
-  ApiException(int status, ErrorBody body) {
-    // Expected outcomes, not faults: a stack trace would cost time and tell nothing.
+  ApiException(int status, ErrorResponse body) {
+    // These are expected outcomes, so skip the cost of capturing a stack trace.
     super(body.message(), null, false, false);
     this.status = status;
     this.body = body;
   }
 
   static ApiException invalid(String message) {
-    return new ApiException(400, ErrorBody.of(ErrorBody.INVALID, message));
+    return new ApiException(400, ErrorResponse.of(ErrorResponse.INVALID, message));
   }
 
   static ApiException notFound(String message) {
-    return new ApiException(404, ErrorBody.of(ErrorBody.NOT_FOUND, message));
+    return new ApiException(404, ErrorResponse.of(ErrorResponse.NOT_FOUND, message));
   }
 
   int status() {
     return status;
   }
 
-  ErrorBody body() {
+  ErrorResponse body() {
     return body;
   }
 }

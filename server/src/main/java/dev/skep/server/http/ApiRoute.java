@@ -1,7 +1,7 @@
 package dev.skep.server.http;
 
+import dev.skep.admission.decision.AdmissionResult;
 import dev.skep.admission.decision.Request;
-import dev.skep.admission.decision.Verdict;
 import dev.skep.api.state.ClusterState;
 import dev.skep.server.http.stream.ObjectFeed;
 import dev.skep.server.logs.ClusterLogs;
@@ -11,15 +11,21 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.RoutingContext;
 import java.util.concurrent.CompletionStage;
 
-/** A route of the API, as data, so that a test can hold it against the document. */
+/**
+ * An API route, represented as data so that a test can compare the routes with the OpenAPI
+ * document.
+ */
 sealed interface ApiRoute {
-  /** The HTTP method. */
+  /** Returns the HTTP method. */
   HttpMethod method();
 
-  /** The path below {@link NativeApi#PREFIX}, with parameters in braces. */
+  /** Returns the path relative to {@link NativeApi#PREFIX}, with parameters in braces. */
   String path();
 
-  /** Shows the cluster's state, the local one or, with {@code fresh=true}, the newest. */
+  /**
+   * A route that reads the cluster state. It uses this manager's local state, or the latest state
+   * if the request has {@code fresh=true}.
+   */
   record Read(String path, View view) implements ApiRoute {
     @Override
     public HttpMethod method() {
@@ -28,73 +34,88 @@ sealed interface ApiRoute {
   }
 
   /**
-   * Does something.
+   * A route that performs an action.
    *
-   * @param maxBodyBytes a larger body is refused unread
+   * @param maxBodyBytes the maximum request body size; larger bodies are rejected without being
+   *     read
    */
-  record Act(HttpMethod method, String path, long maxBodyBytes, Action action) implements ApiRoute {
-    /** A route with a body of usual size. */
-    static Act of(HttpMethod method, String path, Action action) {
-      return new Act(method, path, NativeApi.MAX_BODY_BYTES, action);
+  record Command(HttpMethod method, String path, long maxBodyBytes, Action action)
+      implements ApiRoute {
+    /** Creates a route with the default body size limit. */
+    static Command of(HttpMethod method, String path, Action action) {
+      return new Command(method, path, NativeApi.MAX_BODY_BYTES, action);
     }
 
-    /** A route that changes the object {@code {ref}} of its path and needs no body. */
-    static Act on(HttpMethod method, String path, Verb verb) {
+    /**
+     * Creates a route that takes no body and modifies the object identified by the {@code {ref}}
+     * path parameter.
+     */
+    static Command forObject(HttpMethod method, String path, ObjectOperation operation) {
       return of(
           method,
           path,
-          exchange -> {
-            String ref = exchange.path("ref");
-            return ChangeRequest.commit(exchange, (state, request) -> verb.of(state, request, ref));
+          context -> {
+            String ref = context.pathParam("ref");
+            return ChangeRequest.commit(
+                context, (state, request) -> operation.evaluate(state, request, ref));
           });
     }
   }
 
-  /** Answers with a stream of server-sent events, or a WebSocket that carries them. */
-  record Stream(String path, Opening opening) implements ApiRoute {
+  /**
+   * A route that responds with a stream of server-sent events, or with a WebSocket that carries the
+   * same events.
+   */
+  record Stream(String path, StreamOpener opener) implements ApiRoute {
     @Override
     public HttpMethod method() {
       return HttpMethod.GET;
     }
   }
 
-  /** Begins to answer a request with a stream; on the event loop of its connection. */
+  /** Starts a streaming response. Called on the connection's event loop. */
   @FunctionalInterface
-  interface Opening {
+  interface StreamOpener {
     void open(Sources sources, RoutingContext request);
   }
 
   /**
-   * What streams tell of.
+   * The data sources available to streaming routes.
    *
-   * @param logs of all tasks
-   * @param words commits for those who read them
-   * @param objects commits for those who keep the objects themselves
+   * @param logs the logs of all tasks
+   * @param watchEvents commits as human-readable watch events
+   * @param objects commits as full objects, for clients that keep a local copy
    */
   record Sources(
       Vertx vertx,
       NodeLifecycle lifecycle,
       ClusterLogs logs,
-      WatchTexts words,
+      WatchEventCache watchEvents,
       ObjectFeed objects) {}
 
-  /** What admission decides on an object that goes by a text. */
+  /** An admission operation on an object identified by name or ID. */
   @FunctionalInterface
-  interface Verb {
-    Verdict of(ClusterState state, Request request, String ref);
+  interface ObjectOperation {
+    AdmissionResult evaluate(ClusterState state, Request request, String ref);
   }
 
-  /** From a state to what is sent. Called on a worker thread. */
+  /** Builds a response from the cluster state. Called on a worker thread. */
   @FunctionalInterface
   interface View {
-    /** Anything that {@link dev.skep.api.codec.ApiCodec} encodes. */
-    Object of(ClusterState state, Exchange exchange);
+    /**
+     * Returns the response body, which can be any value that {@link dev.skep.api.codec.ApiCodec}
+     * can encode.
+     */
+    Object render(ClusterState state, RequestContext context);
   }
 
-  /** From a request to what is sent. Called on a worker thread. */
+  /** Handles a request and produces its response. Called on a worker thread. */
   @FunctionalInterface
   interface Action {
-    /** Completes with anything that {@link dev.skep.api.codec.ApiCodec} encodes. */
-    CompletionStage<?> on(Exchange exchange);
+    /**
+     * Returns a stage that completes with the response body, which can be any value that {@link
+     * dev.skep.api.codec.ApiCodec} can encode.
+     */
+    CompletionStage<?> handle(RequestContext context);
   }
 }

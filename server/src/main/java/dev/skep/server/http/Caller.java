@@ -9,28 +9,31 @@ import jdk.net.UnixDomainPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who asks.
+ * The client that sent a request.
  *
- * @param name for events
- * @param mayManage whether it may see and change the cluster: whoever can open the local socket,
- *     and managers
+ * @param name the name to record in events
+ * @param canManage whether the client may read and modify the cluster; true for managers and for
+ *     any process that can open the local socket
  */
-public record Caller(String name, boolean mayManage) {
+public record Caller(String name, boolean canManage) {
   private static final Caller LOCAL = new Caller("local", true);
-  private static final Caller NOBODY = new Caller("nobody", false);
+  private static final Caller ANONYMOUS = new Caller("anonymous", false);
 
-  /** The sender of a request. */
+  /** Identifies the sender of a request. */
   public static Caller of(HttpServerRequest request) {
     if (!request.isSSL()) {
-      return request.connection().localAddress().isDomainSocket() ? LOCAL : NOBODY;
+      return request.connection().localAddress().isDomainSocket() ? LOCAL : ANONYMOUS;
     }
-    return ClusterTls.peer(request.connection().sslSession())
+    return ClusterTls.peerIdentity(request.connection().sslSession())
         .map(node -> new Caller("node " + node.node(), node.isManager()))
-        .orElse(NOBODY);
+        .orElse(ANONYMOUS);
   }
 
-  /** The name of the sender or, on the local socket, of the user whose process it is. */
-  public static String person(HttpServerRequest request) {
+  /**
+   * Returns the caller's name. For a request on the local socket, this is the name of the user who
+   * owns the client process.
+   */
+  public static String userName(HttpServerRequest request) {
     Caller caller = of(request);
     @Nullable UnixDomainPrincipal process =
         caller == LOCAL
@@ -44,10 +47,11 @@ public record Caller(String name, boolean mayManage) {
   }
 
   /**
-   * Whether a request is from no page, or from one of the host that it is for. Browsers let every
-   * page open a WebSocket to anywhere, and only say which page it is.
+   * Returns whether the request has no {@code Origin} header or one that matches its {@code Host}
+   * header. The server must check this because browsers allow any page to open a cross-origin
+   * WebSocket.
    */
-  public static boolean isFromHere(HttpServerRequest request) {
+  public static boolean isSameOrigin(HttpServerRequest request) {
     String origin = request.getHeader("Origin");
     return origin == null
         || origin.replaceFirst("^https?://", "").equals(request.getHeader("Host"));

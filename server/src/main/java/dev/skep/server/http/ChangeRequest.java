@@ -1,25 +1,25 @@
 package dev.skep.server.http;
 
-import dev.skep.admission.decision.Admitted;
+import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.PolicyViolation;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.policy.PolicyReview;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
-import dev.skep.api.http.Changes;
+import dev.skep.api.http.ChangeReport;
 import dev.skep.api.http.ManifestProblem;
 import dev.skep.api.intent.Problem;
-import dev.skep.api.model.Meta;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Revision;
 import dev.skep.api.tree.Position;
 import dev.skep.api.value.Kind;
+import dev.skep.server.access.AdmissionFunction;
 import dev.skep.server.access.ClusterAccess;
-import dev.skep.server.access.Decision;
-import dev.skep.server.access.Submitted;
+import dev.skep.server.access.SubmitResult;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -28,24 +28,28 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * A request that changes the cluster, answered with what that changed or would change.
+ * A request that modifies the cluster. The response lists what changed or, for a dry run, what
+ * would change.
  *
- * @param by who asks, for events
- * @param stack the name of the stack that it is about; empty for anything else
- * @param set the name of the set of manifests that it is about; empty for anything else
- * @param places where in the user's files stands what a policy does not want
+ * @param actor the actor to record in events
+ * @param stack the name of the target stack, or empty if the request is not for a stack
+ * @param set the name of the target apply set, or empty if the request is not for an apply set
+ * @param locator maps a policy violation to its position in the user's files
  */
 record ChangeRequest(
     ClusterAccess cluster,
-    String by,
+    String actor,
     String stack,
     String set,
-    Function<PolicyViolation, Position> places) {
-  /** What fits on a screen. */
+    Function<PolicyViolation, Position> locator) {
+  /** Maximum number of policy violations to report, so that the list fits on one screen. */
   private static final int MAX_VIOLATIONS = 20;
 
-  /** In the order in which Docker's tools name them; a stack is told of by what makes it up. */
-  private static final List<Kind> SHOWN =
+  /**
+   * The object kinds included in the response, in the same order as in Docker's tools. Stacks are
+   * not listed themselves, only the objects that they contain.
+   */
+  private static final List<Kind> REPORTED_KINDS =
       List.of(
           Kind.CLUSTER,
           Kind.NODE,
@@ -56,78 +60,95 @@ record ChangeRequest(
           Kind.NOTIFICATION,
           Kind.SERVICE);
 
-  /** A request without files. */
-  ChangeRequest(ClusterAccess cluster, String by, String stack, String set) {
-    this(cluster, by, stack, set, _ -> Position.NOWHERE);
+  /** Creates a request that has no manifest files. */
+  ChangeRequest(ClusterAccess cluster, String actor, String stack, String set) {
+    this(cluster, actor, stack, set, _ -> Position.NONE);
   }
 
-  /** The same request with the places of its files. */
-  ChangeRequest from(Function<PolicyViolation, Position> files) {
-    return new ChangeRequest(cluster, by, stack, set, files);
+  /**
+   * Returns a copy of this request that uses the given function to map policy violations to file
+   * positions.
+   */
+  ChangeRequest withLocator(Function<PolicyViolation, Position> newLocator) {
+    return new ChangeRequest(cluster, actor, stack, set, newLocator);
   }
 
-  /** What a policy does not want, as people are told. */
-  Problem problem(PolicyViolation violation) {
-    Position at = places.apply(violation);
+  /** Converts a policy violation to a problem that can be shown to the user. */
+  Problem toProblem(PolicyViolation violation) {
+    Position position = locator.apply(violation);
     Problem.Severity severity =
-        violation.refused() ? Problem.Severity.ERROR : Problem.Severity.WARNING;
-    return new Problem(severity, at.file(), at.line(), at.column(), violation.text());
+        violation.rejected() ? Problem.Severity.ERROR : Problem.Severity.WARNING;
+    return new Problem(
+        severity, position.file(), position.line(), position.column(), violation.describe());
   }
 
-  /** Commits what is decided. */
-  static CompletionStage<Changes> commit(Exchange exchange, Decision decision) {
-    return new ChangeRequest(exchange.cluster(), exchange.by(), "", "")
-        .commit(decision, done -> List.of());
+  /** Runs an admission operation and commits the result. */
+  static CompletionStage<ChangeReport> commit(RequestContext context, AdmissionFunction admission) {
+    return new ChangeRequest(context.cluster(), context.actor(), "", "")
+        .commit(admission, result -> List.of());
   }
 
-  /** Commits what is decided; the warnings may depend on what came out. */
-  CompletionStage<Changes> commit(Decision decision, Function<Submitted, List<Problem>> warnings) {
+  /**
+   * Runs an admission operation and commits the result, computing the warnings from the outcome.
+   */
+  CompletionStage<ChangeReport> commit(
+      AdmissionFunction admission, Function<SubmitResult, List<Problem>> warnings) {
     return cluster
-        .submit(by, decision)
-        .thenApply(done ->
-            answer(
-                done.committed().revision(),
+        .submit(actor, admission)
+        .thenApply(result ->
+            toReport(
+                result.committed().revision(),
                 false,
-                done.admitted(),
-                done.committed().state(),
-                warnings.apply(done)));
+                result.admitted(),
+                result.committed().state(),
+                warnings.apply(result)));
   }
 
-  /** Commits what is decided, or only says on the newest state what that would change. */
-  CompletionStage<Changes> decide(boolean dryRun, Decision decision, List<Problem> warnings) {
+  /**
+   * Runs an admission operation and commits the result. For a dry run, only reports what the
+   * operation would change in the latest state.
+   */
+  CompletionStage<ChangeReport> commitOrPreview(
+      boolean dryRun, AdmissionFunction admission, List<Problem> warnings) {
     return dryRun
         ? cluster
             .store()
             .latest()
             .thenApply(state ->
-                answer(
+                toReport(
                     state.revision(),
                     true,
-                    PolicyReview.of(state, decision.on(state, unseen(state, by)), cluster.schemas())
+                    PolicyReview.of(
+                            state,
+                            admission.evaluate(state, dryRunRequest(state, actor)),
+                            cluster.schemaValidator())
                         .orThrow(),
                     state,
                     warnings))
-        : commit(decision, done -> warnings);
+        : commit(admission, result -> warnings);
   }
 
-  /** Nothing is committed, so neither the id nor the time will ever be seen. */
-  static Request unseen(ClusterState state, String by) {
-    return new Request(new Id(0, 0), state.time(), by);
+  /**
+   * Creates a placeholder request for a dry run. Its ID and time are irrelevant because nothing is
+   * committed.
+   */
+  static Request dryRunRequest(ClusterState state, String actor) {
+    return new Request(new Id(0, 0), state.time(), actor);
   }
 
-  private Changes answer(
+  private ChangeReport toReport(
       Revision revision,
       boolean dryRun,
-      Admitted admitted,
+      AdmittedRequest admitted,
       ClusterState state,
       List<Problem> warnings) {
-    List<Changes.ObjectChange> changes =
+    List<ChangeReport.ObjectChange> changes =
         admitted.changes().stream()
-            .filter(change -> SHOWN.contains(change.kind()))
-            .sorted(Comparator.comparingInt(change -> SHOWN.indexOf(change.kind())))
-            .map(change -> shown(change, find(state, change)))
+            .filter(change -> REPORTED_KINDS.contains(change.kind()))
+            .sorted(Comparator.comparingInt(change -> REPORTED_KINDS.indexOf(change.kind())))
+            .map(change -> toView(change, find(state, change)))
             .toList();
-    return new Changes(
+    return new ChangeReport(
         stack,
         set,
         revision.value(),
@@ -136,58 +157,64 @@ record ChangeRequest(
         Stream.concat(warnings.stream(), violations(admitted)).map(ManifestProblem::of).toList());
   }
 
-  /** A new policy may find thousands of services. */
-  private Stream<Problem> violations(Admitted admitted) {
+  /**
+   * Returns the policy violations to report. The list is truncated because a new policy can affect
+   * thousands of services.
+   */
+  private Stream<Problem> violations(AdmittedRequest admitted) {
     List<PolicyViolation> all = admitted.violations();
-    int more = all.size() - MAX_VIOLATIONS;
-    Stream<Problem> told = all.stream().limit(MAX_VIOLATIONS).map(this::problem);
-    return more <= 0
-        ? told
+    int omitted = all.size() - MAX_VIOLATIONS;
+    Stream<Problem> reported = all.stream().limit(MAX_VIOLATIONS).map(this::toProblem);
+    return omitted <= 0
+        ? reported
         : Stream.concat(
-            told,
+            reported,
             Stream.of(
                 new Problem(
                     Problem.Severity.WARNING,
                     "",
                     0,
                     0,
-                    "policies are broken in "
-                        + more
-                        + " more places; 'skep describe policy NAME' lists them")));
+                    "policy violations not shown: "
+                        + omitted
+                        + "; run 'skep describe policy NAME' to list them")));
   }
 
-  private Changes.ObjectChange shown(
-      dev.skep.admission.decision.ObjectChange change, Optional<Meta> object) {
-    return new Changes.ObjectChange(
-        change.action().word(),
-        change.kind().word(),
+  private ChangeReport.ObjectChange toView(
+      dev.skep.admission.decision.ObjectChange change, Optional<Metadata> object) {
+    return new ChangeReport.ObjectChange(
+        change.action().displayName(),
+        change.kind().displayName(),
         change.name(),
         object.map(meta -> meta.id().toString()).orElse(""),
         object.map(meta -> meta.labels().get(Stack.NAMESPACE_LABEL)).orElse(""),
         change.rolls(),
-        change.fields().stream().map(this::shown).toList());
+        change.fields().stream().map(this::toView).toList());
   }
 
-  private Changes.FieldChange shown(FieldChange change) {
-    FieldChange field = change.shown(value -> cluster.digest(Bytes.utf8(value)));
-    return new Changes.FieldChange(field.path(), field.before(), field.after(), field.setBy());
+  private ChangeReport.FieldChange toView(FieldChange change) {
+    FieldChange field = change.redacted(value -> cluster.digest(Bytes.utf8(value)));
+    return new ChangeReport.FieldChange(field.path(), field.before(), field.after(), field.setBy());
   }
 
-  /** Nodes have no unique names; of several that are called so none is meant. */
-  private static Optional<Meta> find(
+  /**
+   * Finds the metadata of a changed object. Node names are not unique, so the result is empty if
+   * several nodes have the name.
+   */
+  private static Optional<Metadata> find(
       ClusterState state, dev.skep.admission.decision.ObjectChange change) {
     if (change.kind() == Kind.NODE) {
-      List<Meta> called =
+      List<Metadata> matches =
           state
               .nodes()
               .map(Resource::meta)
               .filter(meta -> meta.name().equals(change.name()))
               .limit(2)
               .toList();
-      return called.size() == 1 ? Optional.of(called.getFirst()) : Optional.empty();
+      return matches.size() == 1 ? Optional.of(matches.getFirst()) : Optional.empty();
     }
     return state
-        .named(change.kind(), change.name())
+        .idByName(change.kind(), change.name())
         .flatMap(id -> state.resource(change.kind(), id))
         .map(Resource::meta);
   }

@@ -1,6 +1,6 @@
 package dev.skep.server.http;
 
-import dev.skep.admission.decision.Search;
+import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.Id;
 import dev.skep.api.http.WatchEntry;
 import dev.skep.api.model.Event;
@@ -17,67 +17,71 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The events that are kept, as the API shows them: all, or those about an object and what belongs
- * to it. A service has the events of its tasks, a stack those of its services, a node those of the
- * tasks that are on it.
+ * Builds the API view of the event history, optionally filtered by object. A service's events
+ * include those of its tasks, a stack's events include those of its services, and a node's events
+ * include those of the tasks assigned to it.
  */
 final class EventViews {
   private EventViews() {}
 
-  /** Oldest first. */
-  static List<WatchEntry> of(ClusterState state, Exchange exchange) {
-    return state.events().filter(wanted(state, exchange)).map(WatchEntries::of).toList();
+  /** Returns the events that match the request, oldest first. */
+  static List<WatchEntry> of(ClusterState state, RequestContext context) {
+    return state.events().filter(requestedFilter(state, context)).map(WatchEntries::of).toList();
   }
 
-  private static Predicate<Event> wanted(ClusterState state, Exchange exchange) {
-    Optional<String> kind = exchange.query("kind");
-    Optional<String> ref = exchange.query("ref");
+  private static Predicate<Event> requestedFilter(ClusterState state, RequestContext context) {
+    Optional<String> kind = context.queryParam("kind");
+    Optional<String> ref = context.queryParam("ref");
     if (kind.isEmpty() && ref.isEmpty()) {
       return event -> true;
     }
-    return about(
+    return filterFor(
         state,
-        exchange,
+        context,
         kind.orElseThrow(() ->
             ApiException.invalid(
-                "kind is missing: say of which kind " + ref.orElse("") + " is, like kind=service")),
+                "kind is required: specify the kind of "
+                    + ref.orElse("")
+                    + ", for example kind=service")),
         ref.orElseThrow(() ->
             ApiException.invalid(
-                "ref is missing: say which " + kind.orElse("") + " by id or name, like ref=web")));
+                "ref is required: specify the "
+                    + kind.orElse("")
+                    + " by ID or name, for example ref=web")));
   }
 
-  private static Predicate<Event> about(
-      ClusterState state, Exchange exchange, String kind, String ref) {
+  private static Predicate<Event> filterFor(
+      ClusterState state, RequestContext context, String kind, String ref) {
     return switch (kind) {
-      case "service" -> ofServices(Set.of(Search.service(state, ref)));
-      case "stack" -> ofStack(state, Search.stack(state, ref));
+      case "service" -> ofServices(Set.of(ObjectLookup.service(state, ref)));
+      case "stack" -> ofStack(state, ObjectLookup.stack(state, ref));
       case "node" -> {
-        Id node = NodeRoutes.node(state, exchange, ref).id();
+        Id node = NodeRoutes.node(state, context, ref).id();
         Set<Id> tasks = state.tasksOnNode(node).map(task -> task.id()).collect(Collectors.toSet());
         yield event -> event.object().equals(node) || tasks.contains(event.object());
       }
       case "task" -> of(ServiceRoutes.task(state, ref).id());
-      case "network" -> of(Search.network(state, ref).id());
-      case "secret" -> of(Search.secret(state, ref).id());
-      case "config" -> of(Search.config(state, ref).id());
-      case "policy" -> of(Search.policy(state, ref).id());
-      case "notification" -> of(Search.notification(state, ref).id());
-      case "set" -> of(named(state, Kind.SET, ref));
-      case "cluster" -> of(named(state, Kind.CLUSTER, ref));
+      case "network" -> of(ObjectLookup.network(state, ref).id());
+      case "secret" -> of(ObjectLookup.secret(state, ref).id());
+      case "config" -> of(ObjectLookup.config(state, ref).id());
+      case "policy" -> of(ObjectLookup.policy(state, ref).id());
+      case "notification" -> of(ObjectLookup.notification(state, ref).id());
+      case "set" -> of(idByName(state, Kind.SET, ref));
+      case "cluster" -> of(idByName(state, Kind.CLUSTER, ref));
       default ->
           throw ApiException.invalid(
-              "kind '"
+              "invalid kind '"
                   + kind
-                  + "' is none of service, stack, node, task, network, secret, config, policy, notification,"
-                  + " set and cluster");
+                  + "': must be service, stack, node, task, network, secret, config, policy,"
+                  + " notification, set or cluster");
     };
   }
 
-  /** Sets and the cluster go by their names alone. */
-  private static Id named(ClusterState state, Kind kind, String name) {
+  /** Returns the ID of an apply set or of the cluster. Both can be referenced only by name. */
+  private static Id idByName(ClusterState state, Kind kind, String name) {
     return state
-        .named(kind, name)
-        .orElseThrow(() -> ApiException.notFound(kind.word() + " " + name + " not found"));
+        .idByName(kind, name)
+        .orElseThrow(() -> ApiException.notFound(kind.displayName() + " " + name + " not found"));
   }
 
   private static Predicate<Event> of(Id object) {
@@ -93,7 +97,10 @@ final class EventViews {
     return of(stack.id()).or(ofServices(services));
   }
 
-  /** Tasks of the past are known by their names only, {@code service.slot}. */
+  /**
+   * Matches the events of the services and their tasks. Tasks are matched by name ({@code
+   * service.slot}) because they may have been deleted.
+   */
   private static Predicate<Event> ofServices(Set<Service> services) {
     Set<Id> ids = services.stream().map(Service::id).collect(Collectors.toSet());
     Set<String> names =

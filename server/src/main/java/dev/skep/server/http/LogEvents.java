@@ -1,18 +1,18 @@
 package dev.skep.server.http;
 
-import dev.skep.admission.decision.Search;
+import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.Id;
-import dev.skep.api.http.TaskLine;
+import dev.skep.api.http.TaskLogLine;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Store;
-import dev.skep.server.http.stream.EventOutlet;
-import dev.skep.server.http.stream.EventText;
+import dev.skep.server.http.stream.EventSink;
+import dev.skep.server.http.stream.SseEncoder;
 import dev.skep.server.http.view.StackViews;
 import dev.skep.server.logs.ClusterLogs;
 import dev.skep.server.logs.LogGap;
 import dev.skep.server.logs.LogLine;
 import dev.skep.server.logs.LogQuery;
-import dev.skep.server.logs.LogReading;
+import dev.skep.server.logs.LogSession;
 import dev.skep.server.logs.LogSink;
 import dev.skep.server.logs.LogTime;
 import io.vertx.core.Future;
@@ -30,24 +30,32 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Logs as server-sent events: one for each line, and one for whatever cannot be read. */
+/**
+ * Streams container logs as server-sent events: one event per line, and one for each log that
+ * cannot be read.
+ */
 final class LogEvents implements LogSink {
-  /** A sign of life in the silence, so that each side notices when the other is gone. */
-  private static final long PING_MILLIS = 15_000;
+  /**
+   * Interval between keep-alive messages, which let each side detect a lost connection on an idle
+   * stream.
+   */
+  private static final long PING_INTERVAL_MILLIS = 15_000;
 
-  private static final int PACKET_BYTES = 32 * 1024;
+  private static final int FLUSH_THRESHOLD_BYTES = 32 * 1024;
 
-  private final EventOutlet outlet;
-  private Buffer packet = Buffer.buffer();
+  private final EventSink sink;
+  private Buffer buffer = Buffer.buffer();
 
-  private LogEvents(EventOutlet outlet) {
-    this.outlet = outlet;
+  private LogEvents(EventSink sink) {
+    this.sink = sink;
   }
 
-  /** Answers a request with the stream. */
+  /** Responds to a request with a log stream. */
   static void open(ApiRoute.Sources sources, RoutingContext request) {
-    if (EventOutlet.isForSocket(request.request())) {
-      request.request().pause(); // It can be upgraded only while it has not ended.
+    if (EventSink.isWebSocketRequest(request.request())) {
+      request
+          .request()
+          .pause(); // A request can only be upgraded to a WebSocket before it has ended.
     }
     try {
       LogQuery query = query(request);
@@ -70,16 +78,16 @@ final class LogEvents implements LogSink {
     if (request.response().closed()) {
       return;
     }
-    EventOutlet.open(request.request(), Map.of())
+    EventSink.open(request.request(), Map.of())
         .onFailure(request::fail)
-        .onSuccess(outlet -> {
-          LogEvents events = new LogEvents(outlet);
-          LogReading reading = sources.logs().read(store, tasks, query, events);
-          long ping = sources.vertx().setPeriodic(PING_MILLIS, _ -> events.ping());
-          outlet.onDrain(reading::go);
-          outlet.onClose(() -> {
+        .onSuccess(sink -> {
+          LogEvents events = new LogEvents(sink);
+          LogSession session = sources.logs().read(store, tasks, query, events);
+          long ping = sources.vertx().setPeriodic(PING_INTERVAL_MILLIS, _ -> events.ping());
+          sink.onDrain(session::drain);
+          sink.onClose(() -> {
             sources.vertx().cancelTimer(ping);
-            reading.close();
+            session.close();
           });
         });
   }
@@ -87,15 +95,16 @@ final class LogEvents implements LogSink {
   private static LogQuery query(RoutingContext request) {
     String stream = parameter(request, "stream").orElse("");
     if (!List.of("", "stdout", "stderr").contains(stream)) {
-      throw ApiException.invalid("stream=" + stream + ": write stdout or stderr, or leave it out");
+      throw ApiException.invalid(
+          "invalid stream=" + stream + ": must be stdout or stderr, or omitted for both");
     }
     return new LogQuery(
         !stream.equals("stderr"),
         !stream.equals("stdout"),
         parameter(request, "follow").filter(Boolean::parseBoolean).isPresent(),
-        parameter(request, "since").map(text -> time("since", text)),
-        parameter(request, "until").map(text -> time("until", text)),
-        parameter(request, "tail").map(LogEvents::lines).orElse(OptionalLong.empty()),
+        parameter(request, "since").map(text -> parseTime("since", text)),
+        parameter(request, "until").map(text -> parseTime("until", text)),
+        parameter(request, "tail").map(LogEvents::parseTail).orElse(OptionalLong.empty()),
         parameter(request, "details").filter(Boolean::parseBoolean).isPresent());
   }
 
@@ -103,36 +112,41 @@ final class LogEvents implements LogSink {
     return request.queryParam(name).stream().filter(text -> !text.isEmpty()).findFirst();
   }
 
-  private static Instant time(String name, String text) {
+  private static Instant parseTime(String name, String text) {
     try {
       return Instant.parse(text);
     } catch (DateTimeException e) {
       throw ApiException.invalid(
-          name + "=" + text + " is no time: write it like 2026-01-31T12:00:00Z");
+          name + "=" + text + " is not a valid time: use a format such as 2026-01-31T12:00:00Z");
     }
   }
 
-  private static OptionalLong lines(String text) {
+  private static OptionalLong parseTail(String text) {
     if (text.matches("\\d{1,18}")) {
       return OptionalLong.of(Long.parseLong(text));
     }
-    throw ApiException.invalid("tail=" + text + ": write a whole number, 0 or more");
+    throw ApiException.invalid("invalid tail=" + text + ": must be a non-negative integer");
   }
 
-  /** The tasks of all that the request names; those of a stack also if it gets more services. */
+  /**
+   * Returns a selection of the tasks, services and stacks named in the request. Services that are
+   * later added to a selected stack are included.
+   */
   private static ClusterLogs.Selection selection(RoutingContext request, ClusterState state) {
-    Set<Id> services = ids(request, "service", ref -> Search.service(state, ref).id());
+    Set<Id> services = ids(request, "service", ref -> ObjectLookup.service(state, ref).id());
     Set<Id> tasks = ids(request, "task", ref -> ServiceRoutes.task(state, ref).id());
     List<String> stacks = new ArrayList<>();
-    request.queryParam("stack").forEach(ref -> stacks.add(Search.stack(state, ref).meta().name()));
+    request
+        .queryParam("stack")
+        .forEach(ref -> stacks.add(ObjectLookup.stack(state, ref).meta().name()));
     if (services.isEmpty() && tasks.isEmpty() && stacks.isEmpty()) {
-      throw ApiException.invalid("name a service, a task or a stack: for example ?service=web");
+      throw ApiException.invalid("specify a service, task or stack, for example ?service=web");
     }
-    return now ->
+    return current ->
         Stream.of(
-                services.stream().flatMap(now::tasksOfService),
-                tasks.stream().flatMap(task -> now.task(task).stream()),
-                stacks.stream().flatMap(stack -> StackViews.tasks(now, stack)))
+                services.stream().flatMap(current::tasksOfService),
+                tasks.stream().flatMap(task -> current.task(task).stream()),
+                stacks.stream().flatMap(stack -> StackViews.tasks(current, stack)))
             .flatMap(Function.identity())
             .distinct();
   }
@@ -145,56 +159,58 @@ final class LogEvents implements LogSink {
 
   @Override
   public boolean isFull() {
-    return outlet.isFull();
+    return sink.isFull();
   }
 
   @Override
   public void line(LogLine line) {
     String text = line.text().toString();
-    boolean whole = text.endsWith("\n");
-    String bare = whole ? text.substring(0, text.length() - 1) : text;
-    event(
+    boolean complete = text.endsWith("\n");
+    String withoutNewline = complete ? text.substring(0, text.length() - 1) : text;
+    appendEvent(
         "line",
-        new TaskLine(
-            LogTime.text(line.nanos()),
+        new TaskLogLine(
+            LogTime.format(line.nanos()),
             line.task().id().toString(),
             line.task().name(),
             line.task().host(),
             line.error() ? "stderr" : "stdout",
             line.details(),
-            bare.endsWith("\r") ? bare.substring(0, bare.length() - 1) : bare,
-            !whole));
+            withoutNewline.endsWith("\r")
+                ? withoutNewline.substring(0, withoutNewline.length() - 1)
+                : withoutNewline,
+            !complete));
   }
 
   @Override
   public void gap(LogGap gap) {
-    event("missing", new TaskLine.Missing(gap.message()));
+    appendEvent("missing", new TaskLogLine.MissingLogsNotice(gap.message()));
   }
 
-  private void event(String type, Record data) {
-    packet.appendString(EventText.of(type, data));
-    if (packet.length() >= PACKET_BYTES) {
+  private void appendEvent(String type, Record data) {
+    buffer.appendString(SseEncoder.encode(type, data));
+    if (buffer.length() >= FLUSH_THRESHOLD_BYTES) {
       flush();
     }
   }
 
   @Override
   public void flush() {
-    if (packet.length() > 0) {
-      outlet.write(packet);
-      packet = Buffer.buffer();
+    if (buffer.length() > 0) {
+      sink.write(buffer);
+      buffer = Buffer.buffer();
     }
   }
 
   private void ping() {
-    if (!outlet.isFull()) {
-      outlet.write(Buffer.buffer(EventText.COMMENT));
+    if (!sink.isFull()) {
+      sink.write(Buffer.buffer(SseEncoder.COMMENT));
     }
   }
 
   @Override
   public void end() {
     flush();
-    outlet.end();
+    sink.end();
   }
 }

@@ -1,12 +1,12 @@
 package dev.skep.server.http;
 
 import dev.skep.api.codec.ApiCodec;
-import dev.skep.api.http.ErrorBody;
+import dev.skep.api.http.ErrorResponse;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Store;
-import dev.skep.server.http.stream.EventOutlet;
+import dev.skep.server.http.stream.EventSink;
 import dev.skep.server.http.stream.ObjectFeed;
-import dev.skep.server.images.ImageSearch;
+import dev.skep.server.images.ImageLookup;
 import dev.skep.server.logs.ClusterLogs;
 import dev.skep.server.node.NodeLifecycle;
 import io.vertx.core.Future;
@@ -18,46 +18,49 @@ import io.vertx.ext.web.handler.BodyHandler;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The native HTTP API of one daemon. */
+/** The daemon's native HTTP API. */
 public final class NativeApi {
-  /** Where the routes begin. */
+  /** The path prefix of all routes. */
   public static final String PREFIX = "/skep/v1";
 
-  /** Names the revision that an answer shows; a watch may begin after it. */
+  /**
+   * Response header with the store revision that the response reflects. A client can start a watch
+   * from this revision.
+   */
   static final String REVISION_HEADER = "Skep-Revision";
 
-  /** Far more than any request needs that carries no files. */
+  /** Default limit for request bodies. It is ample for any request that does not contain files. */
   static final long MAX_BODY_BYTES = 64 * 1024;
 
   private static final int TOO_LARGE = 413;
 
   private final Vertx vertx;
   private final NodeLifecycle lifecycle;
-  private final ImageSearch images;
+  private final ImageLookup images;
   private final ApiRoute.Sources sources;
 
   /**
-   * The API of a node.
+   * Creates the API for a node.
    *
-   * @param images looks up the images that requests name
-   * @param logs those of all tasks
+   * @param images resolves the images referenced by requests
+   * @param logs provides the logs of all tasks
    */
-  public NativeApi(Vertx vertx, NodeLifecycle lifecycle, ImageSearch images, ClusterLogs logs) {
+  public NativeApi(Vertx vertx, NodeLifecycle lifecycle, ImageLookup images, ClusterLogs logs) {
     this.vertx = vertx;
     this.lifecycle = lifecycle;
     this.images = images;
     this.sources =
-        new ApiRoute.Sources(vertx, lifecycle, logs, new WatchTexts(), new ObjectFeed(vertx));
+        new ApiRoute.Sources(vertx, lifecycle, logs, new WatchEventCache(), new ObjectFeed(vertx));
   }
 
-  /** All routes there are. */
+  /** Returns all routes. */
   static List<ApiRoute> routes() {
     List<ApiRoute> routes = new ArrayList<>();
     routes.addAll(SwarmRoutes.all());
     routes.addAll(StackRoutes.all());
     routes.addAll(ServiceRoutes.all());
     routes.addAll(NodeRoutes.all());
-    routes.addAll(SetRoutes.all());
+    routes.addAll(ApplySetRoutes.all());
     routes.addAll(ObjectRoutes.all());
     routes.add(new ApiRoute.Read("/events", EventViews::of));
     routes.add(new ApiRoute.Stream("/watch", WatchStream::open));
@@ -65,24 +68,27 @@ public final class NativeApi {
     return List.copyOf(routes);
   }
 
-  /** A router with the API under {@link #PREFIX}; others may add their routes to it. */
+  /**
+   * Creates a router with the API mounted under {@link #PREFIX}. Callers may add further routes to
+   * it.
+   */
   public Router router() {
     Router api = Router.router(vertx);
-    api.route().handler(NativeApi::onlyForManagers);
+    api.route().handler(NativeApi::requireManager);
     for (ApiRoute route : routes()) {
       var mounted =
           api.route(route.method(), route.path().replaceAll("\\{(\\w+)}", ":$1"))
-              .failureHandler(NativeApi::failed);
+              .failureHandler(NativeApi::handleFailure);
       switch (route) {
         case ApiRoute.Read read -> mounted.handler(context -> read(context, read.view()));
-        case ApiRoute.Act act ->
+        case ApiRoute.Command command ->
             mounted
-                .handler(BodyHandler.create(false).setBodyLimit(act.maxBodyBytes()))
-                .handler(context -> act(context, act.action()));
+                .handler(BodyHandler.create(false).setBodyLimit(command.maxBodyBytes()))
+                .handler(context -> execute(context, command.action()));
         case ApiRoute.Stream stream ->
             mounted
-                .handler(NativeApi::onlyForPagesFromHere)
-                .handler(context -> stream.opening().open(sources, context));
+                .handler(NativeApi::requireSameOrigin)
+                .handler(context -> stream.opener().open(sources, context));
       }
     }
     api.route().handler(NativeApi::noSuchRoute);
@@ -91,39 +97,42 @@ public final class NativeApi {
     return router;
   }
 
-  /** Lets nobody pass who may not manage the cluster. */
-  public static void onlyForManagers(RoutingContext context) {
-    if (Caller.of(context.request()).mayManage()) {
+  /** Rejects callers that are not allowed to manage the cluster. */
+  public static void requireManager(RoutingContext context) {
+    if (Caller.of(context.request()).canManage()) {
       context.next();
     } else {
-      String message = "only the local socket and managers may use this";
-      fail(context, new ApiException(403, ErrorBody.of(ErrorBody.REFUSED, message)));
+      String message = "this endpoint is only available on the local socket and to managers";
+      fail(context, new ApiException(403, ErrorResponse.of(ErrorResponse.REJECTED, message)));
     }
   }
 
-  /** Browsers let every page open a WebSocket to anywhere. */
-  private static void onlyForPagesFromHere(RoutingContext context) {
-    if (!EventOutlet.isForSocket(context.request()) || Caller.isFromHere(context.request())) {
+  /** Rejects cross-origin WebSocket requests, which browsers do not block. */
+  private static void requireSameOrigin(RoutingContext context) {
+    if (!EventSink.isWebSocketRequest(context.request())
+        || Caller.isSameOrigin(context.request())) {
       context.next();
     } else {
       String message =
-          "only pages of this host may open a WebSocket; a proxy must pass on the Host header";
-      fail(context, new ApiException(403, ErrorBody.of(ErrorBody.REFUSED, message)));
+          "cross-origin WebSocket requests are not allowed; if you use a proxy, it must forward the"
+              + " Host header";
+      fail(context, new ApiException(403, ErrorResponse.of(ErrorResponse.REJECTED, message)));
     }
   }
 
   private static void noSuchRoute(RoutingContext context) {
     String message =
         "no such route: " + context.request().method() + " " + context.request().path();
-    fail(context, new ApiException(404, ErrorBody.of(ErrorBody.NO_SUCH_ROUTE, message)));
+    fail(context, new ApiException(404, ErrorResponse.of(ErrorResponse.NO_SUCH_ROUTE, message)));
   }
 
   private void read(RoutingContext context, ApiRoute.View view) {
-    Exchange exchange = new Exchange(context, lifecycle, images);
+    RequestContext requestContext = new RequestContext(context, lifecycle, images);
     onWorker(() -> lifecycle.cluster().store())
-        .compose(store -> look(store, exchange.isSet("fresh") || isBehind(store, exchange)))
+        .compose(store ->
+            readState(store, requestContext.isSet("fresh") || isBehind(store, requestContext)))
         .compose(state ->
-            onWorker(() -> ApiCodec.encode(view.of(state, exchange)))
+            onWorker(() -> ApiCodec.encode(view.render(state, requestContext)))
                 .onSuccess(json -> {
                   context.response().putHeader(REVISION_HEADER, state.revision().toString());
                   send(context.response(), json);
@@ -131,20 +140,23 @@ public final class NativeApi {
         .onFailure(failure -> fail(context, failure));
   }
 
-  /** Whoever asks about a commit must not be told how things were before it. */
-  private static boolean isBehind(Store store, Exchange exchange) {
-    return exchange.change().orElse(0) > store.state().revision().value();
+  /**
+   * Returns whether the local state does not yet include the commit that the request refers to.
+   * Such a request must not be served from the local state.
+   */
+  private static boolean isBehind(Store store, RequestContext requestContext) {
+    return requestContext.changeRevision().orElse(0) > store.state().revision().value();
   }
 
-  private Future<ClusterState> look(Store store, boolean fresh) {
+  private Future<ClusterState> readState(Store store, boolean fresh) {
     return fresh
         ? Future.fromCompletionStage(store.latest(), vertx.getOrCreateContext())
         : Future.succeededFuture(store.state());
   }
 
-  private void act(RoutingContext context, ApiRoute.Action action) {
-    Exchange exchange = new Exchange(context, lifecycle, images);
-    onWorker(() -> action.on(exchange))
+  private void execute(RoutingContext context, ApiRoute.Action action) {
+    RequestContext requestContext = new RequestContext(context, lifecycle, images);
+    onWorker(() -> action.handle(requestContext))
         .compose(stage -> Future.fromCompletionStage(stage, vertx.getOrCreateContext()))
         .compose(result -> onWorker(() -> ApiCodec.encode(result)))
         .onSuccess(json -> send(context.response(), json))
@@ -161,26 +173,30 @@ public final class NativeApi {
     }
   }
 
-  /** Answers a failed request. What the router itself refuses has a status and no failure. */
-  public static void failed(RoutingContext context) {
+  /**
+   * Sends the error response for a failed request. A request rejected by the router itself has a
+   * status code but no exception.
+   */
+  public static void handleFailure(RoutingContext context) {
     Throwable failure = context.failure();
     if (context.statusCode() == TOO_LARGE) {
-      String message = "the body is larger than this route takes";
-      fail(context, new ApiException(TOO_LARGE, ErrorBody.of(ErrorBody.TOO_LARGE, message)));
+      String message = "request body is too large for this route";
+      fail(
+          context, new ApiException(TOO_LARGE, ErrorResponse.of(ErrorResponse.TOO_LARGE, message)));
     } else if (failure == null) {
-      fail(context, ApiException.invalid("the request is refused: " + context.statusCode()));
+      fail(context, ApiException.invalid("request rejected with status " + context.statusCode()));
     } else {
       fail(context, failure);
     }
   }
 
-  /** Answers with what the table of errors says. */
+  /** Sends the error response that {@link ApiErrors} defines for the failure. */
   public static void fail(RoutingContext context, Throwable failure) {
-    ApiErrors.Answer answer = ApiErrors.of(failure);
+    ApiErrors.HttpError error = ApiErrors.of(failure);
     HttpServerResponse response = context.response();
     if (!response.headWritten() && !response.closed()) {
-      response.setStatusCode(answer.status());
-      send(response, ApiCodec.encode(answer.body()));
+      response.setStatusCode(error.status());
+      send(response, ApiCodec.encode(error.body()));
     }
   }
 }

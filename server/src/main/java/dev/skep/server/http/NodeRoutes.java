@@ -1,8 +1,8 @@
 package dev.skep.server.http;
 
 import dev.skep.admission.Admission;
-import dev.skep.admission.decision.Refusal;
-import dev.skep.admission.decision.Search;
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.node.NodeUpdate;
 import dev.skep.api.http.NodeView;
 import dev.skep.api.model.Node;
@@ -13,63 +13,71 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** Routes about nodes. */
+/** API routes for nodes. */
 final class NodeRoutes {
   private NodeRoutes() {}
 
   static List<ApiRoute> all() {
     return List.of(
-        new ApiRoute.Read("/nodes", (state, x) -> NodeViews.all(state, x.self(), x.troubles())),
+        new ApiRoute.Read(
+            "/nodes", (state, context) -> NodeViews.all(state, context.self(), context.alarms())),
         new ApiRoute.Read(
             "/nodes/{ref}",
-            (state, x) ->
-                NodeViews.detail(state, node(state, x, x.path("ref")), x.self(), x.troubles())),
-        ApiRoute.Act.of(HttpMethod.PATCH, "/nodes/{ref}", NodeRoutes::update),
-        ApiRoute.Act.of(HttpMethod.DELETE, "/nodes/{ref}", NodeRoutes::remove));
+            (state, context) ->
+                NodeViews.detail(
+                    state,
+                    node(state, context, context.pathParam("ref")),
+                    context.self(),
+                    context.alarms())),
+        ApiRoute.Command.of(HttpMethod.PATCH, "/nodes/{ref}", NodeRoutes::update),
+        ApiRoute.Command.of(HttpMethod.DELETE, "/nodes/{ref}", NodeRoutes::remove));
   }
 
-  /** The node of a reference. */
-  static Node node(ClusterState state, Exchange exchange, String ref) {
-    return Search.node(state, exchange.nodeRef(ref));
+  /** Resolves a node reference from a request to a node. */
+  static Node node(ClusterState state, RequestContext context, String ref) {
+    return ObjectLookup.node(state, context.nodeRef(ref));
   }
 
-  private static CompletionStage<?> update(Exchange exchange) {
-    String ref = exchange.nodeRef(exchange.path("ref"));
-    NodeView.Patch patch = exchange.body(NodeView.Patch.class);
+  private static CompletionStage<?> update(RequestContext context) {
+    String ref = context.nodeRef(context.pathParam("ref"));
+    NodeView.Patch patch = context.body(NodeView.Patch.class);
     NodeUpdate update =
         new NodeUpdate(
-            Optional.ofNullable(patch.role()).map(Words::role),
-            Optional.ofNullable(patch.availability()).map(Words::availability),
+            Optional.ofNullable(patch.role()).map(EnumParser::parseRole),
+            Optional.ofNullable(patch.availability()).map(EnumParser::parseAvailability),
             patch.labelsAdd(),
             patch.labelsRemove());
-    return exchange
+    return context
         .cluster()
         .submit(
-            exchange.by(),
+            context.actor(),
             (state, request) -> {
-              requireLabels(Search.node(state, ref), patch.labelsRemove());
+              requireLabels(ObjectLookup.node(state, ref), patch.labelsRemove());
               return Admission.updateNode(state, request, ref, update);
             })
-        .thenApply(done -> {
-          ClusterState state = done.committed().state();
-          Node node = Search.node(state, ref);
-          return NodeViews.of(state, node, exchange.self(), exchange.troubles());
+        .thenApply(result -> {
+          ClusterState state = result.committed().state();
+          Node node = ObjectLookup.node(state, ref);
+          return NodeViews.of(state, node, context.self(), context.alarms());
         });
   }
 
-  /** Swarm refuses to take away a label that is not there; it is most likely a typing error. */
+  /**
+   * Rejects the removal of a label that does not exist, as Docker Swarm does, because it is most
+   * likely a typo.
+   */
   private static void requireLabels(Node node, List<String> keys) {
     for (String key : keys) {
       if (!node.meta().labels().containsKey(key)) {
-        throw Refusal.invalid("key " + key + " doesn't exist in node's labels");
+        throw Rejection.invalid("key " + key + " doesn't exist in node's labels");
       }
     }
   }
 
-  private static CompletionStage<?> remove(Exchange exchange) {
-    String ref = exchange.nodeRef(exchange.path("ref"));
-    boolean force = exchange.isSet("force");
+  private static CompletionStage<?> remove(RequestContext context) {
+    String ref = context.nodeRef(context.pathParam("ref"));
+    boolean force = context.isSet("force");
     return ChangeRequest.commit(
-        exchange, (state, request) -> Admission.removeNode(state, request, ref, force));
+        context, (state, request) -> Admission.removeNode(state, request, ref, force));
   }
 }

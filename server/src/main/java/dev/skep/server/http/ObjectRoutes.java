@@ -1,8 +1,8 @@
 package dev.skep.server.http;
 
 import dev.skep.admission.Admission;
-import dev.skep.admission.decision.Search;
-import dev.skep.admission.policy.SchemaCheck;
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.policy.SchemaValidator;
 import dev.skep.api.http.NetworkView;
 import dev.skep.api.http.PayloadView;
 import dev.skep.api.http.RegistryView;
@@ -22,85 +22,90 @@ import io.vertx.core.http.HttpMethod;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/**
- * Routes about networks, secrets, configs, policies, notifications and the settings of the cluster.
- */
+/** API routes for networks, secrets, configs, policies, notifications and the cluster settings. */
 final class ObjectRoutes {
-  /** Room for the largest config in base64. */
+  /** Maximum request body size, which fits a base64-encoded config of the maximum size. */
   private static final long MAX_PAYLOAD_BYTES = 2 * 1024 * 1024;
 
   private ObjectRoutes() {}
 
   static List<ApiRoute> all() {
     return List.of(
-        new ApiRoute.Read("/cluster", (state, x) -> ObjectViews.of(cluster(state))),
+        new ApiRoute.Read("/cluster", (state, context) -> ObjectViews.of(cluster(state))),
         new ApiRoute.Read(
             "/networks",
-            (state, x) ->
+            (state, context) ->
                 ObjectViews.all(
                     state, Kind.NETWORK, Network.class, found -> ObjectViews.of(state, found))),
         new ApiRoute.Read(
             "/networks/{ref}",
-            (state, x) -> ObjectViews.of(state, Search.network(state, x.path("ref")))),
-        ApiRoute.Act.of(HttpMethod.POST, "/networks", ObjectRoutes::createNetwork),
-        ApiRoute.Act.on(HttpMethod.DELETE, "/networks/{ref}", Admission::removeNetwork),
+            (state, context) ->
+                ObjectViews.of(state, ObjectLookup.network(state, context.pathParam("ref")))),
+        ApiRoute.Command.of(HttpMethod.POST, "/networks", ObjectRoutes::createNetwork),
+        ApiRoute.Command.forObject(HttpMethod.DELETE, "/networks/{ref}", Admission::removeNetwork),
         new ApiRoute.Read(
             "/secrets",
-            (state, x) -> ObjectViews.all(state, Kind.SECRET, Secret.class, ObjectViews::of)),
+            (state, context) -> ObjectViews.all(state, Kind.SECRET, Secret.class, ObjectViews::of)),
         new ApiRoute.Read(
-            "/secrets/{ref}", (state, x) -> ObjectViews.of(Search.secret(state, x.path("ref")))),
+            "/secrets/{ref}",
+            (state, context) ->
+                ObjectViews.of(ObjectLookup.secret(state, context.pathParam("ref")))),
         new ApiRoute.Read(
             "/configs",
-            (state, x) -> ObjectViews.all(state, Kind.CONFIG, Config.class, ObjectViews::of)),
+            (state, context) -> ObjectViews.all(state, Kind.CONFIG, Config.class, ObjectViews::of)),
         new ApiRoute.Read("/configs/{ref}", ObjectRoutes::config),
         new ApiRoute.Read("/policies", ObjectRoutes::policies),
         new ApiRoute.Read(
             "/policies/{ref}",
-            (state, x) ->
-                ObjectViews.of(state, Search.policy(state, x.path("ref")), x.cluster().schemas())),
+            (state, context) ->
+                ObjectViews.of(
+                    state,
+                    ObjectLookup.policy(state, context.pathParam("ref")),
+                    context.cluster().schemaValidator())),
         new ApiRoute.Read(
             "/notifications",
-            (state, x) ->
+            (state, context) ->
                 ObjectViews.all(state, Kind.NOTIFICATION, Notification.class, ObjectViews::of)),
         new ApiRoute.Read(
             "/notifications/{ref}",
-            (state, x) -> ObjectViews.of(Search.notification(state, x.path("ref")))),
-        new ApiRoute.Read("/registries", (state, x) -> ObjectViews.logins(state)),
-        ApiRoute.Act.of(HttpMethod.POST, "/registries", ObjectRoutes::login),
-        ApiRoute.Act.on(
+            (state, context) ->
+                ObjectViews.of(ObjectLookup.notification(state, context.pathParam("ref")))),
+        new ApiRoute.Read("/registries", (state, context) -> ObjectViews.logins(state)),
+        ApiRoute.Command.of(HttpMethod.POST, "/registries", ObjectRoutes::login),
+        ApiRoute.Command.forObject(
             HttpMethod.DELETE,
             "/registries/{ref}",
             (state, request, registry) ->
-                Admission.logoutOfRegistry(state, request, RegistryName.of(registry))),
+                Admission.logOutOfRegistry(state, request, RegistryName.of(registry))),
         create("/secrets", Kind.SECRET),
         create("/configs", Kind.CONFIG),
-        ApiRoute.Act.on(HttpMethod.DELETE, "/secrets/{ref}", Admission::removeSecret),
-        ApiRoute.Act.on(HttpMethod.DELETE, "/configs/{ref}", Admission::removeConfig));
+        ApiRoute.Command.forObject(HttpMethod.DELETE, "/secrets/{ref}", Admission::removeSecret),
+        ApiRoute.Command.forObject(HttpMethod.DELETE, "/configs/{ref}", Admission::removeConfig));
   }
 
   private static ApiRoute create(String path, Kind kind) {
-    return new ApiRoute.Act(
+    return new ApiRoute.Command(
         HttpMethod.POST,
         path,
         MAX_PAYLOAD_BYTES,
-        exchange ->
-            new PayloadCreation(exchange.cluster(), exchange.by(), kind)
-                .create(exchange.body(PayloadView.New.class)));
+        context ->
+            new CreatePayloadOperation(context.cluster(), context.actor(), kind)
+                .create(context.body(PayloadView.CreateRequest.class)));
   }
 
-  private static CompletionStage<?> login(Exchange exchange) {
-    RegistryView.Login body = exchange.body(RegistryView.Login.class);
+  private static CompletionStage<?> login(RequestContext context) {
+    RegistryView.Login body = context.body(RegistryView.Login.class);
     RegistryName registry = RegistryName.of(body.registry());
     return RequestLogins.of(List.of(body))
-        .staged(exchange.cluster(), exchange.by())
-        .thenCompose(given ->
+        .stage(context.cluster(), context.actor())
+        .thenCompose(staged ->
             ChangeRequest.commit(
-                exchange,
-                (state, request) -> Admission.loginAtRegistry(state, request, registry, given)));
+                context,
+                (state, request) -> Admission.logInToRegistry(state, request, registry, staged)));
   }
 
-  private static CompletionStage<?> createNetwork(Exchange exchange) {
-    NetworkView.New body = exchange.body(NetworkView.New.class);
+  private static CompletionStage<?> createNetwork(RequestContext context) {
+    NetworkView.CreateRequest body = context.body(NetworkView.CreateRequest.class);
     Network.Spec spec =
         new Network.Spec(
             body.driver().isEmpty() ? "overlay" : body.driver(),
@@ -111,22 +116,24 @@ final class ObjectRoutes {
             body.subnets(),
             body.gateways(),
             body.ranges());
-    DesiredNetwork wanted = new DesiredNetwork(body.name(), body.labels(), false, spec);
+    DesiredNetwork desired = new DesiredNetwork(body.name(), body.labels(), false, spec);
     return ChangeRequest.commit(
-        exchange, (state, request) -> Admission.createNetwork(state, request, wanted));
+        context, (state, request) -> Admission.createNetwork(state, request, desired));
   }
 
-  private static Object policies(ClusterState state, Exchange exchange) {
-    SchemaCheck schemas = exchange.cluster().schemas();
+  private static Object policies(ClusterState state, RequestContext context) {
+    SchemaValidator schemas = context.cluster().schemaValidator();
     return ObjectViews.all(
         state, Kind.POLICY, Policy.class, policy -> ObjectViews.of(state, policy, schemas));
   }
 
   private static Cluster cluster(ClusterState state) {
-    return state.cluster().orElseThrow(() -> ApiException.notFound("there is no cluster yet"));
+    return state
+        .cluster()
+        .orElseThrow(() -> ApiException.notFound("the cluster has not been initialized yet"));
   }
 
-  private static PayloadView.Config config(ClusterState state, Exchange exchange) {
-    return ObjectViews.of(Search.config(state, exchange.path("ref")), exchange.cluster());
+  private static PayloadView.Config config(ClusterState state, RequestContext context) {
+    return ObjectViews.of(ObjectLookup.config(state, context.pathParam("ref")), context.cluster());
   }
 }

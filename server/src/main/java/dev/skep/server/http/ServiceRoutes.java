@@ -1,8 +1,8 @@
 package dev.skep.server.http;
 
 import dev.skep.admission.Admission;
-import dev.skep.admission.decision.Refusal;
-import dev.skep.admission.decision.Search;
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.service.ServiceEdit;
 import dev.skep.api.http.ServiceView;
 import dev.skep.api.intent.Problem;
@@ -12,12 +12,13 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.controllers.images.ImagePinning;
-import dev.skep.controllers.images.Resolution;
-import dev.skep.manifests.flags.RefusedFlag;
+import dev.skep.controllers.images.ResolveImageMode;
+import dev.skep.manifests.flags.InvalidFlagException;
 import dev.skep.manifests.flags.ServiceChange;
-import dev.skep.server.access.Decision;
+import dev.skep.manifests.support.ServiceWarnings;
+import dev.skep.server.access.AdmissionFunction;
 import dev.skep.server.access.RequestLogins;
-import dev.skep.server.access.Submitted;
+import dev.skep.server.access.SubmitResult;
 import dev.skep.server.http.view.ServiceViews;
 import dev.skep.server.http.view.StackViews;
 import dev.skep.server.http.view.TaskViews;
@@ -31,9 +32,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Routes about services and tasks. */
+/** API routes for services and tasks. */
 final class ServiceRoutes {
-  /** Room for some thousand environment variables. */
+  /** Maximum request body size, large enough for several thousand environment variables. */
   private static final long MAX_SERVICE_BYTES = 1024 * 1024;
 
   private ServiceRoutes() {}
@@ -41,147 +42,165 @@ final class ServiceRoutes {
   static List<ApiRoute> all() {
     return List.of(
         new ApiRoute.Read("/services", ServiceRoutes::list),
-        new ApiRoute.Act(HttpMethod.POST, "/services", MAX_SERVICE_BYTES, ServiceRoutes::create),
-        new ApiRoute.Act(
+        new ApiRoute.Command(
+            HttpMethod.POST, "/services", MAX_SERVICE_BYTES, ServiceRoutes::create),
+        new ApiRoute.Command(
             HttpMethod.PATCH, "/services/{ref}", MAX_SERVICE_BYTES, ServiceRoutes::update),
         new ApiRoute.Read(
             "/services/{ref}",
-            (state, x) -> ServiceViews.detail(state, service(state, x), x.outcome())),
+            (state, context) ->
+                ServiceViews.detail(state, service(state, context), context.changeOutcome())),
         new ApiRoute.Read(
             "/services/{ref}/tasks",
-            (state, x) -> TaskViews.all(state, state.tasksOfService(service(state, x).id()))),
-        ApiRoute.Act.of(HttpMethod.POST, "/services/{ref}/scale", ServiceRoutes::scale),
-        ApiRoute.Act.on(HttpMethod.POST, "/services/{ref}/rollback", Admission::rollbackService),
-        ApiRoute.Act.on(HttpMethod.DELETE, "/services/{ref}", Admission::removeService),
+            (state, context) ->
+                TaskViews.all(state, state.tasksOfService(service(state, context).id()))),
+        ApiRoute.Command.of(HttpMethod.POST, "/services/{ref}/scale", ServiceRoutes::scale),
+        ApiRoute.Command.forObject(
+            HttpMethod.POST, "/services/{ref}/rollback", Admission::rollbackService),
+        ApiRoute.Command.forObject(HttpMethod.DELETE, "/services/{ref}", Admission::removeService),
         new ApiRoute.Read("/tasks", ServiceRoutes::tasks),
         new ApiRoute.Read(
-            "/tasks/{ref}", (state, x) -> TaskViews.one(state, task(state, x.path("ref")))));
+            "/tasks/{ref}",
+            (state, context) -> TaskViews.single(state, task(state, context.pathParam("ref")))));
   }
 
-  private static Service service(ClusterState state, Exchange exchange) {
-    return Search.service(state, exchange.path("ref"));
+  private static Service service(ClusterState state, RequestContext context) {
+    return ObjectLookup.service(state, context.pathParam("ref"));
   }
 
-  private static Object list(ClusterState state, Exchange exchange) {
+  private static Object list(ClusterState state, RequestContext context) {
     Predicate<Service> filter =
-        exchange.query("stack").map(StackViews::belongsTo).orElse(service -> true);
-    return ServiceViews.all(state, filter, exchange.outcome());
+        context.queryParam("stack").map(StackViews::belongsTo).orElse(service -> true);
+    return ServiceViews.all(state, filter, context.changeOutcome());
   }
 
-  private static Object tasks(ClusterState state, Exchange exchange) {
+  private static Object tasks(ClusterState state, RequestContext context) {
     return TaskViews.all(
         state,
-        exchange
-            .query("node")
-            .map(node -> state.tasksOnNode(NodeRoutes.node(state, exchange, node).id()))
+        context
+            .queryParam("node")
+            .map(node -> state.tasksOnNode(NodeRoutes.node(state, context, node).id()))
             .orElseGet(state::tasks));
   }
 
-  /** By id or a unique beginning of it; tasks have no names of their own. */
+  /** Finds a task by its ID or a unique ID prefix. Tasks cannot be looked up by name. */
   static Task task(ClusterState state, String ref) {
     var found =
         state.tasks().filter(task -> task.id().toString().startsWith(ref)).limit(2).toList();
     return switch (found.size()) {
       case 0 -> throw ApiException.notFound("task " + ref + " not found");
       case 1 -> found.getFirst();
-      default -> throw ApiException.invalid("task " + ref + " is ambiguous: write more of its id");
+      default ->
+          throw ApiException.invalid("task " + ref + " is ambiguous: use a longer ID prefix");
     };
   }
 
-  private static CompletionStage<?> create(Exchange exchange) {
-    ServiceView.New body = exchange.body(ServiceView.New.class);
-    ServiceSpec wanted =
-        honoured(() -> ServiceChange.create(body.image(), body.args(), body.flags()));
+  private static CompletionStage<?> create(RequestContext context) {
+    ServiceView.CreateRequest body = context.body(ServiceView.CreateRequest.class);
+    ServiceSpec desired =
+        buildSpec(() -> ServiceChange.create(body.image(), body.args(), body.flags()));
     return withImage(
-        exchange,
+        context,
         RequestLogins.of(body.logins()),
         ServiceChange.imageToResolve(body.image(), body.flags()),
         pinning -> {
-          ServiceSpec pinned = pinning.on(wanted, Optional.empty());
+          ServiceSpec pinned = pinning.applyTo(desired, Optional.empty());
           return (state, request) -> Admission.createService(state, request, pinned);
         });
   }
 
-  /** The flags are applied to the service as it is when the change is committed. */
-  private static CompletionStage<?> update(Exchange exchange) {
-    String ref = exchange.path("ref");
-    ServiceView.Change body = exchange.body(ServiceView.Change.class);
+  /**
+   * Updates a service. The flags are applied to the service spec that is current at commit time.
+   */
+  private static CompletionStage<?> update(RequestContext context) {
+    String ref = context.pathParam("ref");
+    ServiceView.UpdateRequest body = context.body(ServiceView.UpdateRequest.class);
     return withImage(
-        exchange,
+        context,
         RequestLogins.of(body.logins()),
         ServiceChange.imageToResolve("", body.flags()),
         pinning -> {
           ServiceEdit edit =
-              present ->
-                  pinning.on(
-                      honoured(() -> ServiceChange.update(present, body.flags())),
-                      Optional.of(present));
+              current ->
+                  pinning.applyTo(
+                      buildSpec(() -> ServiceChange.update(current, body.flags())),
+                      Optional.of(current));
           return (state, request) -> Admission.updateService(state, request, ref, edit);
         });
   }
 
-  /** Finds out about an image, if there is one to ask for, and then decides. */
+  /** Resolves the image, if there is one, and then runs the admission operation. */
   private static CompletionStage<?> withImage(
-      Exchange exchange,
+      RequestContext context,
       RequestLogins logins,
       Optional<String> image,
-      Function<ImagePinning, Decision> decision) {
-    ChangeRequest change = new ChangeRequest(exchange.cluster(), exchange.by(), "", "");
+      Function<ImagePinning, AdmissionFunction> admissionFactory) {
+    ChangeRequest change = new ChangeRequest(context.cluster(), context.actor(), "", "");
     return image
         .map(name ->
-            exchange
+            context
                 .images()
-                .find(Set.of(name), Resolution.ALWAYS, logins.orThoseOf(exchange.cluster())))
+                .find(
+                    Set.of(name),
+                    ResolveImageMode.ALWAYS,
+                    logins.withClusterFallback(context.cluster())))
         .orElseGet(() -> CompletableFuture.completedStage(ImagePinning.none()))
         .thenCompose(pinning ->
             logins
-                .staged(exchange.cluster(), exchange.by())
-                .thenCompose(given -> {
-                  Decision decided = decision.apply(pinning);
+                .stage(context.cluster(), context.actor())
+                .thenCompose(staged -> {
+                  AdmissionFunction admission = admissionFactory.apply(pinning);
                   return change.commit(
-                      (state, request) -> given.withOne(state, decided.on(state, request)),
-                      done -> Stream.concat(pinning.warnings().stream(), doubts(done)).toList());
+                      (state, request) ->
+                          staged.applyToSingleService(state, admission.evaluate(state, request)),
+                      result ->
+                          Stream.concat(pinning.warnings().stream(), specWarnings(result))
+                              .toList());
                 }));
   }
 
-  /** What a service that was made or changed says and hardly means. */
-  private static Stream<Problem> doubts(Submitted done) {
-    ClusterState state = done.committed().state();
-    return done.admitted().changes().stream()
+  /** Returns warnings about probable misconfigurations in a created or updated service. */
+  private static Stream<Problem> specWarnings(SubmitResult result) {
+    ClusterState state = result.committed().state();
+    return result.admitted().changes().stream()
         .filter(change -> change.kind() == Kind.SERVICE)
-        .flatMap(change -> state.serviceNamed(change.name()).stream())
+        .flatMap(change -> state.serviceByName(change.name()).stream())
         .flatMap(service -> state.spec(service.id()).stream())
-        .flatMap(spec -> spec.task().restart().doubt().stream())
-        .map(doubt -> new Problem(Problem.Severity.WARNING, "", 0, 0, doubt));
+        .flatMap(spec ->
+            Stream.concat(
+                spec.task().placement().constraints().stream()
+                    .flatMap(text -> ServiceWarnings.findConstraintWarning(text).stream()),
+                spec.task().restart().findWarning().stream()))
+        .map(warning -> new Problem(Problem.Severity.WARNING, "", 0, 0, warning));
   }
 
-  /** What flags make of a service. */
+  /** Builds a service spec from command-line flags. */
   @FunctionalInterface
-  private interface Reading {
-    ServiceSpec spec() throws RefusedFlag;
+  private interface SpecBuilder {
+    ServiceSpec spec() throws InvalidFlagException;
   }
 
-  private static ServiceSpec honoured(Reading reading) {
+  private static ServiceSpec buildSpec(SpecBuilder builder) {
     try {
-      return reading.spec();
-    } catch (RefusedFlag e) {
-      throw e.isUnsupported() ? Refusal.unsupported(e.problem()) : Refusal.invalid(e.problem());
+      return builder.spec();
+    } catch (InvalidFlagException e) {
+      throw e.isUnsupported() ? Rejection.unsupported(e.problem()) : Rejection.invalid(e.problem());
     }
   }
 
-  private static CompletionStage<?> scale(Exchange exchange) {
-    String ref = exchange.path("ref");
-    long replicas = exchange.body(ServiceView.Scale.class).replicas();
-    return exchange
+  private static CompletionStage<?> scale(RequestContext context) {
+    String ref = context.pathParam("ref");
+    long replicas = context.body(ServiceView.ScaleRequest.class).replicas();
+    return context
         .cluster()
-        .submit(exchange.by(), (state, request) -> Admission.scale(state, request, ref, replicas))
-        .thenApply(done -> {
-          Service service = Search.service(done.committed().state(), ref);
-          return new ServiceView.Scaled(
+        .submit(context.actor(), (state, request) -> Admission.scale(state, request, ref, replicas))
+        .thenApply(result -> {
+          Service service = ObjectLookup.service(result.committed().state(), ref);
+          return new ServiceView.ScaleResponse(
               service.id().toString(),
               service.meta().name(),
               replicas,
-              done.committed().revision().value());
+              result.committed().revision().value());
         });
   }
 }

@@ -1,11 +1,11 @@
 package dev.skep.server.http;
 
 import dev.skep.admission.Admission;
-import dev.skep.admission.decision.Search;
+import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.http.StackView;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
-import dev.skep.server.access.Decision;
+import dev.skep.server.access.AdmissionFunction;
 import dev.skep.server.http.view.ServiceViews;
 import dev.skep.server.http.view.StackViews;
 import dev.skep.server.http.view.TaskViews;
@@ -14,11 +14,12 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 
-/** Routes about stacks. */
+/** API routes for stacks. */
 final class StackRoutes {
   /**
-   * Room for the longest manifest in JSON and a dozen configs of the largest size in base64; a
-   * client cannot make the daemon hold more.
+   * Maximum body size of an apply request, which limits the memory that a client can consume in the
+   * daemon. It fits a JSON-encoded manifest of the maximum size plus a dozen base64-encoded configs
+   * of the maximum size.
    */
   static final long MAX_APPLY_BYTES = 32 * 1024 * 1024;
 
@@ -26,50 +27,57 @@ final class StackRoutes {
 
   static List<ApiRoute> all() {
     return List.of(
-        new ApiRoute.Read("/stacks", (state, x) -> StackViews.all(state)),
+        new ApiRoute.Read("/stacks", (state, context) -> StackViews.all(state)),
         new ApiRoute.Read(
-            "/stacks/{name}", (state, x) -> StackViews.detail(state, stack(state, x))),
-        new ApiRoute.Act(
+            "/stacks/{name}", (state, context) -> StackViews.detail(state, stack(state, context))),
+        new ApiRoute.Command(
             HttpMethod.POST,
             "/stacks/{name}",
             MAX_APPLY_BYTES,
-            x -> Application.of(x, x.path("name"), "")),
-        ApiRoute.Act.of(HttpMethod.DELETE, "/stacks/{name}", StackRoutes::remove),
+            context -> ApplyOperation.execute(context, context.pathParam("name"), "")),
+        ApiRoute.Command.of(HttpMethod.DELETE, "/stacks/{name}", StackRoutes::remove),
         new ApiRoute.Read(
-            "/stacks/{name}/revisions", (state, x) -> StackViews.revisions(stack(state, x))),
-        ApiRoute.Act.of(HttpMethod.POST, "/stacks/{name}/rollback", StackRoutes::rollback),
+            "/stacks/{name}/revisions",
+            (state, context) -> StackViews.revisions(stack(state, context))),
+        ApiRoute.Command.of(HttpMethod.POST, "/stacks/{name}/rollback", StackRoutes::rollback),
         new ApiRoute.Read(
             "/stacks/{name}/services",
-            (state, x) ->
+            (state, context) ->
                 ServiceViews.all(
-                    state, StackViews.belongsTo(stack(state, x).meta().name()), x.outcome())),
+                    state,
+                    StackViews.belongsTo(stack(state, context).meta().name()),
+                    context.changeOutcome())),
         new ApiRoute.Read(
             "/stacks/{name}/tasks",
-            (state, x) ->
-                TaskViews.all(state, StackViews.tasks(state, stack(state, x).meta().name()))));
+            (state, context) ->
+                TaskViews.all(
+                    state, StackViews.tasks(state, stack(state, context).meta().name()))));
   }
 
-  private static Stack stack(ClusterState state, Exchange exchange) {
-    return Search.stack(state, exchange.path("name"));
+  private static Stack stack(ClusterState state, RequestContext context) {
+    return ObjectLookup.stack(state, context.pathParam("name"));
   }
 
-  private static CompletionStage<?> remove(Exchange exchange) {
-    String name = exchange.path("name");
-    return decide(exchange, false, (state, request) -> Admission.removeStack(state, request, name));
+  private static CompletionStage<?> remove(RequestContext context) {
+    String name = context.pathParam("name");
+    return commitOrPreview(
+        context, false, (state, request) -> Admission.removeStack(state, request, name));
   }
 
-  private static CompletionStage<?> rollback(Exchange exchange) {
-    String name = exchange.path("name");
-    StackView.Rollback wanted = exchange.body(StackView.Rollback.class);
-    OptionalLong to = wanted.to() == 0 ? OptionalLong.empty() : OptionalLong.of(wanted.to());
-    return decide(
-        exchange,
-        wanted.dryRun(),
-        (state, request) -> Admission.rollbackStack(state, request, name, to));
+  private static CompletionStage<?> rollback(RequestContext context) {
+    String name = context.pathParam("name");
+    StackView.RollbackRequest body = context.body(StackView.RollbackRequest.class);
+    OptionalLong targetRevision =
+        body.to() == 0 ? OptionalLong.empty() : OptionalLong.of(body.to());
+    return commitOrPreview(
+        context,
+        body.dryRun(),
+        (state, request) -> Admission.rollbackStack(state, request, name, targetRevision));
   }
 
-  private static CompletionStage<?> decide(Exchange exchange, boolean dryRun, Decision decision) {
-    return new ChangeRequest(exchange.cluster(), exchange.by(), exchange.path("name"), "")
-        .decide(dryRun, decision, List.of());
+  private static CompletionStage<?> commitOrPreview(
+      RequestContext context, boolean dryRun, AdmissionFunction admission) {
+    return new ChangeRequest(context.cluster(), context.actor(), context.pathParam("name"), "")
+        .commitOrPreview(dryRun, admission, List.of());
   }
 }

@@ -1,9 +1,9 @@
 package dev.skep.server.http;
 
 import dev.skep.api.http.JoinToken;
-import dev.skep.api.http.SwarmInit;
-import dev.skep.api.http.SwarmJoin;
-import dev.skep.api.http.SwarmLeave;
+import dev.skep.api.http.SwarmInitRequest;
+import dev.skep.api.http.SwarmJoinRequest;
+import dev.skep.api.http.SwarmLeaveRequest;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.session.SessionMessage.ManagerAddress;
@@ -19,48 +19,56 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Routes about this node's membership; every node answers them. */
+/** API routes for this node's cluster membership. They are available on every node. */
 final class SwarmRoutes {
   private SwarmRoutes() {}
 
   static List<ApiRoute> all() {
     return List.of(
-        ApiRoute.Act.of(
+        ApiRoute.Command.of(
             HttpMethod.GET,
             "/info",
-            x -> CompletableFuture.completedStage(InfoViews.of(x.lifecycle()))),
-        ApiRoute.Act.of(HttpMethod.POST, "/swarm/init", SwarmRoutes::init),
-        ApiRoute.Act.of(HttpMethod.POST, "/swarm/join", SwarmRoutes::join),
-        ApiRoute.Act.of(HttpMethod.POST, "/swarm/leave", SwarmRoutes::leave),
-        ApiRoute.Act.of(
+            context -> CompletableFuture.completedStage(InfoViews.of(context.lifecycle()))),
+        ApiRoute.Command.of(HttpMethod.POST, "/swarm/init", SwarmRoutes::init),
+        ApiRoute.Command.of(HttpMethod.POST, "/swarm/join", SwarmRoutes::join),
+        ApiRoute.Command.of(HttpMethod.POST, "/swarm/leave", SwarmRoutes::leave),
+        ApiRoute.Command.of(
             HttpMethod.GET,
             "/swarm/join-token",
-            x -> token(x.lifecycle(), Words.role(x.query("role").orElse("worker")), false)),
-        ApiRoute.Act.of(
+            context ->
+                token(
+                    context.lifecycle(),
+                    EnumParser.parseRole(context.queryParam("role").orElse("worker")),
+                    false)),
+        ApiRoute.Command.of(
             HttpMethod.POST,
             "/swarm/join-token",
-            x -> token(x.lifecycle(), Words.role(x.body(JoinToken.Rotate.class).role()), true)));
+            context ->
+                token(
+                    context.lifecycle(),
+                    EnumParser.parseRole(context.body(JoinToken.RotateRequest.class).role()),
+                    true)));
   }
 
-  private static CompletionStage<?> init(Exchange exchange) {
-    SwarmInit body = exchange.body(SwarmInit.class);
-    NodeLifecycle lifecycle = exchange.lifecycle();
+  private static CompletionStage<?> init(RequestContext context) {
+    SwarmInitRequest body = context.body(SwarmInitRequest.class);
+    NodeLifecycle lifecycle = context.lifecycle();
     InitRequest request =
         new InitRequest(
             body.advertiseAddress(),
             body.listenAddress(),
             body.dataPathAddress(),
             body.forceNewCluster(),
-            Words.availability(body.availability()),
+            EnumParser.parseAvailability(body.availability()),
             spec(body));
     return lifecycle
         .init(request)
         .thenCompose(node ->
             token(lifecycle, Node.Role.WORKER, false)
-                .thenApply(token -> new SwarmInit.Done(node.toString(), token)));
+                .thenApply(token -> new SwarmInitRequest.Response(node.toString(), token)));
   }
 
-  private static Cluster.Spec spec(SwarmInit body) {
+  private static Cluster.Spec spec(SwarmInitRequest body) {
     Cluster.Spec defaults = Cluster.Spec.defaults();
     return new Cluster.Spec(
         defaults.heartbeatPeriod(),
@@ -73,10 +81,10 @@ final class SwarmRoutes {
         body.dataPathPort());
   }
 
-  private static CompletionStage<?> join(Exchange exchange) {
-    SwarmJoin body = exchange.body(SwarmJoin.class);
+  private static CompletionStage<?> join(RequestContext context) {
+    SwarmJoinRequest body = context.body(SwarmJoinRequest.class);
     if (body.remoteAddresses().isEmpty()) {
-      throw ApiException.invalid("remoteAddresses is empty: name at least one manager");
+      throw ApiException.invalid("'remoteAddresses' must contain at least one manager address");
     }
     JoinRequest request =
         new JoinRequest(
@@ -85,26 +93,27 @@ final class SwarmRoutes {
             body.advertiseAddress(),
             body.listenAddress(),
             body.dataPathAddress(),
-            Words.availability(body.availability()));
-    return exchange
+            EnumParser.parseAvailability(body.availability()));
+    return context
         .lifecycle()
         .join(request)
-        .thenApply(role -> new SwarmJoin.Done(NodeViews.word(role)));
+        .thenApply(role -> new SwarmJoinRequest.Response(NodeViews.apiName(role)));
   }
 
-  private static CompletionStage<?> leave(Exchange exchange) {
-    boolean force = exchange.body(SwarmLeave.class).force();
-    return exchange.lifecycle().leave(force).thenApply(left -> Map.of());
+  private static CompletionStage<?> leave(RequestContext context) {
+    boolean force = context.body(SwarmLeaveRequest.class).force();
+    return context.lifecycle().leave(force).thenApply(ignored -> Map.of());
   }
 
   private static CompletionStage<JoinToken> token(
       NodeLifecycle lifecycle, Node.Role role, boolean rotate) {
     return lifecycle
         .joinToken(role, rotate)
-        .thenApply(token -> new JoinToken(NodeViews.word(role), token, address(lifecycle.info())));
+        .thenApply(
+            token -> new JoinToken(NodeViews.apiName(role), token, address(lifecycle.info())));
   }
 
-  /** Where this manager's sessions are. */
+  /** Returns the address at which this manager accepts agent sessions. */
   private static String address(NodeInfo info) {
     return info.managers().stream()
         .filter(manager -> info.node().filter(manager.node()::equals).isPresent())

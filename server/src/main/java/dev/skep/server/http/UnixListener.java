@@ -1,6 +1,6 @@
 package dev.skep.server.http;
 
-import dev.skep.server.tunnel.HalfClose;
+import dev.skep.server.tunnel.HalfCloseReadHandle;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
@@ -21,35 +21,42 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
 /**
- * Serves HTTP on a Unix socket, by the JDK's own sockets of this family. Whoever may open the file
- * may manage the cluster, so only its owner and group can.
+ * Serves HTTP on a Unix socket, using the JDK's Unix domain socket support. Anyone who can open the
+ * socket can manage the cluster, so access is restricted to its owner and group.
  */
 public final class UnixListener {
   private static final Set<PosixFilePermission> OWNER_AND_GROUP =
       PosixFilePermissions.fromString("rw-rw----");
 
-  /** As much as the Docker Engine takes: build arguments and logins travel in heads. */
-  private static final int MAX_HEAD_BYTES = 1024 * 1024;
+  /**
+   * Maximum size of the request line and headers, matching the Docker Engine's limit. They can be
+   * large because they carry build arguments and registry credentials.
+   */
+  private static final int MAX_HEADER_BYTES = 1024 * 1024;
 
-  /** Images and archives pass through in larger parts than a few kilobytes. */
+  /**
+   * Maximum HTTP chunk size. It is large because images and archives are proxied through this
+   * socket.
+   */
   private static final int MAX_CHUNK_BYTES = 64 * 1024;
 
   private UnixListener() {}
 
   /**
-   * Begins to serve. A socket that an earlier process left behind is replaced, one that somebody
-   * serves is not.
+   * Starts the server. A stale socket from a previous process is replaced, but a socket that is in
+   * use is not.
    *
-   * @return fails with an {@link IOException} whose message names the path and the way out
+   * @return a future that, on error, fails with an {@link IOException} whose message gives the path
+   *     and the fix
    */
   public static Future<HttpServer> listen(
       Vertx vertx, Path socket, Handler<HttpServerRequest> handler) {
     HttpServerOptions options =
         new HttpServerOptions()
-            .setMaxInitialLineLength(MAX_HEAD_BYTES)
-            .setMaxHeaderSize(MAX_HEAD_BYTES)
+            .setMaxInitialLineLength(MAX_HEADER_BYTES)
+            .setMaxHeaderSize(MAX_HEADER_BYTES)
             .setMaxChunkSize(MAX_CHUNK_BYTES)
-            // BuildKit's upgrades to HTTP/2 are the engine's to answer.
+            // Leave BuildKit's HTTP/2 upgrade requests for the engine to handle.
             .setHttp2ClearTextEnabled(false);
     return vertx
         .executeBlocking(() -> prepare(socket))
@@ -57,7 +64,7 @@ public final class UnixListener {
             vertx
                 .createHttpServer(options)
                 .connectionHandler(connection ->
-                    HalfClose.prepare(
+                    HalfCloseReadHandle.install(
                         ((HttpServerConnection) connection).channelHandlerContext().channel()))
                 .requestHandler(handler)
                 .listen(SocketAddress.domainSocketAddress(path.toString())))
@@ -69,15 +76,15 @@ public final class UnixListener {
   }
 
   private static Path prepare(Path socket) throws IOException {
-    Path folder = socket.toAbsolutePath().getParent();
-    if (folder != null) {
-      Files.createDirectories(folder);
+    Path directory = socket.toAbsolutePath().getParent();
+    if (directory != null) {
+      Files.createDirectories(directory);
     }
     if (!Files.exists(socket, LinkOption.NOFOLLOW_LINKS)) {
       return socket;
     }
     if (Files.isRegularFile(socket) || Files.isDirectory(socket)) {
-      throw new IOException(socket + " is no socket: remove it, or use another path");
+      throw new IOException(socket + " is not a socket: remove it, or use another path");
     }
     try (SocketChannel probe = SocketChannel.open(StandardProtocolFamily.UNIX)) {
       probe.connect(UnixDomainSocketAddress.of(socket));
@@ -86,6 +93,8 @@ public final class UnixListener {
       return socket;
     }
     throw new IOException(
-        "another process serves " + socket + ": stop it, or use another path with --socket");
+        "another process is listening on "
+            + socket
+            + ": stop it, or use another path with --socket");
   }
 }

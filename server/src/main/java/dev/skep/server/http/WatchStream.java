@@ -1,12 +1,12 @@
 package dev.skep.server.http;
 
 import dev.skep.api.state.Revision;
-import dev.skep.api.store.Committed;
+import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.store.Subscription;
-import dev.skep.server.http.stream.EventOutlet;
-import dev.skep.server.http.stream.EventText;
+import dev.skep.server.http.stream.EventSink;
+import dev.skep.server.http.stream.SseEncoder;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -23,39 +23,45 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A watch as server-sent events, in words. Commits arrive on a thread of the store and are written
- * on the connection's event loop; a client that reads too slowly is cut off and can resume after
- * the last id that it has seen. An id is a revision and stands on the last entry of its commit, so
- * that a resumed watch loses nothing.
+ * Streams human-readable watch entries as server-sent events. Commits arrive on a store thread and
+ * are written on the connection's event loop. A client that reads too slowly is disconnected and
+ * can resume from the last event ID that it received. The event ID is the revision. It is attached
+ * to the last entry of each commit, so a resumed watch misses nothing.
  */
 final class WatchStream {
   private static final Logger LOG = LoggerFactory.getLogger(WatchStream.class);
 
-  /** Commits that may wait for a slow client; their changes are shared with the history. */
+  /**
+   * Maximum number of commits queued for a slow client. Queued commits share their memory with the
+   * store's history.
+   */
   private static final int MAX_PENDING = 2_000;
 
-  /** A sign of life in the silence, so that each side notices when the other is gone. */
-  private static final long PING_MILLIS = 15_000;
+  /**
+   * Interval between keep-alive messages, which let each side detect a lost connection on an idle
+   * stream.
+   */
+  private static final long PING_INTERVAL_MILLIS = 15_000;
 
-  private static final int LARGEST_WRITE_BYTES = 64 * 1024;
+  private static final int MAX_WRITE_BYTES = 64 * 1024;
 
   private static final String LAST_EVENT_ID = "Last-Event-ID";
 
   private final Context loop;
-  private final EventOutlet outlet;
-  private final WatchTexts texts;
-  private final Queue<Committed> pending = new ConcurrentLinkedQueue<>();
-  private final AtomicInteger waiting = new AtomicInteger();
-  private final AtomicBoolean called = new AtomicBoolean();
+  private final EventSink sink;
+  private final WatchEventCache eventCache;
+  private final Queue<CommitResult> pending = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger pendingCount = new AtomicInteger();
+  private final AtomicBoolean drainScheduled = new AtomicBoolean();
   private boolean ended;
 
-  private WatchStream(Context loop, EventOutlet outlet, WatchTexts texts) {
+  private WatchStream(Context loop, EventSink sink, WatchEventCache eventCache) {
     this.loop = loop;
-    this.outlet = outlet;
-    this.texts = texts;
+    this.sink = sink;
+    this.eventCache = eventCache;
   }
 
-  /** Answers a request with the stream. */
+  /** Responds to a request with a watch stream. */
   static void open(ApiRoute.Sources sources, RoutingContext context) {
     HttpServerRequest request = context.request();
     Store store;
@@ -68,79 +74,80 @@ final class WatchStream {
       return;
     }
     boolean objects = Boolean.parseBoolean(request.getParam("objects"));
-    EventOutlet.open(request, Map.of(NativeApi.REVISION_HEADER, after.toString()))
+    EventSink.open(request, Map.of(NativeApi.REVISION_HEADER, after.toString()))
         .onFailure(context::fail)
-        .onSuccess(outlet -> {
+        .onSuccess(sink -> {
           if (objects) {
-            sources.objects().tell(store, after, outlet);
+            sources.objects().subscribe(store, after, sink);
           } else {
-            tell(sources, store, after, outlet);
+            startStream(sources, store, after, sink);
           }
         });
   }
 
-  private static void tell(
-      ApiRoute.Sources sources, Store store, Revision after, EventOutlet outlet) {
+  private static void startStream(
+      ApiRoute.Sources sources, Store store, Revision after, EventSink sink) {
     Vertx vertx = sources.vertx();
-    WatchStream stream = new WatchStream(vertx.getOrCreateContext(), outlet, sources.words());
-    Subscription subscription = store.watch(after, stream::arrived);
-    long ping = vertx.setPeriodic(PING_MILLIS, timer -> stream.ping());
-    outlet.onDrain(stream::drain);
-    outlet.onClose(() -> {
+    WatchStream stream = new WatchStream(vertx.getOrCreateContext(), sink, sources.watchEvents());
+    Subscription subscription = store.watch(after, stream::onCommit);
+    long ping = vertx.setPeriodic(PING_INTERVAL_MILLIS, timer -> stream.ping());
+    sink.onDrain(stream::drain);
+    sink.onClose(() -> {
       stream.ended = true;
       vertx.cancelTimer(ping);
       subscription.close();
     });
     subscription
-        .ended()
-        .whenComplete((end, failure) -> stream.loop.runOnContext(go -> stream.end(failure)));
+        .completion()
+        .whenComplete((end, failure) -> stream.loop.runOnContext(ignored -> stream.end(failure)));
   }
 
   private static Optional<Revision> after(HttpServerRequest request) {
     String text = request.getParam("after");
-    String resumed = request.getHeader(LAST_EVENT_ID);
-    String wanted = text == null ? resumed : text;
-    if (wanted == null || wanted.isEmpty()) {
+    String lastEventId = request.getHeader(LAST_EVENT_ID);
+    String requested = text == null ? lastEventId : text;
+    if (requested == null || requested.isEmpty()) {
       return Optional.empty();
     }
     try {
-      return Optional.of(new Revision(Long.parseUnsignedLong(wanted)));
+      return Optional.of(new Revision(Long.parseUnsignedLong(requested)));
     } catch (NumberFormatException e) {
-      throw ApiException.invalid("after=" + wanted + " is no revision: write a whole number");
+      throw ApiException.invalid(
+          "after=" + requested + " is not a valid revision: use a non-negative integer");
     }
   }
 
-  /** On a thread of the store. */
-  private void arrived(Committed committed) {
-    if (waiting.incrementAndGet() > MAX_PENDING) {
+  /** Queues a commit for sending. Called on a store thread. */
+  private void onCommit(CommitResult committed) {
+    if (pendingCount.incrementAndGet() > MAX_PENDING) {
       throw new SlowClientException();
     }
     pending.add(committed);
-    if (called.compareAndSet(false, true)) {
-      loop.runOnContext(go -> {
-        called.set(false);
+    if (drainScheduled.compareAndSet(false, true)) {
+      loop.runOnContext(ignored -> {
+        drainScheduled.set(false);
         drain();
       });
     }
   }
 
   private void drain() {
-    while (!ended && !outlet.isFull()) {
+    while (!ended && !sink.isFull()) {
       Buffer text = Buffer.buffer();
-      while (text.length() < LARGEST_WRITE_BYTES && !pending.isEmpty()) {
-        waiting.decrementAndGet();
-        text.appendBuffer(texts.of(pending.remove()));
+      while (text.length() < MAX_WRITE_BYTES && !pending.isEmpty()) {
+        pendingCount.decrementAndGet();
+        text.appendBuffer(eventCache.get(pending.remove()));
       }
       if (text.length() == 0) {
         return;
       }
-      outlet.write(text);
+      sink.write(text);
     }
   }
 
   private void ping() {
     if (!ended) {
-      outlet.write(Buffer.buffer(EventText.COMMENT));
+      sink.write(Buffer.buffer(SseEncoder.COMMENT));
     }
   }
 
@@ -150,26 +157,26 @@ final class WatchStream {
     }
     drain();
     ended = true;
-    switch (failure == null ? null : ApiErrors.unwrapped(failure)) {
+    switch (failure == null ? null : ApiErrors.unwrap(failure)) {
       case null -> {
         // The store was closed.
       }
       case SlowClientException ignored -> {
-        // It may come back.
+        // The client can reconnect and resume.
       }
       case StoreException.Compacted compacted ->
-          outlet.write(Buffer.buffer(EventText.of(compacted)));
-      case Throwable fault -> LOG.error("a watch failed", fault);
+          sink.write(Buffer.buffer(SseEncoder.encode(compacted)));
+      case Throwable unexpected -> LOG.error("watch failed", unexpected);
     }
-    outlet.end();
+    sink.end();
   }
 
-  /** The client does not read as fast as the cluster changes. */
+  /** Thrown when the client cannot keep up with the rate of changes. */
   private static final class SlowClientException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     SlowClientException() {
-      super("too slow", null, false, false);
+      super("client is too slow", null, false, false);
     }
   }
 }

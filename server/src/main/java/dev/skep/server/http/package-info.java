@@ -1,12 +1,18 @@
 /**
- * The native HTTP API under {@code /skep/v1}, described by {@code skep.yaml} in {@code api}. {@link
- * dev.skep.server.http.NativeApi} is the way in; {@link dev.skep.server.http.UnixListener} opens
- * the local socket.
+ * The native HTTP API under {@code /skep/v1}, specified by {@code skep.yaml} in the {@code api}
+ * module. {@link dev.skep.server.http.NativeApi} is the entry point, and {@link
+ * dev.skep.server.http.UnixListener} opens the local socket.
  *
- * <p>What always holds: a route only translates (a request to a verb of admission or of the node's
- * life, a state to views), so nothing is decided here; reading and encoding happen on worker
- * threads, never on an event loop; {@link dev.skep.server.http.ApiErrors} alone turns failures into
- * statuses and texts, and no stack trace leaves the daemon; bodies and streams are bounded.
+ * <p>The package follows these rules:
+ *
+ * <ul>
+ *   <li>Routes contain no business logic. They translate requests into admission or node lifecycle
+ *       operations, and cluster state into views.
+ *   <li>Decoding and encoding run on worker threads, never on an event loop.
+ *   <li>Only {@link dev.skep.server.http.ApiErrors} maps failures to status codes and messages.
+ *       Stack traces are never sent to clients.
+ *   <li>Request bodies and streams have size limits.
+ * </ul>
  */
 @NullMarked
 package dev.skep.server.http;

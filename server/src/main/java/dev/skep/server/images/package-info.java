@@ -1,8 +1,8 @@
 /**
- * Finds out what the images of a request stand for, before it is decided.
+ * Resolves the images in a request to digests before admission runs.
  *
- * <p>What always holds: it takes a bounded time and never fails. What could not be found out is an
- * answer, too; what follows from it is decided in {@link dev.skep.controllers.images}.
+ * <p>Resolution takes a bounded time and never fails. An image that cannot be resolved is reported
+ * as unknown, and {@link dev.skep.controllers.images} decides how to handle it.
  */
 @NullMarked
 package dev.skep.server.images;

@@ -14,58 +14,59 @@ import javax.crypto.spec.HKDFParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * The cluster's key: what wraps the data keys of all sealed values. Every manager has it in its
- * data directory; a joining manager gets it in the answer to its enrolment. It is used only through
- * keys derived from it (HKDF, RFC 5869), one for each purpose.
+ * The key that wraps the data keys of all encrypted values in the cluster. Every manager stores it
+ * in its data directory, and a joining manager receives it in the enrollment response. It is never
+ * used directly: a separate key is derived from it for each purpose (HKDF, RFC 5869).
  *
- * @param id tells which key sealed a value
- * @param secret {@link #BYTES} uniformly random bytes
+ * @param id identifies the key that a value was encrypted with
+ * @param secret {@link #KEY_BYTES} uniformly random bytes
  */
 public record ClusterKey(Id id, Bytes secret) {
-  /** The length of the key: that of AES-256. */
-  public static final int BYTES = 32;
+  /** The key length in bytes, as required for AES-256. */
+  public static final int KEY_BYTES = 32;
 
   public ClusterKey {
-    if (secret.length() != BYTES) {
+    if (secret.length() != KEY_BYTES) {
       throw new IllegalArgumentException(
-          "a cluster key has " + BYTES + " bytes, not " + secret.length());
+          "a cluster key must be " + KEY_BYTES + " bytes, not " + secret.length());
     }
   }
 
   /**
-   * A new key.
+   * Generates a new key.
    *
-   * @param random must be cryptographically strong
+   * @param random a cryptographically secure random number generator
    */
   public static ClusterKey generate(RandomGenerator random) {
-    byte[] secret = new byte[BYTES];
+    byte[] secret = new byte[KEY_BYTES];
     random.nextBytes(secret);
     return new ClusterKey(Id.random(random), Bytes.of(secret));
   }
 
-  /** A key of its own for one purpose. */
-  SecretKey derived(String algorithm, String purpose) {
+  /** Derives a separate key for the given purpose. */
+  SecretKey deriveKey(String algorithm, String purpose) {
     try {
       return KDF.getInstance("HKDF-SHA256")
           .deriveKey(
               algorithm,
               HKDFParameterSpec.ofExtract()
                   .addIKM(new SecretKeySpec(secret.toArray(), "Generic"))
-                  .thenExpand(purpose.getBytes(StandardCharsets.UTF_8), BYTES));
+                  .thenExpand(purpose.getBytes(StandardCharsets.UTF_8), KEY_BYTES));
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java 25 platform has HKDF-SHA256", e);
+      throw new IllegalStateException("HKDF-SHA256 is not available in this Java runtime", e);
     }
   }
 
-  /** Writes the key to a file that only skepd's user can read. */
+  /** Writes the key to a file that only the user running skepd can read. */
   public void save(Path file) throws IOException {
     PrivateFile.write(file, text().getBytes(StandardCharsets.US_ASCII));
   }
 
   /**
-   * Reads a key.
+   * Loads a key from a file.
    *
-   * @throws IOException if the file cannot be read or holds no key; the message names the file
+   * @throws IOException if the file cannot be read or does not contain a valid key; the message
+   *     includes the file name
    */
   public static ClusterKey load(Path file) throws IOException {
     String text = PrivateFile.read(file);
@@ -73,36 +74,43 @@ public record ClusterKey(Id id, Bytes secret) {
       return parse(text.strip());
     } catch (IllegalArgumentException e) {
       throw new IOException(
-          file + " holds no cluster key (" + e.getMessage() + "); restore it from another manager");
+          file
+              + " does not contain a valid cluster key ("
+              + e.getMessage()
+              + "); restore it from another manager");
     }
   }
 
-  /** The form in files and in the answer to an enrolment: the id and the secret in base 64. */
+  /**
+   * Returns the serialized form used in files and enrollment responses: the ID, followed by the
+   * secret in base64.
+   */
   public String text() {
     return id + " " + Base64.getEncoder().encodeToString(secret.toArray());
   }
 
   /**
-   * Reads {@link #text()}.
+   * Parses the output of {@link #text()}.
    *
-   * @throws IllegalArgumentException if it is none; the message does not repeat it
+   * @throws IllegalArgumentException if the string is not a valid key; the message does not include
+   *     the string
    */
   public static ClusterKey parse(String text) {
     int space = text.indexOf(' ');
     if (space != Id.TEXT_LENGTH) {
-      throw new IllegalArgumentException("an id and a secret are expected");
+      throw new IllegalArgumentException("expected an ID and a secret");
     }
     try {
       return new ClusterKey(
           Id.parse(text.substring(0, space)),
           Bytes.of(Base64.getDecoder().decode(text.substring(space + 1))));
     } catch (IllegalArgumentException e) {
-      // Without the cause, whose message may quote.
-      throw new IllegalArgumentException("its id or its secret is damaged");
+      // Omit the cause, because its message may contain part of the key.
+      throw new IllegalArgumentException("malformed ID or secret");
     }
   }
 
-  /** Tells which key it is, never the key. */
+  /** Returns a description that contains the key's ID and omits the secret. */
   @Override
   public String toString() {
     return "ClusterKey[" + id + "]";

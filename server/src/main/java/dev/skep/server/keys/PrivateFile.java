@@ -17,41 +17,44 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Files and directories that only skepd's user can read. A write replaces the whole file: after a
- * crash at any moment the file holds the old content or the new one, and the new one is on disk
- * when the method returns.
+ * Manages files and directories that only the user running skepd can read. Writes are atomic and
+ * durable: after a crash, a file contains either the old or the new content, and the new content is
+ * on disk when the method returns.
  */
 public final class PrivateFile {
-  private static final FileAttribute<Set<PosixFilePermission>> FILE =
+  private static final FileAttribute<Set<PosixFilePermission>> FILE_PERMISSIONS =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
-  private static final FileAttribute<Set<PosixFilePermission>> DIRECTORY =
+  private static final FileAttribute<Set<PosixFilePermission>> DIRECTORY_PERMISSIONS =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
 
   private PrivateFile() {}
 
-  /** Writes a file in an existing directory; an interrupt waits until it is written. */
+  /**
+   * Writes a file in an existing directory. An interrupt is deferred until the write has completed.
+   */
   public static void write(Path file, byte[] content) throws IOException {
-    uninterrupted(() -> writeOnce(file, content));
+    runUninterruptibly(() -> writeOnce(file, content));
   }
 
   private static void writeOnce(Path file, byte[] content) throws IOException {
-    Path next = file.resolveSibling(file.getFileName() + ".next");
-    Files.deleteIfExists(next);
-    Files.createFile(next, FILE);
-    try (FileChannel channel = FileChannel.open(next, StandardOpenOption.WRITE)) {
-      ByteBuffer rest = ByteBuffer.wrap(content);
-      while (rest.hasRemaining()) {
-        channel.write(rest);
+    Path temporary = file.resolveSibling(file.getFileName() + ".next");
+    Files.deleteIfExists(temporary);
+    Files.createFile(temporary, FILE_PERMISSIONS);
+    try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
+      ByteBuffer buffer = ByteBuffer.wrap(content);
+      while (buffer.hasRemaining()) {
+        channel.write(buffer);
       }
       channel.force(true);
     }
-    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    Files.move(
+        temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     syncParent(file);
   }
 
   /**
-   * Reads a text that must be there. Damaged characters are replaced, so that whoever understands
-   * the text can say what is wrong with it.
+   * Reads a required file as UTF-8. Invalid bytes are replaced instead of rejected, so that the
+   * caller's parser can report a more specific error.
    */
   public static String read(Path file) throws IOException {
     try {
@@ -61,12 +64,15 @@ public final class PrivateFile {
     }
   }
 
-  private interface Step {
+  private interface IoAction {
     void run() throws IOException;
   }
 
-  /** Channels are closed by an interrupt; half a step would be worse than a late one. */
-  private static void uninterrupted(Step step) throws IOException {
+  /**
+   * Runs a step to completion even if the thread is interrupted. An interrupt closes file channels,
+   * which would leave the step half done.
+   */
+  private static void runUninterruptibly(IoAction step) throws IOException {
     boolean interrupted = Thread.interrupted();
     try {
       while (true) {
@@ -75,7 +81,7 @@ public final class PrivateFile {
           return;
         } catch (ClosedByInterruptException e) {
           interrupted = true;
-          // Clears the flag, so that the next try is not closed, too.
+          // Clear the interrupt flag so that the retry's channel is not closed as well.
           Thread.interrupted();
         }
       }
@@ -86,18 +92,20 @@ public final class PrivateFile {
     }
   }
 
-  /** Creates a directory and its parents where they are missing. */
+  /** Creates a directory and any missing parent directories. */
   public static Path directory(Path directory) throws IOException {
-    return Files.createDirectories(directory, DIRECTORY);
+    return Files.createDirectories(directory, DIRECTORY_PERMISSIONS);
   }
 
-  /** Renames within one directory, on disk when this returns. */
+  /**
+   * Atomically renames a file within a directory. The rename is on disk when this method returns.
+   */
   public static void rename(Path from, Path to) throws IOException {
     Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
-    uninterrupted(() -> syncParent(to));
+    runUninterruptibly(() -> syncParent(to));
   }
 
-  /** Makes a creation or a renaming survive a loss of power. */
+  /** Syncs the parent directory so that a file creation or rename survives a power failure. */
   private static void syncParent(Path file) throws IOException {
     @Nullable Path directory = file.toAbsolutePath().getParent();
     if (directory != null) {

@@ -1,10 +1,9 @@
 /**
- * Secrets at rest: sealed values in the store, keys in files of this host.
+ * Encryption of secrets at rest: encrypted values in the store, and key files on this host.
  *
- * <p>What always holds: the store holds only values that are sealed under the cluster's key, and
- * that key is only in the data directories of managers, in files that nobody but skepd's user can
- * read; a file is replaced as a whole or not at all; no text form of anything here contains a
- * secret.
+ * <p>Secrets in the store are always encrypted with the cluster key. That key exists only in the
+ * managers' data directories, in files that only the user running skepd can read. Files are
+ * replaced atomically. No string representation in this package contains a secret.
  */
 @NullMarked
 package dev.skep.server.keys;

@@ -10,45 +10,55 @@ import io.vertx.core.http.PoolOptions;
 import java.time.InstantSource;
 import java.util.stream.Stream;
 
-/** The logs of all tasks, wherever these run. */
+/** Provides access to the container logs of tasks on any node. */
 public final class ClusterLogs {
-  /** Connections to one engine; each costs some kilobytes, and as many as a follower may have. */
-  private static final int CONNECTIONS = 8_192;
+  /**
+   * Maximum number of connections to one engine. Each followed log needs a connection, which costs
+   * a few kilobytes.
+   */
+  private static final int MAX_CONNECTIONS = 8_192;
 
-  /** Engines send each line by itself, and a long one in parts of 16 KiB. */
-  private static final int CHUNK_BYTES = 32 * 1024;
+  /**
+   * Maximum HTTP chunk size. The engine sends each line separately and splits long lines into 16
+   * KiB parts.
+   */
+  private static final int MAX_CHUNK_BYTES = 32 * 1024;
 
   private final Vertx vertx;
   private final HttpClientAgent client;
-  private final EngineSockets engines;
+  private final EngineSocketResolver engines;
   private final InstantSource clock;
 
-  public ClusterLogs(Vertx vertx, EngineSockets engines, InstantSource clock) {
+  public ClusterLogs(Vertx vertx, EngineSocketResolver engines, InstantSource clock) {
     this.vertx = vertx;
     this.client =
         vertx.createHttpClient(
-            new HttpClientOptions().setMaxChunkSize(CHUNK_BYTES),
-            new PoolOptions().setHttp1MaxSize(CONNECTIONS));
+            new HttpClientOptions().setMaxChunkSize(MAX_CHUNK_BYTES),
+            new PoolOptions().setHttp1MaxSize(MAX_CONNECTIONS));
     this.engines = engines;
     this.clock = clock;
   }
 
-  /** Which tasks are read. Asked again while they are followed, so that new ones join. */
+  /**
+   * Selects the tasks whose logs are read. In follow mode, the selection is evaluated repeatedly to
+   * pick up new tasks.
+   */
   @FunctionalInterface
   public interface Selection {
-    Stream<Task> in(ClusterState state);
+    Stream<Task> select(ClusterState state);
   }
 
   /**
-   * Begins to read. To be called on the event loop on which the sink shall be called.
+   * Starts reading logs. Must be called on an event loop, which is then used for all calls to the
+   * sink.
    *
-   * @return to be closed when nobody reads any more
+   * @return the session, which the caller must close when the client disconnects
    */
-  public LogReading read(Store store, Selection tasks, LogQuery query, LogSink sink) {
-    LogReading reading =
-        new LogReading(
-            vertx, client, engines, store, tasks, query.from(clock.millis()), sink, clock);
-    reading.begin();
-    return reading;
+  public LogSession read(Store store, Selection tasks, LogQuery query, LogSink sink) {
+    LogSession session =
+        new LogSession(
+            vertx, client, engines, store, tasks, query.startingAt(clock.millis()), sink, clock);
+    session.start();
+    return session;
   }
 }

@@ -10,47 +10,53 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the lines of a task out of what its engine streams: frames with a head of eight bytes (the
- * stream, three zeros, the length), or bare text where the task has a terminal. Each begins with a
- * time.
+ * Decodes the engine's log stream for a task into lines. The stream consists of frames with an
+ * 8-byte header (stream type, three zero bytes, length), or of raw text if the task has a TTY. Each
+ * line starts with a timestamp.
  *
- * <p>Engines cut long lines into parts of 16 KiB, each with the same time before it. Here they
- * become one line again, up to a bound; beyond it a line comes in several parts.
+ * <p>The engine splits long lines into 16 KiB parts that share a timestamp. The decoder reassembles
+ * them up to a size limit, beyond which a line is returned in several parts.
  */
 final class LogDecoder {
-  /** Of engines: what is shorter and has no line feed is a line all the same. */
+  /**
+   * Size of the parts into which the engine splits long lines. A shorter part ends a line even if
+   * it has no line feed.
+   */
   static final int PART_BYTES = 16 * 1024;
 
-  /** Up to here a line stays whole; each log that is read may hold as much. */
+  /** Maximum size of a reassembled line. Each open log may buffer this much. */
   static final int MAX_LINE_BYTES = 256 * 1024;
 
-  /** More than any log driver lets through; a head that says more is none. */
+  /**
+   * Maximum frame size, above what any log driver produces. A header with a larger length is
+   * invalid.
+   */
   private static final int MAX_FRAME_BYTES = 4 * 1024 * 1024;
 
-  private static final int HEAD_BYTES = 8;
+  private static final int HEADER_BYTES = 8;
   private static final int STDERR = 2;
   private static final int ENGINE_ERROR = 3;
-  private static final byte[] NOTHING = {};
+  private static final byte[] EMPTY = {};
 
   private final LoggedTask task;
   private final boolean framed;
   private final boolean detailed;
   private final Queue<LogLine> lines = new ArrayDeque<>();
 
-  /** What has arrived and is not read: the bytes between both marks. */
-  private byte[] data = NOTHING;
+  /** The receive buffer. Bytes between the read and write indexes have not been decoded yet. */
+  private byte[] data = EMPTY;
 
-  private int from;
-  private int to;
+  private int readIndex;
+  private int writeIndex;
 
-  /** Lines whose ends have not come, of standard output and of standard error. */
-  private final @Nullable LogLine[] begun = new LogLine[2];
+  /** The incomplete lines of standard output and standard error. */
+  private final @Nullable LogLine[] partialLines = new LogLine[2];
 
-  private long last;
+  private long lastTimestamp;
 
   /**
-   * @param framed whether the task has no terminal
-   * @param detailed whether details stand behind the time
+   * @param framed whether the stream is framed, which is the case if the task has no TTY
+   * @param detailed whether log details follow the timestamp
    */
   LogDecoder(LoggedTask task, boolean framed, boolean detailed) {
     this.task = task;
@@ -58,125 +64,144 @@ final class LogDecoder {
     this.detailed = detailed;
   }
 
-  /** The engine went wrong in the middle of a log, or speaks something else. */
-  static final class BrokenLog extends RuntimeException {
+  /** Thrown when the engine reports an error mid-stream or sends data that is not a log stream. */
+  static final class InvalidLogStreamException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    BrokenLog(String message) {
+    InvalidLogStreamException(String message) {
       super(message, null, false, false);
     }
   }
 
-  /** How much waits to be read. */
-  int waiting() {
-    return to - from;
-  }
-
-  /** When the last line was written; 0 before there was one. */
-  long last() {
-    return last;
-  }
-
-  void feed(Buffer chunk) {
-    if (data.length - to < chunk.length()) {
-      int size = waiting() + chunk.length();
-      byte[] room = size <= data.length / 2 ? data : new byte[Math.max(size, 2 * waiting())];
-      System.arraycopy(data, from, room, 0, waiting());
-      to -= from;
-      from = 0;
-      data = room;
-    }
-    chunk.getBytes(data, to);
-    to += chunk.length();
+  /** Returns the number of buffered bytes that have not been decoded yet. */
+  int bufferedBytes() {
+    return writeIndex - readIndex;
   }
 
   /**
-   * The next line, if all of it is there.
+   * Returns the timestamp of the last line in nanoseconds since the epoch, or 0 if no line has been
+   * decoded yet.
+   */
+  long lastTimestamp() {
+    return lastTimestamp;
+  }
+
+  void feed(Buffer chunk) {
+    if (data.length - writeIndex < chunk.length()) {
+      int size = bufferedBytes() + chunk.length();
+      byte[] target =
+          size <= data.length / 2 ? data : new byte[Math.max(size, 2 * bufferedBytes())];
+      System.arraycopy(data, readIndex, target, 0, bufferedBytes());
+      writeIndex -= readIndex;
+      readIndex = 0;
+      data = target;
+    }
+    chunk.getBytes(data, writeIndex);
+    writeIndex += chunk.length();
+  }
+
+  /**
+   * Returns the next line if it has been received completely.
    *
-   * @throws BrokenLog if this is no log
+   * @throws InvalidLogStreamException if the data is not a valid log stream
    */
   Optional<LogLine> next() {
-    while (lines.isEmpty() && (framed ? frame() : text(false))) {
-      // Goes on until a line is whole.
+    while (lines.isEmpty() && (framed ? decodeFrame() : decodeRaw(false))) {
+      // Keep decoding until a line is complete.
     }
     return Optional.ofNullable(lines.poll());
   }
 
-  /** The log has ended: what is left is the last line, or two. */
-  Optional<LogLine> rest() {
+  /**
+   * Returns the next line after the stream has ended, treating any remaining data as the final
+   * lines.
+   */
+  Optional<LogLine> nextAfterEnd() {
     Optional<LogLine> next = next();
     if (next.isPresent()) {
       return next;
     }
-    while (!framed && lines.isEmpty() && text(true)) {
-      // Without frames the last line may lack its end.
+    while (!framed && lines.isEmpty() && decodeRaw(true)) {
+      // In an unframed stream, the last line may not end with a line feed.
     }
-    for (int stream = 0; stream < begun.length; stream++) {
-      LogLine line = begun[stream];
+    for (int stream = 0; stream < partialLines.length; stream++) {
+      LogLine line = partialLines[stream];
       if (line != null) {
-        begun[stream] = null;
-        lines.add(ended(line));
+        partialLines[stream] = null;
+        lines.add(terminate(line));
       }
     }
     return Optional.ofNullable(lines.poll());
   }
 
-  private boolean frame() {
-    if (waiting() < HEAD_BYTES) {
+  private boolean decodeFrame() {
+    if (bufferedBytes() < HEADER_BYTES) {
       return false;
     }
-    int length = Buffer.buffer(Arrays.copyOfRange(data, from + 4, from + HEAD_BYTES)).getInt(0);
-    if (length < 0 || length > MAX_FRAME_BYTES || data[from] > ENGINE_ERROR) {
-      throw new BrokenLog("its engine sent something that is no log");
+    int length =
+        Buffer.buffer(Arrays.copyOfRange(data, readIndex + 4, readIndex + HEADER_BYTES)).getInt(0);
+    if (length < 0 || length > MAX_FRAME_BYTES || data[readIndex] > ENGINE_ERROR) {
+      throw new InvalidLogStreamException("the engine sent an invalid log stream");
     }
-    if (waiting() < HEAD_BYTES + length) {
+    if (bufferedBytes() < HEADER_BYTES + length) {
       return false;
     }
-    int stream = data[from];
-    from += HEAD_BYTES;
+    int stream = data[readIndex];
+    readIndex += HEADER_BYTES;
     if (stream == ENGINE_ERROR) {
-      throw new BrokenLog(new String(data, from, length, StandardCharsets.UTF_8).strip());
+      throw new InvalidLogStreamException(
+          new String(data, readIndex, length, StandardCharsets.UTF_8).strip());
     }
-    part(stream == STDERR, head(from + length), from + length);
+    consumePart(stream == STDERR, prefix(readIndex + length), readIndex + length);
     return true;
   }
 
-  /** Without frames a part ends with a line feed, or where engines cut. */
-  private boolean text(boolean ended) {
-    Head head = head(to);
-    int most = Math.min(to, head.end() + PART_BYTES);
-    for (int i = head.end(); i < most; i++) {
+  /**
+   * Decodes one part of an unframed stream. A part ends at a line feed or at the engine's part
+   * size.
+   */
+  private boolean decodeRaw(boolean ended) {
+    LinePrefix prefix = prefix(writeIndex);
+    int limit = Math.min(writeIndex, prefix.end() + PART_BYTES);
+    for (int i = prefix.end(); i < limit; i++) {
       if (data[i] == '\n') {
-        part(false, head, i + 1);
+        consumePart(false, prefix, i + 1);
         return true;
       }
     }
-    if (most - head.end() == PART_BYTES || ended && waiting() > 0) {
-      part(false, head, most);
+    if (limit - prefix.end() == PART_BYTES || ended && bufferedBytes() > 0) {
+      consumePart(false, prefix, limit);
       return true;
     }
     return false;
   }
 
-  /** What stands before a text, and where it ends. */
-  private record Head(long nanos, String details, int end) {}
+  /**
+   * The timestamp and details that precede a line's text, and the offset at which the text starts.
+   */
+  private record LinePrefix(long nanos, String details, int end) {}
 
-  /** Where there is no time, all is text and as old as what was before it. */
-  private Head head(int end) {
-    int space = space(from, end);
-    OptionalLong nanos = space < 0 ? OptionalLong.empty() : LogTime.read(data, from, space);
-    int text = detailed ? space(space + 1, end) : space;
+  /**
+   * Parses a line's prefix. If the line has no timestamp, it is treated entirely as text and
+   * inherits the previous line's timestamp.
+   */
+  private LinePrefix prefix(int end) {
+    int timestampEnd = indexOfSpace(readIndex, end);
+    OptionalLong nanos =
+        timestampEnd < 0 ? OptionalLong.empty() : LogTime.parse(data, readIndex, timestampEnd);
+    int text = detailed ? indexOfSpace(timestampEnd + 1, end) : timestampEnd;
     return nanos.isEmpty() || text < 0
-        ? new Head(last, "", from)
-        : new Head(
+        ? new LinePrefix(lastTimestamp, "", readIndex)
+        : new LinePrefix(
             nanos.getAsLong(),
-            text > space + 1
-                ? new String(data, space + 1, text - space - 1, StandardCharsets.UTF_8)
+            text > timestampEnd + 1
+                ? new String(
+                    data, timestampEnd + 1, text - timestampEnd - 1, StandardCharsets.UTF_8)
                 : "",
             text + 1);
   }
 
-  private int space(int start, int end) {
+  private int indexOfSpace(int start, int end) {
     for (int i = start; i < end; i++) {
       if (data[i] == ' ') {
         return i;
@@ -185,37 +210,41 @@ final class LogDecoder {
     return -1;
   }
 
-  /** Takes what stands before an end: a line, or a part of one. */
-  private void part(boolean error, Head head, int end) {
-    Buffer text = Buffer.buffer(Arrays.copyOfRange(data, head.end(), end));
-    boolean goesOn = text.length() >= PART_BYTES && !endsLine(text);
-    from = end;
-    last = head.nanos();
+  /** Consumes the data up to the given offset as a complete or partial line. */
+  private void consumePart(boolean error, LinePrefix prefix, int end) {
+    Buffer text = Buffer.buffer(Arrays.copyOfRange(data, prefix.end(), end));
+    boolean continues = text.length() >= PART_BYTES && !endsWithNewline(text);
+    readIndex = end;
+    lastTimestamp = prefix.nanos();
     int stream = error ? 1 : 0;
-    LogLine line = begun[stream];
-    begun[stream] = null;
+    LogLine line = partialLines[stream];
+    partialLines[stream] = null;
     if (line == null) {
-      line = new LogLine(task, last, error, head.details(), text, false);
+      line = new LogLine(task, lastTimestamp, error, prefix.details(), text, false);
     } else {
       line.text().appendBuffer(text);
     }
-    if (!goesOn) {
-      lines.add(ended(line));
+    if (!continues) {
+      lines.add(terminate(line));
     } else if (line.text().length() < MAX_LINE_BYTES) {
-      begun[stream] = line;
+      partialLines[stream] = line;
     } else {
       lines.add(line);
-      begun[stream] = new LogLine(task, line.nanos(), error, line.details(), Buffer.buffer(), true);
+      partialLines[stream] =
+          new LogLine(task, line.nanos(), error, line.details(), Buffer.buffer(), true);
     }
   }
 
-  private static boolean endsLine(Buffer text) {
+  private static boolean endsWithNewline(Buffer text) {
     return text.length() > 0 && text.getByte(text.length() - 1) == '\n';
   }
 
-  /** Some drivers lose the end of a long line, and the last one of a task may have none. */
-  private static LogLine ended(LogLine line) {
-    if (!endsLine(line.text())) {
+  /**
+   * Appends a line feed if it is missing. Some log drivers drop the end of a long line, and a
+   * task's last line may not have one.
+   */
+  private static LogLine terminate(LogLine line) {
+    if (!endsWithNewline(line.text())) {
       line.text().appendByte((byte) '\n');
     }
     return line;

@@ -5,12 +5,12 @@ import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import java.util.Optional;
 
-/** Logs that somebody asked for and does not get, or not to their end. */
+/** Describes requested logs that are missing or incomplete. */
 public sealed interface LogGap {
-  /** What is missing and why, for people. */
+  /** Returns a user-facing message that explains what is missing and why. */
   String message();
 
-  /** The task has no node yet. */
+  /** The task has not been assigned to a node yet. */
   record NotScheduled(Id task, String name) implements LogGap {
     @Override
     public String message() {
@@ -19,12 +19,15 @@ public sealed interface LogGap {
   }
 
   /**
-   * The engine of a node cannot be asked. This is told once for all tasks of the node.
+   * A node's engine is unreachable. This is reported once for all tasks on the node.
    *
-   * @param task one of them
+   * @param task one of the affected tasks
    */
-  record NodeAway(LoggedTask task, String reason) implements LogGap {
-    /** Why a node cannot be asked, as far as the managers know. */
+  record NodeUnreachable(LoggedTask task, String reason) implements LogGap {
+    /**
+     * Returns the reason why a node is unreachable according to the cluster state, or empty if
+     * there is none.
+     */
     static Optional<String> reason(ClusterState state, Id id) {
       Optional<Node> node = state.node(id);
       return node.isEmpty()
@@ -38,29 +41,35 @@ public sealed interface LogGap {
     }
   }
 
-  /** The rest of a log is missing. */
-  record BrokenOff(LoggedTask task, String reason) implements LogGap {
+  /** The log stream was interrupted before its end. */
+  record Interrupted(LoggedTask task, String reason) implements LogGap {
     @Override
     public String message() {
-      return "the log of " + task.name() + " on " + task.host() + " broke off: " + reason;
+      return "the log stream of "
+          + task.name()
+          + " on "
+          + task.host()
+          + " was interrupted: "
+          + reason;
     }
   }
 
-  /** The engine keeps no log that can be read. */
+  /** The engine cannot provide the log. */
   record Unreadable(LoggedTask task, String reason) implements LogGap {
     @Override
     public String message() {
-      return "no log of " + task.name() + " on " + task.host() + ": " + reason;
+      return "cannot read the logs of " + task.name() + " on " + task.host() + ": " + reason;
     }
   }
 
-  /** There are more logs than can be read at once. */
-  record TooMany(int most) implements LogGap {
+  /** The request selects more task logs than can be read concurrently. */
+  record TooManyLogs(int limit) implements LogGap {
     @Override
     public String message() {
-      return "there are more than "
-          + most
-          + " logs, and those of the oldest tasks are left out: ask for fewer services or tasks";
+      return "cannot read more than "
+          + limit
+          + " logs at a time, so the oldest tasks are omitted; select fewer services"
+          + " or tasks";
     }
   }
 }

@@ -3,14 +3,16 @@ package dev.skep.server.logs;
 import io.vertx.core.buffer.Buffer;
 
 /**
- * A line that a task has written.
+ * A line of output from a task.
  *
- * @param nanos when, since 1970, by the clock of its node
- * @param error whether to standard error
- * @param details what the log driver added, as {@code key=value,key=value}; often empty
- * @param text as it was written; ends with a line feed, unless the line is so long that the next
- *     one of the task continues it
- * @param continued whether it continues the one before it
+ * @param nanos the timestamp in nanoseconds since the epoch, according to the clock of the task's
+ *     node
+ * @param error whether the line was written to standard error
+ * @param details the attributes added by the log driver, as {@code key=value,key=value}; often
+ *     empty
+ * @param text the raw line; ends with a line feed unless it was split and continues in the task's
+ *     next line
+ * @param continued whether this is a continuation of the previous line
  */
 public record LogLine(
     LoggedTask task, long nanos, boolean error, String details, Buffer text, boolean continued) {}

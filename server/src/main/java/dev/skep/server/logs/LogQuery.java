@@ -6,15 +6,15 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * What somebody wants to read of the logs that are asked for.
+ * The options of a log request.
  *
- * @param stdout whether what tasks write to standard output
- * @param stderr whether what they write to standard error
- * @param follow whether to go on with what is written from now on
- * @param since nothing that is older
- * @param until nothing that is newer
- * @param tail so many lines of each task at most; empty for all
- * @param details whether with what the log driver was told to add to each line
+ * @param stdout whether to include standard output
+ * @param stderr whether to include standard error
+ * @param follow whether to keep streaming new output
+ * @param since the earliest timestamp to include
+ * @param until the latest timestamp to include
+ * @param tail the maximum number of lines per task; empty for all lines
+ * @param details whether to include the attributes that the log driver adds to each line
  */
 public record LogQuery(
     boolean stdout,
@@ -25,48 +25,53 @@ public record LogQuery(
     OptionalLong tail,
     boolean details) {
 
-  /** The same for a log of which everything before a time is known. */
-  LogQuery after(long nanos) {
+  /** Returns a copy that resumes after the given timestamp, in nanoseconds since the epoch. */
+  LogQuery resumingAfter(long nanos) {
     return new LogQuery(
-        stdout, stderr, follow, Optional.of(LogTime.instant(nanos + 1)), until, ALL, details);
+        stdout, stderr, follow, Optional.of(LogTime.toInstant(nanos + 1)), until, NO_TAIL, details);
   }
 
   /**
-   * Whether everything that is asked for has been written.
+   * Returns whether the end of the requested time range has passed.
    *
-   * @param now in milliseconds
+   * @param now the current time in milliseconds since the epoch
    */
-  boolean isOver(long now) {
+  boolean hasEnded(long now) {
     return until.filter(end -> end.toEpochMilli() < now).isPresent();
   }
 
-  /** The same for who begins to read now: where nothing more can come, nothing is followed. */
-  LogQuery from(long now) {
-    return new LogQuery(stdout, stderr, follow && !isOver(now), since, until, tail, details);
+  /**
+   * Returns a copy of this query for a request that starts at the given time. Follow mode is
+   * disabled if the requested time range has already ended.
+   */
+  LogQuery startingAt(long now) {
+    return new LogQuery(stdout, stderr, follow && !hasEnded(now), since, until, tail, details);
   }
 
-  private static final OptionalLong ALL = OptionalLong.empty();
+  private static final OptionalLong NO_TAIL = OptionalLong.empty();
 
-  /** The same for a log that began while others were followed. */
-  LogQuery whole() {
-    return new LogQuery(stdout, stderr, follow, since, until, ALL, details);
+  /**
+   * Returns a copy without the tail limit, for a task that started while logs were being followed.
+   */
+  LogQuery withoutTail() {
+    return new LogQuery(stdout, stderr, follow, since, until, NO_TAIL, details);
   }
 
-  /** The engine's path for it, always with times. */
+  /** Returns the Docker Engine API path for this query. Timestamps are always requested. */
   String path(ContainerId container) {
     StringBuilder path =
         new StringBuilder("/containers/").append(container).append("/logs?timestamps=1");
-    flag(path, "stdout", stdout);
-    flag(path, "stderr", stderr);
-    flag(path, "follow", follow);
-    flag(path, "details", details);
+    appendFlag(path, "stdout", stdout);
+    appendFlag(path, "stderr", stderr);
+    appendFlag(path, "follow", follow);
+    appendFlag(path, "details", details);
     since.ifPresent(time -> path.append("&since=").append(seconds(time)));
     until.ifPresent(time -> path.append("&until=").append(seconds(time)));
     tail.ifPresent(lines -> path.append("&tail=").append(lines));
     return path.toString();
   }
 
-  private static void flag(StringBuilder path, String name, boolean set) {
+  private static void appendFlag(StringBuilder path, String name, boolean set) {
     if (set) {
       path.append('&').append(name).append("=1");
     }

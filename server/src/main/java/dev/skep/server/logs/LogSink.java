@@ -1,17 +1,20 @@
 package dev.skep.server.logs;
 
-/** Whoever reads. All methods are called on one event loop. */
+/** Receives the merged log lines for a client. All methods are called on a single event loop. */
 public interface LogSink {
-  /** Whether to wait before the next line; whoever says so calls {@link LogReading#go} later. */
+  /**
+   * Returns whether the sink cannot accept more lines now. A sink that returns true must call
+   * {@link LogSession#drain} when it has capacity again.
+   */
   boolean isFull();
 
   void line(LogLine line);
 
   void gap(LogGap gap);
 
-  /** No line follows at once: what was put together is sent. */
+  /** Sends any buffered output. Called when no further line is immediately available. */
   void flush();
 
-  /** All is told. */
+  /** Called after the last line has been delivered. */
   void end();
 }

@@ -10,63 +10,64 @@ import java.util.Locale;
 import java.util.OptionalLong;
 
 /**
- * Times as engines write them before each line: RFC 3339 with nine digits after the point. Most are
- * read by hand, since each line has one.
+ * Parses and formats the timestamps that the engine puts before each log line: RFC 3339 with nine
+ * fractional digits. Because every line has one, the common UTC format is parsed by hand for speed.
  */
 public final class LogTime {
-  private static final long NANOS = 1_000_000_000;
-  private static final String FORM = "dddd-dd-ddTdd:dd:dd.dddddddddZ";
-  private static final DateTimeFormatter TEXT =
+  private static final long NANOS_PER_SECOND = 1_000_000_000;
+  private static final String UTC_TEMPLATE = "dddd-dd-ddTdd:dd:dd.dddddddddZ";
+  private static final DateTimeFormatter FORMATTER =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSSSSSXXX", Locale.ROOT)
           .withZone(ZoneOffset.UTC);
 
-  /** The length of a time that is written in UTC. */
-  static final int LENGTH = FORM.length();
+  /** The length of a UTC timestamp. */
+  static final int LENGTH = UTC_TEMPLATE.length();
 
   private LogTime() {}
 
-  /** Nanoseconds since 1970 as a time. */
-  public static Instant instant(long nanos) {
-    return Instant.ofEpochSecond(Math.floorDiv(nanos, NANOS), Math.floorMod(nanos, NANOS));
+  /** Converts nanoseconds since the epoch to an instant. */
+  public static Instant toInstant(long nanos) {
+    return Instant.ofEpochSecond(
+        Math.floorDiv(nanos, NANOS_PER_SECOND), Math.floorMod(nanos, NANOS_PER_SECOND));
   }
 
-  /** As the engine writes it. */
-  public static String text(long nanos) {
-    return TEXT.format(instant(nanos));
+  /** Formats a timestamp in the engine's format. */
+  public static String format(long nanos) {
+    return FORMATTER.format(toInstant(nanos));
   }
 
   /**
-   * Reads a time.
+   * Parses a timestamp.
    *
-   * @return nanoseconds since 1970; empty if these bytes are no time
+   * @return nanoseconds since the epoch, or empty if the bytes are not a valid timestamp
    */
-  static OptionalLong read(byte[] data, int from, int to) {
-    if (to - from == LENGTH && hasForm(data, from)) {
-      return inUtc(data, from);
+  static OptionalLong parse(byte[] data, int from, int to) {
+    if (to - from == LENGTH && matchesUtcTemplate(data, from)) {
+      return parseUtc(data, from);
     }
     try {
       Instant time =
           OffsetDateTime.parse(
                   new String(data, from, to - from, java.nio.charset.StandardCharsets.US_ASCII))
               .toInstant();
-      return OptionalLong.of(time.getEpochSecond() * NANOS + time.getNano());
+      return OptionalLong.of(time.getEpochSecond() * NANOS_PER_SECOND + time.getNano());
     } catch (DateTimeException e) {
       return OptionalLong.empty();
     }
   }
 
-  private static boolean hasForm(byte[] data, int from) {
+  private static boolean matchesUtcTemplate(byte[] data, int from) {
     for (int i = 0; i < LENGTH; i++) {
-      byte is = data[from + i];
-      char wanted = FORM.charAt(i);
-      if (wanted == 'd' ? is < '0' || is > '9' : is != wanted) {
+      byte actual = data[from + i];
+      char expected = UTC_TEMPLATE.charAt(i);
+      if (expected == 'd' ? actual < '0' || actual > '9' : actual != expected) {
         return false;
       }
     }
     return true;
   }
 
-  private static OptionalLong inUtc(byte[] data, int from) {
+  private static OptionalLong parseUtc(byte[] data, int from) {
     try {
       long day =
           LocalDate.of(
@@ -77,7 +78,7 @@ public final class LogTime {
       long seconds =
           ((day * 24 + number(data, from + 11, 2)) * 60 + number(data, from + 14, 2)) * 60
               + number(data, from + 17, 2);
-      return OptionalLong.of(seconds * NANOS + number(data, from + 20, 9));
+      return OptionalLong.of(seconds * NANOS_PER_SECOND + number(data, from + 20, 9));
     } catch (DateTimeException e) {
       return OptionalLong.empty();
     }

@@ -8,10 +8,10 @@ import dev.skep.api.state.ClusterState;
 import java.util.Optional;
 
 /**
- * A task as those know it who read its log.
+ * Identifies a task in log output.
  *
- * @param name {@code service.slot}, or the service's where the node is the slot
- * @param host name of the node
+ * @param name {@code service.slot}, or the service name for a task of a global service
+ * @param host the name of the task's node
  */
 public record LoggedTask(Id id, Id service, Id node, String name, String host) {
   static LoggedTask of(ClusterState state, Task task, Id node) {

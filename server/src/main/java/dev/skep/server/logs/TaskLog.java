@@ -11,84 +11,88 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One task's log while somebody reads it. */
-final class TaskLog implements EngineLog.Listener {
-  /** An engine may take that long, also behind a busy node. */
-  static final long ANSWER_MILLIS = 10_000;
+/** The state of one task's log within a log session. */
+final class TaskLog implements ContainerLogStream.Listener {
+  /** Timeout for the engine's response, long enough for a busy node. */
+  static final long RESPONSE_TIMEOUT_MILLIS = 10_000;
 
-  /** After a log has ended its task is given time to say that it has, too. */
-  private static final long RETRY_MILLIS = 5_000;
+  /**
+   * Delay before reopening a log that has ended. If the task has terminated, this leaves time for
+   * its status to be updated.
+   */
+  private static final long RETRY_DELAY_MILLIS = 5_000;
 
-  /** What was written before the end of the time that is asked for has come by then. */
-  private static final long LATE_MILLIS = 2_000;
+  /** How long to wait for remaining lines after the end of the requested time range. */
+  private static final long GRACE_PERIOD_MILLIS = 2_000;
 
   private static final int NO_SUCH_CONTAINER = 404;
   private static final int DYING_CONTAINER = 409;
 
-  /** There is no way to the engine at the moment. */
-  private static final int AWAY = 503;
+  /** HTTP status returned when the engine is temporarily unreachable. */
+  private static final int UNAVAILABLE = 503;
 
   private final LoggedTask task;
   private final LogQuery query;
   private final LogDecoder decoder;
-  private final EngineLog log;
-  private final LogMerge.Lane lane;
+  private final ContainerLogStream log;
+  private final LogMerger.Input mergeInput;
   private final Consumer<LogGap> gaps;
-  private final Runnable news;
+  private final Runnable onProgress;
   private final InstantSource clock;
-  private final long opened;
-  private boolean answered;
+  private final long openedAt;
+  private boolean responded;
   private boolean open = true;
-  private boolean hopeless;
+  private boolean permanentlyFailed;
   private boolean incomplete;
-  private long ended;
+  private long endedAt;
 
   /**
-   * @param framed whether the task has no terminal
-   * @param patience for how long others wait for its first line, in milliseconds
-   * @param gaps is told what cannot be read
-   * @param news runs when there may be more to tell
+   * @param framed whether the stream is framed, which is the case if the task has no TTY
+   * @param timeout how long other logs wait for this log's first line, in milliseconds
+   * @param gaps notified when the log cannot be read
+   * @param onProgress called when more lines may be available
    */
   TaskLog(
       Context loop,
       LoggedTask task,
       boolean framed,
       LogQuery query,
-      LogMerge merge,
-      long patience,
+      LogMerger merger,
+      long timeout,
       Consumer<LogGap> gaps,
-      Runnable news,
+      Runnable onProgress,
       InstantSource clock) {
     this.clock = clock;
-    this.opened = clock.millis();
+    this.openedAt = clock.millis();
     this.task = task;
     this.query = query;
     this.decoder = new LogDecoder(task, framed, query.details());
-    this.log = new EngineLog(loop, decoder, this);
-    this.lane = merge.open(log::next, opened + patience);
+    this.log = new ContainerLogStream(loop, decoder, this);
+    this.mergeInput = merger.open(log::next, openedAt + timeout);
     this.gaps = gaps;
-    this.news = news;
+    this.onProgress = onProgress;
   }
 
   private long now() {
     return clock.millis();
   }
 
-  /** Asks the engine; on the event loop. */
-  void open(Context loop, EngineSockets engines, HttpClientAgent client, ContainerId container) {
+  /** Requests the log from the engine. The request is sent on the event loop. */
+  void open(
+      Context loop, EngineSocketResolver engines, HttpClientAgent client, ContainerId container) {
     engines
-        .of(task.node())
-        .whenComplete(
-            (socket, failure) -> loop.runOnContext(_ -> ask(client, container, socket, failure)));
+        .addressOf(task.node())
+        .whenComplete((socket, failure) ->
+            loop.runOnContext(_ -> sendRequest(client, container, socket, failure)));
   }
 
-  private void ask(
+  private void sendRequest(
       HttpClientAgent client,
       ContainerId container,
       @Nullable SocketAddress socket,
       @Nullable Throwable failure) {
     if (socket == null) {
-      ended(Optional.of(new EngineLog.Refusal(0, false, message(failure))));
+      onEnd(Optional.of(new ContainerLogStream.ReadFailure(0, false, message(failure))));
     } else if (open) {
       log.open(client, socket, query.path(container));
     }
@@ -107,83 +111,92 @@ final class TaskLog implements EngineLog.Listener {
     return open;
   }
 
-  /** Whether its engine has begun to tell it, and goes on. */
-  boolean isRead() {
-    return open && answered;
+  /** Returns whether the engine has responded and the stream is still open. */
+  boolean isStreaming() {
+    return open && responded;
   }
 
-  /** What to ask for to get what is missing. */
-  LogQuery rest() {
-    return decoder.last() > 0 ? query.after(decoder.last()) : query;
-  }
-
-  @Override
-  public void heard() {
-    answered = true;
-    lane.heard(now());
-    news.run();
+  /** Returns the query for the part of the log that has not been received yet. */
+  LogQuery remainingQuery() {
+    return decoder.lastTimestamp() > 0 ? query.resumingAfter(decoder.lastTimestamp()) : query;
   }
 
   @Override
-  public void resumed() {
-    lane.resumed(now());
+  public void onData() {
+    responded = true;
+    mergeInput.onData(now());
+    onProgress.run();
   }
 
   @Override
-  public void ended(Optional<EngineLog.Refusal> refusal) {
+  public void onResume() {
+    mergeInput.onResume(now());
+  }
+
+  @Override
+  public void onEnd(Optional<ContainerLogStream.ReadFailure> failure) {
     if (open) {
       open = false;
-      ended = now();
-      refusal.flatMap(this::gap).ifPresent(gaps);
-      lane.end();
-      news.run();
+      endedAt = now();
+      failure.flatMap(this::toGap).ifPresent(gaps);
+      mergeInput.end();
+      onProgress.run();
     }
   }
 
-  private Optional<LogGap> gap(EngineLog.Refusal refusal) {
-    hopeless = refusal.status() > 0 && refusal.status() != AWAY;
-    // What breaks off at the same place again is damaged.
-    incomplete = !hopeless && (!refusal.begun() || decoder.last() > 0);
-    return switch (refusal.status()) {
+  private Optional<LogGap> toGap(ContainerLogStream.ReadFailure failure) {
+    permanentlyFailed = failure.status() > 0 && failure.status() != UNAVAILABLE;
+    // If a resumed stream fails again before it delivers a line, the log is corrupt.
+    incomplete = !permanentlyFailed && (!failure.partial() || decoder.lastTimestamp() > 0);
+    return switch (failure.status()) {
       case 0 ->
           Optional.of(
-              refusal.begun()
-                  ? new LogGap.BrokenOff(task, refusal.message())
-                  : new LogGap.NodeAway(task, refusal.message()));
-      case AWAY -> Optional.of(new LogGap.NodeAway(task, refusal.message()));
-      // Its container was removed, and the log with it.
+              failure.partial()
+                  ? new LogGap.Interrupted(task, failure.message())
+                  : new LogGap.NodeUnreachable(task, failure.message()));
+      case UNAVAILABLE -> Optional.of(new LogGap.NodeUnreachable(task, failure.message()));
+      // The container has been removed, along with its log.
       case NO_SUCH_CONTAINER, DYING_CONTAINER -> Optional.empty();
-      default -> Optional.of(new LogGap.Unreadable(task, refusal.message()));
+      default -> Optional.of(new LogGap.Unreadable(task, failure.message()));
     };
   }
 
-  /** Gives up when nothing is to be expected any more. */
+  /** Closes the stream if no more data can be expected. */
   void check(ClusterState state, long now) {
-    Optional<String> trouble = open ? LogGap.NodeAway.reason(state, task.node()) : Optional.empty();
-    boolean silent =
-        open && (answered ? !query.follow() && lane.isOverdue(now) : now > opened + ANSWER_MILLIS);
-    if (trouble.isPresent() || silent) {
+    Optional<String> unreachableReason =
+        open ? LogGap.NodeUnreachable.reason(state, task.node()) : Optional.empty();
+    boolean timedOut =
+        open
+            && (responded
+                ? !query.follow() && mergeInput.isOverdue(now)
+                : now > openedAt + RESPONSE_TIMEOUT_MILLIS);
+    if (unreachableReason.isPresent() || timedOut) {
       log.close();
-      ended(
+      onEnd(
           Optional.of(
-              new EngineLog.Refusal(0, answered, trouble.orElse("its engine does not answer"))));
-    } else if (open && answered && query.isOver(now - LATE_MILLIS) && lane.isOverdue(now)) {
-      // An engine would notice only when the task writes again.
+              new ContainerLogStream.ReadFailure(
+                  0, responded, unreachableReason.orElse("the engine is not responding"))));
+    } else if (open
+        && responded
+        && query.hasEnded(now - GRACE_PERIOD_MILLIS)
+        && mergeInput.isOverdue(now)) {
+      // Close the stream here, because the engine does not close it at the end of the time range
+      // until the task writes another line.
       log.close();
-      ended(Optional.empty());
+      onEnd(Optional.empty());
     }
   }
 
   /**
-   * Whether there is more of it although it has ended: the task runs on, as when an engine was
-   * started anew, or the end of the log was not read.
+   * Returns whether the log should be reopened after it has ended. This is the case if the task is
+   * still running, for example after an engine restart, or if the log was not read to the end.
    */
-  boolean mayGoOn(Task now, long time) {
+  boolean shouldReopen(Task current, long time) {
     return !open
-        && !hopeless
-        && lane.isTold()
-        && (incomplete || !now.state().terminal())
-        && time > ended + RETRY_MILLIS;
+        && !permanentlyFailed
+        && mergeInput.isDrained()
+        && (incomplete || !current.state().isTerminal())
+        && time > endedAt + RETRY_DELAY_MILLIS;
   }
 
   void close() {

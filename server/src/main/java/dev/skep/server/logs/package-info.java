@@ -1,12 +1,12 @@
 /**
- * What tasks write, read from the engines of their nodes and brought into one order. {@link
- * dev.skep.server.logs.ClusterLogs} is the way in; each API has a {@link
- * dev.skep.server.logs.LogSink} of its own.
+ * Reads the container logs of tasks from the engines on their nodes and merges them in timestamp
+ * order. {@link dev.skep.server.logs.ClusterLogs} is the entry point, and each API provides its own
+ * {@link dev.skep.server.logs.LogSink}.
  *
- * <p>What always holds: a log is read no faster than its reader takes it, so that a slow one costs
- * the manager a bounded amount of memory; what cannot be read is told as a {@link
- * dev.skep.server.logs.LogGap} and never keeps the rest back; everything about one reader happens
- * on one event loop.
+ * <p>Logs are read no faster than the client consumes them, so a slow client uses a bounded amount
+ * of the manager's memory. A log that cannot be read is reported as a {@link
+ * dev.skep.server.logs.LogGap} and never blocks the others. All work for a client runs on a single
+ * event loop.
  */
 @NullMarked
 package dev.skep.server.logs;

@@ -8,7 +8,7 @@ import dev.skep.api.session.SessionMessage.Assignments;
 import dev.skep.api.session.SessionMessage.Reports;
 import dev.skep.api.value.TaskState;
 import dev.skep.net.DataPlane;
-import dev.skep.net.ServiceConnections;
+import dev.skep.net.ServiceConnectionCount;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -21,13 +21,21 @@ import java.util.Map;
 import java.util.SequencedSet;
 import java.util.function.Supplier;
 
-/** What the agent of a node does: its tasks, and the repairs of its networks. */
+/** Metrics about a node's agent: its tasks and the repairs to its network configuration. */
 public final class AgentMetrics implements AutoCloseable {
-  /** From a small container on a fast disk to a large image from far away. */
-  private static final double[] SECONDS = {0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300, 600};
+  /**
+   * Histogram buckets in seconds, ranging from a small container on a fast disk to a large image
+   * from a remote registry.
+   */
+  private static final double[] START_DURATION_BUCKETS = {
+    0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300, 600
+  };
 
-  /** More than most nodes have tasks of; the one that was heard of longest ago goes first. */
-  private static final int MOST_SERVICES = 500;
+  /**
+   * Maximum number of services that have a failure counter. Most nodes run fewer services than
+   * this. The least recently seen service is evicted first.
+   */
+  private static final int MAX_SERVICES = 500;
 
   private static final List<TaskState> STATES =
       List.of(
@@ -41,31 +49,34 @@ public final class AgentMetrics implements AutoCloseable {
           TaskState.REJECTED);
 
   private final MetricGroup group;
-  private final Histogram start;
+  private final Histogram startDuration;
   private final Counter failures;
   private final Counter repairs;
-  private final TaskTimes times = new TaskTimes(this::started, this::failed);
+  private final TaskStartupTracker startupTracker =
+      new TaskStartupTracker(this::recordStart, this::recordFailure);
 
-  /** Their names, the one that was heard of last at the end. */
+  /** Names of the services with a failure counter, least recently seen first. */
   private final SequencedSet<String> services = new LinkedHashSet<>();
 
-  /** Measures an agent; {@link #follow} says which. */
+  /** Registers the agent metrics. Call {@link #attach} to attach the agent. */
   public AgentMetrics(PrometheusRegistry registry) {
     this.group = new MetricGroup(registry);
-    this.start =
+    this.startDuration =
         group.add(
             Histogram.builder()
                 .name("skep_task_start_duration_seconds")
-                .help("From the order to run a task to its container running, images included.")
+                .help(
+                    "Time to start a task's container after it was requested,"
+                        + " including image pulls.")
                 .classicOnly()
-                .classicUpperBounds(SECONDS)
+                .classicUpperBounds(START_DURATION_BUCKETS)
                 .withoutExemplars()
                 .build());
     this.failures =
         group.add(
             Counter.builder()
                 .name("skep_task_failures_total")
-                .help("Tasks that failed on this node or were refused by it.")
+                .help("Number of tasks that failed or were rejected on this node.")
                 .labelNames("service")
                 .withoutExemplars()
                 .build());
@@ -73,74 +84,83 @@ public final class AgentMetrics implements AutoCloseable {
         group.add(
             Counter.builder()
                 .name("skep_network_repairs_total")
-                .help("What others had changed of this node's networks, and was put back.")
+                .help(
+                    "Number of network objects on this node that were restored after an external"
+                        + " change.")
                 .labelNames("part")
                 .withoutExemplars()
                 .build());
-    MeasuredDataPlane.PARTS.forEach(repairs::initLabelValues);
+    InstrumentedDataPlane.CATEGORIES.forEach(repairs::initLabelValues);
   }
 
   /**
-   * Says whose tasks they are, and who measures what they use.
+   * Attaches the agent and the usage meter of its tasks.
    *
-   * @param connections counts those to services; asked for each scrape
+   * @param connections supplies the connection counts per service; called on every scrape
    */
-  public void follow(
-      Agent agent, UsageMeter usage, Supplier<List<ServiceConnections>> connections) {
-    group.look(
-        () -> List.of(ofTasks(agent.statuses().values()), ofEngine(agent.problem().orElse(""))));
-    group.look(() -> ContainerMetrics.of(usage.count(), agent.assigned()));
-    group.look(() -> ConnectionMetrics.of(connections.get()));
+  public void attach(
+      Agent agent, UsageMeter usage, Supplier<List<ServiceConnectionCount>> connections) {
+    group.addCallback(() ->
+        List.of(taskCounts(agent.statuses().values()), readiness(agent.problem().orElse(""))));
+    group.addCallback(() -> ContainerMetrics.of(usage.count(), agent.assigned()));
+    group.addCallback(() -> ConnectionMetrics.of(connections.get()));
   }
 
-  private static GaugeSnapshot ofTasks(Collection<Task.Status> statuses) {
+  private static GaugeSnapshot taskCounts(Collection<Task.Status> statuses) {
     Map<TaskState, Integer> counts = new EnumMap<>(TaskState.class);
     statuses.forEach(status -> counts.merge(status.state(), 1, Integer::sum));
-    GaugeTable tasks =
-        new GaugeTable("skep_agent_tasks", "Tasks that this node has, by their state.", "state");
-    STATES.forEach(state -> tasks.line(counts.getOrDefault(state, 0), state.word()));
+    GaugeBuilder tasks =
+        new GaugeBuilder("skep_agent_tasks", "Number of tasks on this node, by state.", "state");
+    STATES.forEach(state -> tasks.addSeries(counts.getOrDefault(state, 0), state.wireName()));
     return tasks.snapshot();
   }
 
-  private static GaugeSnapshot ofEngine(String problem) {
-    return GaugeTable.single(
+  private static GaugeSnapshot readiness(String problem) {
+    return GaugeBuilder.single(
         "skep_agent_ready",
-        "1 if the agent can run tasks, 0 if something such as its engine keeps it from that.",
+        "Whether the agent can run tasks (1) or not (0). The value is 0 if, for"
+            + " example, the Docker Engine is unavailable.",
         problem.isEmpty() ? 1 : 0);
   }
 
-  /** A manager assigned something. */
-  public void assigned(Assignments told) {
-    told.put().stream().map(AssignedTask::serviceName).distinct().forEach(this::remember);
-    times.assigned(told, System.nanoTime());
+  /** Records assignments received from a manager. */
+  public void onAssignments(Assignments assignments) {
+    assignments.put().stream()
+        .map(AssignedTask::serviceName)
+        .distinct()
+        .forEach(this::trackService);
+    startupTracker.onAssignments(assignments, System.nanoTime());
   }
 
-  /** The agent reports something. */
-  public void reported(Reports reports) {
-    times.reported(reports.tasks(), System.nanoTime());
+  /** Records status reports sent by the agent. */
+  public void onReports(Reports reports) {
+    startupTracker.onReports(reports.tasks(), System.nanoTime());
   }
 
-  private void started(long nanos) {
-    start.observe(nanos / 1e9);
+  private void recordStart(long nanos) {
+    startDuration.observe(nanos / 1e9);
   }
 
-  private void failed(String service) {
-    remember(service);
+  private void recordFailure(String service) {
+    trackService(service);
     failures.labelValues(service).inc();
   }
 
-  /** A count that begins with 0 shows its first failure as one. */
-  private synchronized void remember(String service) {
+  /**
+   * Initializes a service's failure counter to 0, so that Prometheus sees its first failure as an
+   * increase.
+   */
+  private synchronized void trackService(String service) {
     services.addLast(service);
     failures.initLabelValues(service);
-    if (services.size() > MOST_SERVICES) {
+    if (services.size() > MAX_SERVICES) {
       failures.remove(services.removeFirst());
     }
   }
 
-  /** The same data plane; what it repairs is counted. */
-  public DataPlane measured(DataPlane dataPlane) {
-    return new MeasuredDataPlane(
+  /** Wraps a data plane so that its repairs are counted. */
+  public DataPlane instrument(DataPlane dataPlane) {
+    return new InstrumentedDataPlane(
         dataPlane, (part, repaired) -> repairs.labelValues(part).inc(repaired));
   }
 

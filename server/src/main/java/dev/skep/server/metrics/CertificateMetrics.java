@@ -7,40 +7,41 @@ import java.util.Date;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Until when a member's certificates are good. */
+/** Exports the validity periods of a node's certificates. */
 public final class CertificateMetrics implements AutoCloseable {
   private final MetricGroup group;
 
   /**
-   * Tells of certificates.
+   * Registers the certificate metrics.
    *
-   * @param node the node's own, which is renewed now and then
-   * @param root the cluster's
+   * @param node supplies the node certificate, which is renewed periodically
+   * @param root supplies the cluster's root CA certificate
    */
   public CertificateMetrics(
       PrometheusRegistry registry, Supplier<X509Certificate> node, Supplier<X509Certificate> root) {
     this.group = new MetricGroup(registry);
-    group.look(() -> of(node.get(), root.get()));
+    group.addCallback(() -> of(node.get(), root.get()));
   }
 
   private static List<GaugeSnapshot> of(X509Certificate node, X509Certificate root) {
     return List.of(
         table(
             "skep_certificate_start_timestamp_seconds",
-            "Since when a certificate is good: the node's own, or the cluster's root.",
+            "Start of the validity period of the node certificate or the root CA certificate, as a"
+                + " Unix timestamp.",
             node.getNotBefore(),
             root.getNotBefore()),
         table(
             "skep_certificate_expiry_timestamp_seconds",
-            "When a certificate expires: the node's own, or the cluster's root.",
+            "Expiry time of the node certificate or the root CA certificate, as a Unix timestamp.",
             node.getNotAfter(),
             root.getNotAfter()));
   }
 
-  private static GaugeSnapshot table(String name, String help, Date ofNode, Date ofRoot) {
-    return new GaugeTable(name, help, "certificate")
-        .line(ofNode.toInstant().getEpochSecond(), "node")
-        .line(ofRoot.toInstant().getEpochSecond(), "root")
+  private static GaugeSnapshot table(String name, String help, Date nodeDate, Date rootDate) {
+    return new GaugeBuilder(name, help, "certificate")
+        .addSeries(nodeDate.toInstant().getEpochSecond(), "node")
+        .addSeries(rootDate.toInstant().getEpochSecond(), "root")
         .snapshot();
   }
 

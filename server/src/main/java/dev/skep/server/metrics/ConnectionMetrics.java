@@ -1,6 +1,6 @@
 package dev.skep.server.metrics;
 
-import dev.skep.net.ServiceConnections;
+import dev.skep.net.ServiceConnectionCount;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
@@ -11,54 +11,58 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The connections that a node's balancers have met; a pure function. Each line is what one balancer
- * has counted for one service, and never a sum: that would fall when a node leaves one of several
- * networks, which Prometheus takes for a new beginning.
+ * Converts the connection counts of a node's load balancers to metrics. Each series is the count of
+ * one load balancer for one service. Counts are never summed, because a sum would decrease when the
+ * node leaves a network, and Prometheus would treat that as a counter reset.
  *
- * <p>What was never asked for has no line. Every node balances every service of its networks, so
- * there would be one for each pair of them, and nearly all would be 0 for ever.
+ * <p>Services without connections have no series. Every node load-balances every service on its
+ * networks, so there would otherwise be a series for each node and service, and almost all of them
+ * would stay at 0.
  */
 final class ConnectionMetrics {
-  /** By name of network and service; more than that has no graph anyway. */
-  static final int MOST_LINES = 2_000;
+  /**
+   * Maximum number of exported series, selected in order of network and service name. A larger
+   * number could not be graphed usefully.
+   */
+  static final int MAX_SERIES = 2_000;
 
   private ConnectionMetrics() {}
 
-  /** What is told of what was counted. */
-  static List<MetricSnapshot> of(Collection<ServiceConnections> counted) {
-    Map<Labels, Long> lines = new TreeMap<>();
-    counted.stream()
-        .filter(each -> each.begun() > 0)
-        .forEach(each ->
-            lines.merge(
-                Labels.of("network", each.network(), "service", each.service()),
-                each.begun(),
+  /** Returns the metrics for the given connection counts. */
+  static List<MetricSnapshot> of(Collection<ServiceConnectionCount> counts) {
+    Map<Labels, Long> series = new TreeMap<>();
+    counts.stream()
+        .filter(count -> count.total() > 0)
+        .forEach(count ->
+            series.merge(
+                Labels.of("network", count.network(), "service", count.service()),
+                count.total(),
                 Math::max));
     return List.of(
-        told(lines),
-        GaugeTable.single(
-            "skep_network_connections_lines_left_out",
-            "Services of a network whose connections are not told, because there are more than "
-                + MOST_LINES
+        toCounter(series),
+        GaugeBuilder.single(
+            "skep_network_connections_series_omitted",
+            "Number of connection series that were omitted because of the limit of "
+                + MAX_SERIES
                 + ".",
-            Math.max(0, lines.size() - MOST_LINES)));
+            Math.max(0, series.size() - MAX_SERIES)));
   }
 
-  private static CounterSnapshot told(Map<Labels, Long> lines) {
-    CounterSnapshot.Builder told =
+  private static CounterSnapshot toCounter(Map<Labels, Long> series) {
+    CounterSnapshot.Builder builder =
         CounterSnapshot.builder()
             .name("skep_network_connections")
             .help(
-                "Connections begun by way of this node to a service's virtual address or published"
-                    + " port.");
-    lines.entrySet().stream()
-        .limit(MOST_LINES)
-        .forEach(line ->
-            told.dataPoint(
+                "Number of connections opened through this node to a service's virtual IP or"
+                    + " published port.");
+    series.entrySet().stream()
+        .limit(MAX_SERIES)
+        .forEach(entry ->
+            builder.dataPoint(
                 CounterDataPointSnapshot.builder()
-                    .value(line.getValue())
-                    .labels(line.getKey())
+                    .value(entry.getValue())
+                    .labels(entry.getKey())
                     .build()));
-    return told.build();
+    return builder.build();
   }
 }

@@ -1,8 +1,8 @@
 package dev.skep.server.metrics;
 
-import dev.skep.agent.usage.ContainerCount;
-import dev.skep.agent.usage.HostCount;
-import dev.skep.agent.usage.NodeCount;
+import dev.skep.agent.usage.ContainerCounters;
+import dev.skep.agent.usage.HostCounters;
+import dev.skep.agent.usage.NodeCounters;
 import dev.skep.api.session.AssignedTask;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
@@ -16,23 +16,23 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the host and its containers use, by service and slot; a pure function. Of two containers in
- * one slot, as during an update, the one that has used more is told: so a count that rises is the
- * old one's until that is gone, and begins anew once.
+ * Converts the resource usage of the host and its containers to metrics, labeled by service and
+ * slot. If a slot has two containers, as during an update, the one with more CPU time is exported.
+ * The counters therefore follow the old container until it is removed and then reset only once.
  */
 final class ContainerMetrics {
-  private static final double NANOS = 1e9;
+  private static final double NANOS_PER_SECOND = 1e9;
 
-  private final Map<Place, ContainerCount> counts;
+  private final Map<SlotKey, ContainerCounters> counts;
 
   /**
-   * A slot of a service.
+   * Identifies a slot of a service.
    *
-   * @param slot 0 for the only task of a global service here
+   * @param slot the slot number; 0 for the task of a global service
    */
-  private record Place(String service, int slot) implements Comparable<Place> {
+  private record SlotKey(String service, int slot) implements Comparable<SlotKey> {
     @Override
-    public int compareTo(Place other) {
+    public int compareTo(SlotKey other) {
       int byService = service.compareTo(other.service);
       return byService == 0 ? Integer.compare(slot, other.slot) : byService;
     }
@@ -42,71 +42,74 @@ final class ContainerMetrics {
     }
   }
 
-  private ContainerMetrics(Map<Place, ContainerCount> counts) {
+  private ContainerMetrics(Map<SlotKey, ContainerCounters> counts) {
     this.counts = counts;
   }
 
-  /** All that is told of what was counted. */
-  static List<MetricSnapshot> of(NodeCount counted, Collection<AssignedTask> tasks) {
-    Map<Place, ContainerCount> counts = new TreeMap<>();
+  /** Converts a node's resource usage counters to metrics. */
+  static List<MetricSnapshot> of(NodeCounters counters, Collection<AssignedTask> tasks) {
+    Map<SlotKey, ContainerCounters> counts = new TreeMap<>();
     for (AssignedTask task : tasks) {
-      @Nullable ContainerCount count = counted.tasks().get(task.id());
+      @Nullable ContainerCounters count = counters.tasks().get(task.id());
       if (count != null) {
         counts.merge(
-            new Place(task.serviceName(), task.slot()),
+            new SlotKey(task.serviceName(), task.slot()),
             count,
-            (one, other) -> one.cpuNanos() < other.cpuNanos() ? other : one);
+            (first, other) -> first.cpuNanos() < other.cpuNanos() ? other : first);
       }
     }
-    return new ContainerMetrics(counts).all(counted.host());
+    return new ContainerMetrics(counts).collect(counters.host());
   }
 
-  private List<MetricSnapshot> all(HostCount host) {
-    GaugeTable memory =
-        new GaugeTable(
+  private List<MetricSnapshot> collect(HostCounters host) {
+    GaugeBuilder memory =
+        new GaugeBuilder(
             "skep_container_memory_bytes",
-            "Memory of a container, without files that can be read again.",
+            "Memory used by the container, excluding reclaimable page cache, in bytes.",
             "service",
             "slot");
-    counts.forEach((place, count) ->
-        memory.line(count.memoryBytes(), place.service(), String.valueOf(place.slot())));
+    counts.forEach((key, count) ->
+        memory.addSeries(count.memoryBytes(), key.service(), String.valueOf(key.slot())));
     return List.of(
         counter(
             "skep_container_cpu_seconds",
-            "Processor time of a container.",
-            count -> count.cpuNanos() / NANOS),
+            "Total CPU time used by the container, in seconds.",
+            count -> count.cpuNanos() / NANOS_PER_SECOND),
         memory.snapshot(),
         counter(
             "skep_container_network_receive_bytes",
-            "What a container received over its networks.",
-            ContainerCount::receivedBytes),
+            "Total bytes received by the container on all of its networks.",
+            ContainerCounters::receivedBytes),
         counter(
             "skep_container_network_transmit_bytes",
-            "What a container sent over its networks.",
-            ContainerCount::sentBytes),
+            "Total bytes sent by the container on all of its networks.",
+            ContainerCounters::sentBytes),
         CounterSnapshot.builder()
             .name("skep_node_cpu_seconds")
-            .help("Processor time of all that runs on the host.")
-            .dataPoint(line(host.cpuNanos() / NANOS, Labels.EMPTY))
+            .help("Total CPU time used by all processes on the host, in seconds.")
+            .dataPoint(dataPoint(host.cpuNanos() / NANOS_PER_SECOND, Labels.EMPTY))
             .build(),
-        GaugeTable.single("skep_node_cpu_cores", "Processors of the host.", host.cores()),
-        GaugeTable.single(
+        GaugeBuilder.single(
+            "skep_node_cpu_cores", "Number of CPU cores on the host.", host.cores()),
+        GaugeBuilder.single(
             "skep_node_memory_used_bytes",
-            "Memory of the host that new processes cannot have.",
+            "Host memory that is not available to new processes, in bytes.",
             host.memoryBytes()),
-        GaugeTable.single(
-            "skep_node_memory_size_bytes", "Memory of the host.", host.memoryTotalBytes()));
+        GaugeBuilder.single(
+            "skep_node_memory_size_bytes",
+            "Total memory of the host, in bytes.",
+            host.memoryTotalBytes()));
   }
 
   private CounterSnapshot counter(
-      String name, String help, ToDoubleFunction<ContainerCount> value) {
-    CounterSnapshot.Builder lines = CounterSnapshot.builder().name(name).help(help);
+      String name, String help, ToDoubleFunction<ContainerCounters> value) {
+    CounterSnapshot.Builder builder = CounterSnapshot.builder().name(name).help(help);
     counts.forEach(
-        (place, count) -> lines.dataPoint(line(value.applyAsDouble(count), place.labels())));
-    return lines.build();
+        (key, count) -> builder.dataPoint(dataPoint(value.applyAsDouble(count), key.labels())));
+    return builder.build();
   }
 
-  private static CounterDataPointSnapshot line(double value, Labels labels) {
+  private static CounterDataPointSnapshot dataPoint(double value, Labels labels) {
     return CounterDataPointSnapshot.builder().value(value).labels(labels).build();
   }
 }

@@ -1,7 +1,7 @@
 package dev.skep.server.metrics;
 
 import dev.skep.controllers.Controller;
-import dev.skep.controllers.driver.DriverTally;
+import dev.skep.controllers.driver.DriverStats;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.core.metrics.Summary;
@@ -9,62 +9,73 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
-/** What the controllers of a manager do while it leads. */
+/** Metrics about the controllers, which run while this manager is the leader. */
 public final class ControllerMetrics implements AutoCloseable {
   private final MetricGroup group;
-  private final Summary looks;
-  private volatile DriverTally tally = DriverTally.NOTHING;
+  private final Summary reconcileDuration;
+  private volatile DriverStats stats = DriverStats.EMPTY;
 
-  /** Measures the controllers of a manager. */
+  /** Registers the controller metrics. */
   public ControllerMetrics(PrometheusRegistry registry) {
     this.group = new MetricGroup(registry);
-    this.looks =
+    this.reconcileDuration =
         group.add(
             Summary.builder()
-                .name("skep_controller_look_duration_seconds")
-                .help("Looks of each controller at the state, and how long they took.")
+                .name("skep_controller_reconcile_duration_seconds")
+                .help("Duration of reconciliation passes, by controller.")
                 .labelNames("controller")
                 .withoutExemplars()
                 .build());
     group.add(
         GaugeWithCallback.builder()
             .name("skep_controller_queue")
-            .help("What waits for a look of a controller.")
-            .callback(callback -> callback.call(tally.queued()))
+            .help("Number of items waiting to be reconciled.")
+            .callback(callback -> callback.call(stats.queued()))
             .build());
-    count("skep_controller_plans_total", "Plans that wanted a change.", DriverTally::plans);
-    count("skep_controller_commits_total", "Commits of controllers.", DriverTally::commits);
-    count(
+    addCounter(
+        "skep_controller_plans_total",
+        "Number of controller plans that proposed a change.",
+        DriverStats::plans);
+    addCounter(
+        "skep_controller_commits_total",
+        "Number of commits made by controllers.",
+        DriverStats::commits);
+    addCounter(
         "skep_controller_conflicts_total",
-        "Commits of controllers that came too late or broke a rule, and were planned again.",
-        told -> told.conflicts() + told.rejections());
-    count(
+        "Number of controller commits that were replanned because of a conflict or a rejection.",
+        snapshot -> snapshot.conflicts() + snapshot.rejections());
+    addCounter(
         "skep_controller_failures_total",
-        "Attempts to commit that found no leader or no quorum, or got no answer.",
-        told -> told.failures() + told.unknownOutcomes());
+        "Number of controller commits that failed because there was no leader, no quorum or no"
+            + " response.",
+        snapshot -> snapshot.failures() + snapshot.unknownOutcomes());
   }
 
-  private void count(String name, String help, ToLongFunction<DriverTally> what) {
+  private void addCounter(String name, String help, ToLongFunction<DriverStats> value) {
     group.add(
         CounterWithCallback.builder()
             .name(name)
             .help(help)
-            .callback(callback -> callback.call(what.applyAsLong(tally)))
+            .callback(callback -> callback.call(value.applyAsLong(stats)))
             .build());
   }
 
-  /** The same controllers, timed; those that share a name are told as one. */
-  public List<Controller<?, ?>> measured(List<Controller<?, ?>> controllers) {
-    return controllers.stream().<Controller<?, ?>>map(this::measured).toList();
+  /**
+   * Wraps controllers so that their reconciliation passes are timed. Controllers with the same name
+   * share one series.
+   */
+  public List<Controller<?, ?>> instrument(List<Controller<?, ?>> controllers) {
+    return controllers.stream().<Controller<?, ?>>map(this::instrument).toList();
   }
 
-  private <K, S> Controller<?, ?> measured(Controller<K, S> controller) {
-    return new MeasuredController<>(controller, looks.labelValues(controller.name()));
+  private <K, S> Controller<?, ?> instrument(Controller<K, S> controller) {
+    return new InstrumentedController<>(
+        controller, reconcileDuration.labelValues(controller.name()));
   }
 
-  /** What the driver has done so far; quick. */
-  public void tell(DriverTally now) {
-    tally = now;
+  /** Publishes the driver's latest statistics. Does not block. */
+  public void update(DriverStats latest) {
+    stats = latest;
   }
 
   @Override

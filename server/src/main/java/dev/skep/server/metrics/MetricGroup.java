@@ -10,17 +10,17 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.function.Supplier;
 
-/** What one part of the daemon measures. It is in the registry until the group is closed. */
+/** The metrics of one daemon component. They stay registered until the group is closed. */
 public final class MetricGroup implements AutoCloseable {
   private final PrometheusRegistry registry;
   private final Deque<Runnable> removals = new ArrayDeque<>();
 
-  /** A group that measures nothing yet. */
+  /** Creates an empty group. */
   public MetricGroup(PrometheusRegistry registry) {
     this.registry = registry;
   }
 
-  /** Adds something that counts as things happen. */
+  /** Registers an instrument that is updated as events occur, such as a counter. */
   public <C extends Collector> C add(C instrument) {
     registry.register(instrument);
     removals.push(() -> registry.unregister(instrument));
@@ -28,12 +28,13 @@ public final class MetricGroup implements AutoCloseable {
   }
 
   /**
-   * Adds something that is looked up when it is asked for.
+   * Registers metrics that are computed at scrape time.
    *
-   * @param look called for each scrape, on a thread that may wait for a moment
+   * @param callback called on every scrape, on a thread that may block briefly
    */
-  public void look(Supplier<? extends Collection<? extends MetricSnapshot>> look) {
-    MultiCollector collector = () -> new MetricSnapshots(look.get().toArray(MetricSnapshot[]::new));
+  public void addCallback(Supplier<? extends Collection<? extends MetricSnapshot>> callback) {
+    MultiCollector collector =
+        () -> new MetricSnapshots(callback.get().toArray(MetricSnapshot[]::new));
     registry.register(collector);
     removals.push(() -> registry.unregister(collector));
   }

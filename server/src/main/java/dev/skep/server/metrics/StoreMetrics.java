@@ -5,8 +5,8 @@ import dev.skep.api.model.Node;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
 import dev.skep.store.atomix.AtomixStore;
-import dev.skep.store.atomix.raft.Contact;
 import dev.skep.store.atomix.raft.MemberStatus;
+import dev.skep.store.atomix.raft.PeerReachability;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -20,22 +20,28 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** How the store of a manager does: its commits, its log, and how many managers it can lose. */
+/** Metrics about a manager's store: commits, Raft log replication and the quorum margin. */
 public final class StoreMetrics implements AutoCloseable {
-  /** From a flushed round trip in one rack to the longest that a commit is waited for. */
-  private static final double[] SECONDS = {
+  /**
+   * Histogram buckets in seconds, ranging from a same-rack round trip with an fsync to the commit
+   * timeout.
+   */
+  private static final double[] COMMIT_DURATION_BUCKETS = {
     0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10
   };
 
-  /** The managers' log is asked for on a thread that may be busy; the scrape does not wait long. */
-  private static final long PATIENCE_MILLIS = 500;
+  /**
+   * Timeout for reading the replication lag. The query runs on a thread that may be busy and must
+   * not delay the scrape for long.
+   */
+  private static final long LOG_LAG_TIMEOUT_MILLIS = 500;
 
   private final AtomixStore store;
   private final MetricGroup group;
   private final Histogram duration;
   private final Counter commits;
 
-  /** Measures an open store. */
+  /** Registers the metrics of an open store. */
   public StoreMetrics(PrometheusRegistry registry, AtomixStore store) {
     this.store = store;
     this.group = new MetricGroup(registry);
@@ -43,36 +49,37 @@ public final class StoreMetrics implements AutoCloseable {
         group.add(
             Histogram.builder()
                 .name("skep_store_commit_duration_seconds")
-                .help("How long commits took that this manager asked for.")
+                .help("Duration of the commits requested by this manager.")
                 .classicOnly()
-                .classicUpperBounds(SECONDS)
+                .classicUpperBounds(COMMIT_DURATION_BUCKETS)
                 .withoutExemplars()
                 .build());
     this.commits =
         group.add(
             Counter.builder()
                 .name("skep_store_commits_total")
-                .help("Commits that this manager asked for, by what became of them.")
+                .help("Number of commits requested by this manager, by result.")
                 .labelNames("result")
                 .withoutExemplars()
                 .build());
-    group.look(this::look);
+    group.addCallback(this::collect);
   }
 
-  /** The store for all who commit. */
-  public Store measured() {
-    return new MeasuredStore(store, this::ended);
+  /** Returns the store, wrapped so that all commits are measured. */
+  public Store instrumentedStore() {
+    return new InstrumentedStore(store, this::recordCommit);
   }
 
-  private void ended(long nanos, @Nullable Throwable failure) {
+  private void recordCommit(long nanos, @Nullable Throwable failure) {
     duration.observe(nanos / 1e9);
-    commits.labelValues(word(failure)).inc();
+    commits.labelValues(resultLabel(failure)).inc();
   }
 
-  private static String word(@Nullable Throwable failure) {
+  private static String resultLabel(@Nullable Throwable failure) {
     return switch (failure) {
       case null -> "applied";
-      case CompletionException wrapped when wrapped.getCause() != null -> word(wrapped.getCause());
+      case CompletionException wrapped when wrapped.getCause() != null ->
+          resultLabel(wrapped.getCause());
       case StoreException.Conflict _ -> "conflict";
       case StoreException.Rejected _ -> "rejected";
       case StoreException.NotLeader _ -> "not_leader";
@@ -82,57 +89,64 @@ public final class StoreMetrics implements AutoCloseable {
     };
   }
 
-  private List<GaugeSnapshot> look() {
-    boolean leads = store.leadership().view().isSelf();
-    List<GaugeSnapshot> found = new ArrayList<>();
-    found.add(
-        GaugeTable.single(
+  private List<GaugeSnapshot> collect() {
+    boolean isLeader = store.leadership().view().isSelf();
+    List<GaugeSnapshot> gauges = new ArrayList<>();
+    gauges.add(
+        GaugeBuilder.single(
             "skep_store_has_leader",
-            "1 if this manager knows who leads the managers, else 0.",
+            "Whether the current leader is known to this manager (1) or not (0).",
             store.leadership().view().leader().isPresent() ? 1 : 0));
-    found.add(
-        GaugeTable.single(
-            "skep_store_leads", "1 if this manager leads the others, else 0.", leads ? 1 : 0));
-    found.add(
-        GaugeTable.single(
+    gauges.add(
+        GaugeBuilder.single(
+            "skep_store_is_leader",
+            "Whether this manager is the leader (1) or not (0).",
+            isLeader ? 1 : 0));
+    gauges.add(
+        GaugeBuilder.single(
             "skep_store_revision",
-            "Commits that are applied here, since the cluster began.",
+            "Number of commits applied on this manager since the cluster was created.",
             store.state().revision().value()));
-    if (leads) {
-      found.addAll(ofQuorum(store.managers()));
-      found.add(ofLog());
+    if (isLeader) {
+      gauges.addAll(quorumGauges(store.managers()));
+      gauges.add(logLagGauge());
     }
-    return found;
+    return gauges;
   }
 
-  private static List<GaugeSnapshot> ofQuorum(List<MemberStatus> members) {
+  private static List<GaugeSnapshot> quorumGauges(List<MemberStatus> members) {
     List<MemberStatus> voters = members.stream().filter(MemberStatus::voter).toList();
-    long reached = voters.stream().filter(voter -> voter.contact() != Contact.LOST).count();
+    long reachable =
+        voters.stream()
+            .filter(voter -> voter.reachability() != PeerReachability.UNREACHABLE)
+            .count();
     long majority = voters.size() / 2 + 1;
     return List.of(
-        GaugeTable.single(
-            "skep_store_managers", "Managers that count for the quorum.", voters.size()),
-        GaugeTable.single(
+        GaugeBuilder.single(
+            "skep_store_managers",
+            "Number of managers that count toward the quorum.",
+            voters.size()),
+        GaugeBuilder.single(
             "skep_store_quorum_margin",
-            "Managers that may still be lost before nothing can be changed.",
-            reached - majority));
+            "Number of additional managers that can fail without losing quorum.",
+            reachable - majority));
   }
 
-  private GaugeSnapshot ofLog() {
-    GaugeTable lag =
-        new GaugeTable(
+  private GaugeSnapshot logLagGauge() {
+    GaugeBuilder lag =
+        new GaugeBuilder(
             "skep_store_log_lag_entries",
-            "Entries of the log that another manager has not acknowledged yet.",
+            "Number of Raft log entries that a follower has not acknowledged yet.",
             "node",
             "node_id");
     try {
-      Map<String, Long> behind =
-          store.logLag().toCompletableFuture().get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
-      behind.forEach((id, entries) -> lag.line(entries, name(id), id));
+      Map<String, Long> lagByNode =
+          store.logLag().toCompletableFuture().get(LOG_LAG_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+      lagByNode.forEach((id, entries) -> lag.addSeries(entries, name(id), id));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {
-      // A store that closes or is stuck has no log to tell of; everything else is still told.
+      // The store is closing or stuck. Omit the lag and still export the other metrics.
     }
     return lag.snapshot();
   }

@@ -1,10 +1,10 @@
 /**
- * What the parts of the daemon measure about themselves. Each part gets the registry as an
- * argument, and what it measures is in there as long as it is open: a worker has no figures of a
- * store. Decisions are never measured from within, but by what surrounds them.
+ * Instrumentation of the daemon's components. Each component receives the registry as an argument,
+ * and its metrics are registered only while it is open. For example, a worker exports no store
+ * metrics. Decision logic is never instrumented directly, only through wrappers.
  *
- * <p>Names follow Prometheus' conventions. Every label has a bound: words of the code, or things of
- * which a node or a cluster has a limited number.
+ * <p>Metric names follow the Prometheus conventions. Every label has bounded cardinality: its
+ * values are either constants or names of objects whose number is limited.
  */
 @NullMarked
 package dev.skep.server.metrics;

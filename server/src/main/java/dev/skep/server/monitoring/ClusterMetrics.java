@@ -8,68 +8,78 @@ import dev.skep.api.value.Kind;
 import dev.skep.server.http.view.NodeViews;
 import dev.skep.server.http.view.ObjectViews;
 import dev.skep.server.http.view.ServiceViews;
-import dev.skep.server.metrics.GaugeTable;
+import dev.skep.server.metrics.GaugeBuilder;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What the cluster's state says that is worth a graph or an alert; a pure function. */
+/** Derives metrics for dashboards and alerts from the cluster state. It has no side effects. */
 final class ClusterMetrics {
-  /** Four lines for each make half a megabyte; the first by name are told. */
-  static final int MOST_SERVICES = 2_000;
+  /**
+   * Maximum number of exported services, selected in name order. At four series per service, this
+   * amounts to about 500 KB per scrape.
+   */
+  static final int MAX_SERVICES = 2_000;
 
-  private static final String[] OF_SERVICE = {"stack", "service", "mode"};
+  private static final String[] SERVICE_LABELS = {"stack", "service", "mode"};
 
-  private final GaugeTable desired =
-      new GaugeTable(
-          "skep_service_replicas_desired", "Tasks that a service shall have now.", OF_SERVICE);
-  private final GaugeTable running =
-      new GaugeTable(
+  private final GaugeBuilder desired =
+      new GaugeBuilder(
+          "skep_service_replicas_desired",
+          "Desired number of tasks of the service.",
+          SERVICE_LABELS);
+  private final GaugeBuilder running =
+      new GaugeBuilder(
           "skep_service_replicas_running",
-          "Tasks of a service that run on nodes that are not down.",
-          OF_SERVICE);
-  private final GaugeTable updating =
-      new GaugeTable(
+          "Number of running tasks of the service, excluding tasks on nodes that are down.",
+          SERVICE_LABELS);
+  private final GaugeBuilder updating =
+      new GaugeBuilder(
           "skep_service_update_in_progress",
-          "1 while an update or a rollback changes a service's tasks, else 0.",
-          OF_SERVICE);
-  private final GaugeTable paused =
-      new GaugeTable(
+          "Whether an update or rollback of the service is in progress (1) or not (0).",
+          SERVICE_LABELS);
+  private final GaugeBuilder paused =
+      new GaugeBuilder(
           "skep_service_update_paused",
-          "1 if failures have stopped an update or a rollback, else 0.",
-          OF_SERVICE);
+          "Whether an update or rollback of the service is paused because of failures (1) or not"
+              + " (0).",
+          SERVICE_LABELS);
 
   private ClusterMetrics() {}
 
-  /** All that is told of a state. */
+  /** Returns all metrics for a cluster state. */
   static List<GaugeSnapshot> of(ClusterState state) {
     return Stream.concat(
             Stream.of(
                 nodes(state),
-                GaugeTable.single("skep_stacks", "Stacks of the cluster.", state.count(Kind.STACK)),
-                GaugeTable.single(
-                    "skep_services", "Services of the cluster.", state.count(Kind.SERVICE)),
-                GaugeTable.single(
+                GaugeBuilder.single(
+                    "skep_stacks", "Number of stacks in the cluster.", state.count(Kind.STACK)),
+                GaugeBuilder.single(
+                    "skep_services",
+                    "Number of services in the cluster.",
+                    state.count(Kind.SERVICE)),
+                GaugeBuilder.single(
                     "skep_tasks_unassigned",
-                    "Tasks that wait for a node.",
+                    "Number of tasks waiting to be assigned to a node.",
                     state.unassignedTasks().count())),
             new ClusterMetrics().services(state))
         .toList();
   }
 
   private static GaugeSnapshot nodes(ClusterState state) {
-    GaugeTable nodes =
-        new GaugeTable("skep_nodes", "Nodes of the cluster by role and state.", "role", "state");
+    GaugeBuilder nodes =
+        new GaugeBuilder(
+            "skep_nodes", "Number of nodes in the cluster, by role and state.", "role", "state");
     List<Node> all = state.nodesById();
     for (Node.Role role : Node.Role.values()) {
-      for (Node.State each : Node.State.values()) {
+      for (Node.State nodeState : Node.State.values()) {
         long count =
             all.stream()
-                .filter(node -> node.role() == role && node.status().state() == each)
+                .filter(node -> node.role() == role && node.status().state() == nodeState)
                 .count();
-        nodes.line(count, NodeViews.word(role), NodeViews.word(each));
+        nodes.addSeries(count, NodeViews.apiName(role), NodeViews.apiName(nodeState));
       }
     }
     return nodes.snapshot();
@@ -77,21 +87,21 @@ final class ClusterMetrics {
 
   private Stream<GaugeSnapshot> services(ClusterState state) {
     state
-        .livingServices()
+        .activeServices()
         .sorted(Comparator.comparing(service -> service.meta().name()))
-        .limit(MOST_SERVICES)
+        .limit(MAX_SERVICES)
         .forEach(service -> add(state, service));
-    return Stream.of(desired, running, updating, paused).map(GaugeTable::snapshot);
+    return Stream.of(desired, running, updating, paused).map(GaugeBuilder::snapshot);
   }
 
   private void add(ClusterState state, Service service) {
     String mode = state.spec(service.id()).map(spec -> ServiceViews.mode(spec.mode())).orElse("");
     String[] labels = {ObjectViews.stackOf(service), service.meta().name(), mode};
-    ServiceViews.Count count = ServiceViews.count(state, service);
+    ServiceViews.TaskCounts count = ServiceViews.count(state, service);
     Optional<UpdateStatus> update = Optional.ofNullable(service.update());
-    desired.line(count.desired(), labels);
-    running.line(count.running(), labels);
-    updating.line(update.filter(UpdateStatus::isUnderWay).isPresent() ? 1 : 0, labels);
-    paused.line(update.filter(UpdateStatus::isPaused).isPresent() ? 1 : 0, labels);
+    desired.addSeries(count.desired(), labels);
+    running.addSeries(count.running(), labels);
+    updating.addSeries(update.filter(UpdateStatus::isInProgress).isPresent() ? 1 : 0, labels);
+    paused.addSeries(update.filter(UpdateStatus::isPaused).isPresent() ? 1 : 0, labels);
   }
 }

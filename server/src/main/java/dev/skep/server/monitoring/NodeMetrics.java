@@ -1,9 +1,9 @@
 package dev.skep.server.monitoring;
 
-import dev.skep.agent.runtime.ImageShelf.Disk;
+import dev.skep.agent.runtime.ImageStore.DiskUsage;
 import dev.skep.api.store.StoreException;
 import dev.skep.server.http.view.NodeViews;
-import dev.skep.server.metrics.GaugeTable;
+import dev.skep.server.metrics.GaugeBuilder;
 import dev.skep.server.metrics.MetricGroup;
 import dev.skep.server.node.LifecycleException;
 import dev.skep.server.node.NodeInfo;
@@ -22,57 +22,62 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** What is told of a host and its daemon; by the leader of the managers, of the cluster as well. */
+/** Exports metrics about the host and the daemon. The leader also exports cluster metrics. */
 public final class NodeMetrics implements AutoCloseable {
   private static final String STATUS_LINE = "VmRSS:";
   private static final long BYTES_PER_KIB = 1024;
 
   private final NodeLifecycle lifecycle;
   private final Path data;
-  private final Supplier<Optional<Disk>> images;
+  private final Supplier<Optional<DiskUsage>> images;
   private final String version;
   private final MetricGroup group;
 
   /**
-   * Tells of a host.
+   * Registers the metrics of a host.
    *
-   * @param data the directory whose disk the store needs
-   * @param images the disk of the engine's images, as far as it is known; quick
-   * @param version of the daemon
+   * @param data the data directory, whose filesystem holds the store
+   * @param images supplies the filesystem of the engine's images, if known; must not block
+   * @param version the version of the daemon
    */
   public NodeMetrics(
       PrometheusRegistry registry,
       NodeLifecycle lifecycle,
       Path data,
-      Supplier<Optional<Disk>> images,
+      Supplier<Optional<DiskUsage>> images,
       String version) {
     this.lifecycle = lifecycle;
     this.data = data;
     this.images = images;
     this.version = version;
     this.group = new MetricGroup(registry);
-    group.look(this::all);
+    group.addCallback(this::collect);
   }
 
-  private List<MetricSnapshot> all() {
-    return Stream.of(ofProcess(), ofHost(), ofCluster())
-        .<MetricSnapshot>flatMap(each -> each)
+  private List<MetricSnapshot> collect() {
+    return Stream.of(processMetrics(), hostMetrics(), clusterMetrics())
+        .<MetricSnapshot>flatMap(metrics -> metrics)
         .toList();
   }
 
-  private Stream<MetricSnapshot> ofProcess() {
+  private Stream<MetricSnapshot> processMetrics() {
     Duration cpu = ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO);
     return Stream.of(
-        new GaugeTable("skep_build_info", "1, and the version of the daemon.", "version")
-            .line(1, version)
+        new GaugeBuilder(
+                "skep_build_info",
+                "A metric with a constant value of 1, labeled with the daemon's" + " version.",
+                "version")
+            .addSeries(1, version)
             .snapshot(),
         CounterSnapshot.builder()
             .name("process_cpu_seconds")
-            .help("Processor time of the daemon.")
+            .help("Total CPU time used by the daemon, in seconds.")
             .dataPoint(CounterDataPointSnapshot.builder().value(cpu.toMillis() / 1e3).build())
             .build(),
-        GaugeTable.single(
-            "process_resident_memory_bytes", "Memory of the daemon.", residentMemory()));
+        GaugeBuilder.single(
+            "process_resident_memory_bytes",
+            "Resident memory size of the daemon, in bytes.",
+            residentMemory()));
   }
 
   private static double residentMemory() {
@@ -89,35 +94,43 @@ public final class NodeMetrics implements AutoCloseable {
     }
   }
 
-  private Stream<MetricSnapshot> ofHost() {
+  private Stream<MetricSnapshot> hostMetrics() {
     NodeInfo info = lifecycle.info();
-    GaugeTable node =
-        new GaugeTable(
-            "skep_node_info", "1, and who this node is in its cluster.", "node", "node_id", "role");
-    info.node().ifPresent(id -> node.line(1, info.host().hostname(), id.toString(), role(info)));
-    GaugeTable size = new GaugeTable("skep_disk_size_bytes", "Size of a disk.", "disk");
-    GaugeTable free = new GaugeTable("skep_disk_free_bytes", "Free space on a disk.", "disk");
-    Disk.of(data).ifPresent(disk -> add(disk, "state", size, free));
+    GaugeBuilder node =
+        new GaugeBuilder(
+            "skep_node_info",
+            "A metric with a constant value of 1, labeled with this node's"
+                + " hostname, ID and role.",
+            "node",
+            "node_id",
+            "role");
+    info.node()
+        .ifPresent(id -> node.addSeries(1, info.host().hostname(), id.toString(), role(info)));
+    GaugeBuilder size =
+        new GaugeBuilder("skep_disk_size_bytes", "Total size of the filesystem, in bytes.", "disk");
+    GaugeBuilder free =
+        new GaugeBuilder("skep_disk_free_bytes", "Free space on the filesystem, in bytes.", "disk");
+    DiskUsage.of(data).ifPresent(disk -> add(disk, "state", size, free));
     images.get().ifPresent(disk -> add(disk, "images", size, free));
     return Stream.of(node.snapshot(), size.snapshot(), free.snapshot());
   }
 
   private static String role(NodeInfo info) {
-    return info.role().map(NodeViews::word).orElse("");
+    return info.role().map(NodeViews::apiName).orElse("");
   }
 
-  private static void add(Disk disk, String name, GaugeTable size, GaugeTable free) {
-    size.line(disk.used() + disk.free(), name);
-    free.line(disk.free(), name);
+  private static void add(DiskUsage disk, String name, GaugeBuilder size, GaugeBuilder free) {
+    size.addSeries(disk.used() + disk.free(), name);
+    free.addSeries(disk.free(), name);
   }
 
-  private Stream<GaugeSnapshot> ofCluster() {
+  private Stream<GaugeSnapshot> clusterMetrics() {
     try {
       return lifecycle.info().leader()
           ? ClusterMetrics.of(lifecycle.cluster().store().state()).stream()
           : Stream.empty();
     } catch (LifecycleException | StoreException e) {
-      // It has ceased to lead at this moment; another tells.
+      // This node has just lost leadership, and the new leader exports these metrics.
       return Stream.empty();
     }
   }

@@ -20,37 +20,46 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * Tells Prometheus which nodes there are, in the form of its {@code http_sd}, so that it needs no
- * access to a manager's socket, which would make it root on every node. Managers alone know.
+ * Lists the cluster's nodes in the format of Prometheus HTTP service discovery ({@code http_sd}).
+ * Prometheus therefore needs no access to a manager's socket, which would amount to root access on
+ * every node. Only managers can serve the list.
  */
 public final class ScrapeTargets {
-  /** Where it is, on the port of the metrics alone. */
+  /** Path of the endpoint, which is served only on the dedicated metrics port. */
   public static final String PATH = "/targets";
 
-  /** Another port of the nodes, such as that of an exporter that each of them runs. */
+  /**
+   * Query parameter that selects a different target port, such as that of an exporter that runs on
+   * every node.
+   */
   private static final String PORT = "port";
 
   private static final Pattern PORT_NUMBER = Pattern.compile("[1-9]\\d{0,4}");
-  private static final int HIGHEST_PORT = 65_535;
+  private static final int MAX_PORT = 65_535;
   private static final int BAD_REQUEST = 400;
-  private static final int FAILED = 500;
+  private static final int INTERNAL_SERVER_ERROR = 500;
   private static final int UNAVAILABLE = 503;
 
-  /** One for the nodes themselves and each exporter; with 5,000 nodes each takes a megabyte. */
-  static final int MOST_ANSWERS = 4;
+  /**
+   * Maximum number of cached responses, one per target port. With 5,000 nodes, each takes about 1
+   * MB.
+   */
+  static final int MAX_CACHED_RESPONSES = 4;
 
   private final Vertx vertx;
   private final Supplier<Optional<ClusterState>> state;
   private final BooleanSupplier manager;
 
-  /** The nodes of which the answers tell, and these by port. */
-  private List<Node> told = List.of();
+  /** The node list from which the cached responses were rendered. */
+  private List<Node> cachedNodes = List.of();
 
-  private final Map<String, Buffer> answers = new HashMap<>();
+  private final Map<String, Buffer> cachedResponses = new HashMap<>();
 
   /**
-   * @param state of the cluster; empty where it is not known
-   * @param manager whether this node should know it
+   * Creates the endpoint.
+   *
+   * @param state supplies the cluster state, or empty if it is unavailable
+   * @param manager returns whether this node is a manager
    */
   ScrapeTargets(Vertx vertx, Supplier<Optional<ClusterState>> state, BooleanSupplier manager) {
     this.vertx = vertx;
@@ -58,7 +67,7 @@ public final class ScrapeTargets {
     this.manager = manager;
   }
 
-  /** What the cluster knows of which a host is a member. */
+  /** Creates the endpoint for the cluster that this node belongs to. */
   public static ScrapeTargets of(Vertx vertx, NodeLifecycle lifecycle) {
     return new ScrapeTargets(
         vertx,
@@ -73,55 +82,71 @@ public final class ScrapeTargets {
   }
 
   /**
-   * Answers who asks. Prometheus goes on with what it knows while it hears of an error.
+   * Handles a request. On an error response, Prometheus keeps its last known targets.
    *
-   * @param own the port on which this node tells its metrics, and others as well unless the request
-   *     names another
+   * @param metricsPort this node's metrics port, used for all targets unless the request specifies
+   *     another
    */
-  void answer(HttpServerRequest request, int own) {
-    String asked = request.getParam(PORT, String.valueOf(own));
-    if (!PORT_NUMBER.matcher(asked).matches() || Integer.parseInt(asked) > HIGHEST_PORT) {
-      request.response().setStatusCode(BAD_REQUEST).end("'port' is a number up to 65535\n");
+  void respond(HttpServerRequest request, int metricsPort) {
+    String requestedPort = request.getParam(PORT, String.valueOf(metricsPort));
+    if (!PORT_NUMBER.matcher(requestedPort).matches()
+        || Integer.parseInt(requestedPort) > MAX_PORT) {
+      request
+          .response()
+          .setStatusCode(BAD_REQUEST)
+          .end("invalid 'port': must be a number from 1 to 65535\n");
       return;
     }
     state
         .get()
         .ifPresentOrElse(
-            known -> answer(request, known, asked),
-            () -> request.response().setStatusCode(UNAVAILABLE).end(whyNot()));
+            clusterState -> respond(request, clusterState, requestedPort),
+            () -> request.response().setStatusCode(UNAVAILABLE).end(unavailableMessage()));
   }
 
-  private String whyNot() {
+  private String unavailableMessage() {
     return manager.getAsBoolean()
-        ? "this manager does not know the nodes now: it has just started, or too few managers are"
-            + " online; \"skep info\" says more\n"
-        : "this node is no manager, so it does not know the others; ask a manager\n";
+        ? "the node list is unavailable: this manager has just started, or too few managers are"
+            + " online; run \"skep info\" for details\n"
+        : "this node is not a manager; request the node list from a manager\n";
   }
 
-  /** However many ask at once, one thread is busy with it: what is ordered takes turns. */
-  private void answer(HttpServerRequest request, ClusterState known, String port) {
+  /**
+   * Renders the response as an ordered blocking task, so that concurrent requests occupy only one
+   * worker thread.
+   */
+  private void respond(HttpServerRequest request, ClusterState clusterState, String port) {
     vertx
-        .executeBlocking(() -> answer(known, port), true)
+        .executeBlocking(() -> respond(clusterState, port), true)
         .onSuccess(
             text -> request.response().putHeader("Content-Type", "application/json").end(text))
         .onFailure(failure ->
             request
                 .response()
-                .setStatusCode(FAILED)
-                .end("the nodes cannot be told: " + failure.getMessage() + "\n"));
+                .setStatusCode(INTERNAL_SERVER_ERROR)
+                .end("failed to list nodes: " + failure.getMessage() + "\n"));
   }
 
-  /** States share their list of nodes until one of these changes, and so long its text is good. */
-  synchronized Buffer answer(ClusterState known, String port) {
-    List<Node> nodes = known.nodesById();
-    if (nodes != told || (answers.size() >= MOST_ANSWERS && !answers.containsKey(port))) {
-      told = nodes;
-      answers.clear();
+  /**
+   * Returns the cached response body for a port, rendering it if necessary. Cluster states share
+   * the same node list instance until a node changes, so the cache is invalidated only when that
+   * instance changes.
+   */
+  synchronized Buffer respond(ClusterState clusterState, String port) {
+    List<Node> nodes = clusterState.nodesById();
+    if (nodes != cachedNodes
+        || (cachedResponses.size() >= MAX_CACHED_RESPONSES && !cachedResponses.containsKey(port))) {
+      cachedNodes = nodes;
+      cachedResponses.clear();
     }
-    return answers.computeIfAbsent(port, _ -> Buffer.buffer(JsonWriter.compact(list(nodes, port))));
+    return cachedResponses.computeIfAbsent(
+        port, _ -> Buffer.buffer(JsonWriter.compact(list(nodes, port))));
   }
 
-  /** Nodes that are down are told as well, so that somebody misses their metrics. */
+  /**
+   * Builds the target list. Nodes that are down are included, so that their failed scrapes can
+   * trigger alerts.
+   */
   private static Tree list(List<Node> nodes, String port) {
     return Tree.of(
         nodes.stream()
@@ -146,7 +171,7 @@ public final class ScrapeTargets {
         Map.of(
             prefix + "id", Tree.of(node.id().toString()),
             prefix + "hostname", Tree.of(node.meta().name()),
-            prefix + "role", Tree.of(NodeViews.word(node.role())),
-            prefix + "state", Tree.of(NodeViews.word(node.status().state()))));
+            prefix + "role", Tree.of(NodeViews.apiName(node.role())),
+            prefix + "state", Tree.of(NodeViews.apiName(node.status().state()))));
   }
 }

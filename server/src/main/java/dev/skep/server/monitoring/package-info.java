@@ -1,6 +1,6 @@
 /**
- * {@code /metrics}: what the daemon's parts measure ({@code dev.skep.server.metrics}), and what is
- * told of the host and, by the leader alone, of the cluster's state.
+ * The {@code /metrics} endpoint. It exposes the metrics of the daemon's components ({@code
+ * dev.skep.server.metrics}), host metrics and, on the leader only, metrics about the cluster state.
  */
 @NullMarked
 package dev.skep.server.monitoring;

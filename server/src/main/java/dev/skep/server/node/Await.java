@@ -8,36 +8,36 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Waits for a stage on a virtual thread. */
+/** Blocks on a {@link CompletionStage}. Intended for use on virtual threads. */
 public final class Await {
-  /** Longer than any bound of the store; reaching it is a fault. */
-  private static final Duration BOUND = Duration.ofSeconds(60);
+  /** Default timeout. It is longer than any store timeout, so reaching it indicates a bug. */
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
 
   private Await() {}
 
   /**
-   * The result.
+   * Waits for a stage and returns its result.
    *
-   * @throws RuntimeException what the stage failed with, as it is
+   * @throws RuntimeException the stage's own exception, unwrapped
    */
   public static <T> T on(CompletionStage<T> stage) {
-    return on(stage, BOUND);
+    return on(stage, DEFAULT_TIMEOUT);
   }
 
   /**
-   * The result, if it comes in time.
+   * Waits up to the given timeout for a stage and returns its result.
    *
-   * @throws LifecycleException {@link LifecycleException#timeout} if it does not
-   * @throws RuntimeException what the stage failed with, as it is
+   * @throws LifecycleException {@link LifecycleException#timeout} if the timeout expires
+   * @throws RuntimeException the stage's own exception, unwrapped
    */
-  public static <T> T on(CompletionStage<T> stage, Duration patience) {
+  public static <T> T on(CompletionStage<T> stage, Duration timeout) {
     try {
-      return stage.toCompletableFuture().get(patience.toMillis(), TimeUnit.MILLISECONDS);
+      return stage.toCompletableFuture().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
-      if (cause(e) instanceof RuntimeException known) {
-        throw known;
+      if (cause(e) instanceof RuntimeException unchecked) {
+        throw unchecked;
       }
-      throw new IllegalStateException("an unexpected kind of failure", e);
+      throw new IllegalStateException("unexpected checked exception or error", e);
     } catch (TimeoutException e) {
       throw LifecycleException.timeout();
     } catch (InterruptedException e) {
@@ -46,7 +46,10 @@ public final class Await {
     }
   }
 
-  /** What a stage failed with, without the wrapping of combined stages. */
+  /**
+   * Returns the underlying cause of a failure, without any {@link ExecutionException} or {@link
+   * CompletionException} wrappers.
+   */
   public static Throwable cause(Throwable failure) {
     @Nullable Throwable inner = failure.getCause();
     boolean wrapped =

@@ -5,16 +5,17 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 
 /**
- * What a new cluster shall be. Empty texts mean the daemon's own settings or defaults.
+ * A request to create a cluster. An empty string selects the daemon's setting or the default.
  *
- * @param advertiseAddress where others reach this node: an IP address, a network interface or a
- *     host name, with an optional port; empty takes the only address of the host
- * @param listenAddress where sessions and the API are served, {@code 0.0.0.0:2377} by default
- * @param dataPathAddress address or interface of the overlay traffic; empty takes the advertised
- *     one
- * @param forceNewCluster whether to go on alone with the data that this manager has, after the
- *     quorum is lost for good
- * @param availability of this node
+ * @param advertiseAddress the address advertised to other nodes: an IP address, network interface
+ *     or hostname, with an optional port; if empty, the host's only address is used
+ * @param listenAddress the listen address for agent sessions and the API; defaults to {@code
+ *     0.0.0.0:2377}
+ * @param dataPathAddress the address or interface for overlay network traffic; defaults to the
+ *     advertised address
+ * @param forceNewCluster whether to create a single-manager cluster from this manager's data after
+ *     a permanent loss of quorum
+ * @param availability this node's availability
  * @param spec the cluster's settings
  */
 @Withers
@@ -26,7 +27,7 @@ public record InitRequest(
     Node.Availability availability,
     Cluster.Spec spec)
     implements InitRequestBuilder.With {
-  /** All defaults. */
+  /** Returns a request with default values. */
   public static InitRequest defaults() {
     return new InitRequest("", "", "", false, Node.Availability.ACTIVE, Cluster.Spec.defaults());
   }

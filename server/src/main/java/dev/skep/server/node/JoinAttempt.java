@@ -16,41 +16,45 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * A join that has begun and has not ended, kept on disk so that it goes on after a crash.
+ * An in-progress attempt to join a cluster. It is stored on disk so that it can be resumed after a
+ * crash.
  *
- * @param request what the user asked for; its token is a secret
- * @param keyPem the node's private key: the node's id follows from it, so however often the
- *     enrolment is repeated it is one node
- * @param signingRequestPem what is to be certified
+ * @param request the user's join request, whose token is a secret
+ * @param keyPem the node's private key; the node ID is derived from it, so repeated enrollments
+ *     yield the same node
+ * @param signingRequestPem the certificate signing request
  */
 public record JoinAttempt(JoinRequest request, String keyPem, String signingRequestPem) {
-  /** A first attempt, with a new key. */
+  /** Creates a join attempt with a newly generated key. */
   public static JoinAttempt of(JoinRequest request) {
     KeyPair pair = EcKeys.generate();
     return new JoinAttempt(request, Pem.of(pair.getPrivate()), SigningRequest.pem(pair));
   }
 
   /**
-   * Credentials that show this node's key and nothing else: no cluster has signed it yet.
+   * Returns temporary credentials that only prove possession of this node's key. They are signed by
+   * a throwaway CA, not by a cluster.
    *
-   * @param random draws serial numbers
+   * @param random the source of certificate serial numbers
    */
-  public Credentials unsigned(Instant now, RandomGenerator random) {
+  public Credentials temporaryCredentials(Instant now, RandomGenerator random) {
     PublicKey key = SigningRequest.parse(signingRequestPem).publicKey();
     Id node = SigningRequest.nodeId(key);
-    ClusterCa nobody = ClusterCa.create(now, random);
+    ClusterCa throwawayCa = ClusterCa.create(now, random);
     NodeIdentity identity = new NodeIdentity(node, node, Node.Role.MANAGER);
     try {
       return Credentials.of(
           Pem.privateKey(keyPem),
-          nobody.certify(key, identity, List.of(), now, ClusterCa.MIN_VALIDITY, random),
-          nobody.root());
+          throwawayCa.issueCertificate(
+              key, identity, List.of(), now, ClusterCa.MIN_VALIDITY, random),
+          throwawayCa.root());
     } catch (CertificateException e) {
-      throw new IllegalStateException("the certificate is signed by its own authority", e);
+      throw new IllegalStateException(
+          "a newly issued certificate failed validation against its own CA", e);
     }
   }
 
-  /** Never tells the token or the key. */
+  /** Returns a description that omits the token and the key. */
   @Override
   public String toString() {
     return "JoinAttempt[" + request + "]";

@@ -5,15 +5,15 @@ import dev.skep.api.model.Node;
 import java.util.List;
 
 /**
- * Where and as what to join.
+ * A request to join a cluster.
  *
- * @param remoteAddresses managers, each {@code host} or {@code host:port}; tried in order
- * @param token the join token, which also decides the role
- * @param advertiseAddress as in {@link InitRequest}; empty takes the address from which this host
- *     reaches the manager
- * @param listenAddress as in {@link InitRequest}
- * @param dataPathAddress as in {@link InitRequest}
- * @param availability of this node
+ * @param remoteAddresses the managers to try, in order, each as {@code host} or {@code host:port}
+ * @param token the join token, which also determines the node's role
+ * @param advertiseAddress the advertised address, as in {@link InitRequest}; if empty, the local
+ *     address used to reach the manager
+ * @param listenAddress the listen address, as in {@link InitRequest}
+ * @param dataPathAddress the data path address, as in {@link InitRequest}
+ * @param availability this node's availability
  */
 @Withers
 public record JoinRequest(
@@ -28,12 +28,12 @@ public record JoinRequest(
     remoteAddresses = List.copyOf(remoteAddresses);
   }
 
-  /** All defaults. */
+  /** Creates a request with default values for all optional settings. */
   public static JoinRequest of(String remoteAddress, String token) {
     return new JoinRequest(List.of(remoteAddress), token, "", "", "", Node.Availability.ACTIVE);
   }
 
-  /** Never tells the token. */
+  /** Returns a description that omits the token. */
   @Override
   public String toString() {
     return "JoinRequest[" + remoteAddresses + "]";

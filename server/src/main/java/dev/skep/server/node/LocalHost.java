@@ -3,17 +3,23 @@ package dev.skep.server.node;
 import dev.skep.api.model.Node;
 import java.util.List;
 
-/** What is known of this host whether or not it is a member of a cluster. Quick. */
+/**
+ * Provides information about the local host, whether or not it is part of a cluster. Calls return
+ * quickly.
+ */
 public interface LocalHost {
-  /** What the host has, as last looked at. */
+  /** Returns the most recently collected description of the host. */
   Node.Description description();
 
-  /** Why there is no container engine; empty when there is one. */
+  /**
+   * Returns the reason why the container engine is unavailable, or an empty string if it is
+   * available.
+   */
   String engineError();
 
   /**
-   * Addresses of the nodes of the swarm that the engine itself is in, as far as it tells; none if
-   * it is in none. Asks the engine.
+   * Returns the known node addresses of the Docker Swarm cluster that the local Docker Engine
+   * belongs to, or an empty list if the engine is not part of a swarm.
    */
-  List<String> neighbours();
+  List<String> swarmNodeAddresses();
 }

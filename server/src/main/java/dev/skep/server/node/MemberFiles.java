@@ -18,54 +18,59 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of the data directory that a membership owns. All of it is in one folder that appears
- * and disappears by renaming, so a crash leaves a member or no member and nothing in between.
+ * Manages the cluster membership files in the data directory. They are stored in a single directory
+ * that is created and removed by an atomic rename, so a crash never leaves an incomplete set of
+ * files.
  */
 public final class MemberFiles {
-  private static final String MEMBER = "member";
-  private static final String NEXT = "member.next";
-  private static final String LEFT = "member.left";
-  private static final String JOINING = "joining.json";
-  private static final String RECORD = "node.json";
-  private static final String CREDENTIALS = "node.pem";
-  private static final String KEY = "cluster.key";
-  private static final String FOUNDING = "founding.json";
+  private static final String MEMBER_DIRECTORY = "member";
+  private static final String STAGING_DIRECTORY = "member.next";
+  private static final String REMOVED_DIRECTORY_PREFIX = "member.removed";
+  private static final String JOIN_ATTEMPT_FILE = "joining.json";
+  private static final String RECORD_FILE = "node.json";
+  private static final String CREDENTIALS_FILE = "node.pem";
+  private static final String CLUSTER_KEY_FILE = "cluster.key";
+  private static final String BOOTSTRAP_FILE = "bootstrap.json";
 
   private final Path root;
   private final Path member;
 
   /**
-   * @param root the data directory, which exists
+   * Creates an accessor for the membership files.
+   *
+   * @param root the data directory, which must exist
    */
   public MemberFiles(Path root) {
     this.root = root;
-    this.member = root.resolve(MEMBER);
+    this.member = root.resolve(MEMBER_DIRECTORY);
   }
 
   /**
-   * Lets commands find the membership also while no skepd runs. Whoever may not read the data
-   * directory learns nothing by it.
+   * Creates a symbolic link to the membership directory, so that CLI commands can find it even when
+   * skepd is not running. The link reveals nothing to users who cannot read the data directory.
    *
-   * @param link replaced if it is there
+   * @param link the path of the link, which is replaced if it exists
    */
-  public void linkFrom(Path link) throws IOException {
-    Path next = link.resolveSibling(link.getFileName() + ".next");
-    Files.deleteIfExists(next);
-    Files.createSymbolicLink(next, member.toAbsolutePath());
-    Files.move(next, link, StandardCopyOption.ATOMIC_MOVE);
+  public void createLink(Path link) throws IOException {
+    Path staging = link.resolveSibling(link.getFileName() + ".next");
+    Files.deleteIfExists(staging);
+    Files.createSymbolicLink(staging, member.toAbsolutePath());
+    Files.move(staging, link, StandardCopyOption.ATOMIC_MOVE);
   }
 
-  /** Removes what a crash has left half-done. */
-  public void tidy() throws IOException {
-    delete(root.resolve(NEXT));
+  /** Removes the files left behind by operations that were interrupted by a crash. */
+  public void cleanUp() throws IOException {
+    delete(root.resolve(STAGING_DIRECTORY));
     try (Stream<Path> all = Files.list(root)) {
-      List<Path> left = all.filter(path -> path.getFileName().toString().startsWith(LEFT)).toList();
-      for (Path path : left) {
+      List<Path> removed =
+          all.filter(path -> path.getFileName().toString().startsWith(REMOVED_DIRECTORY_PREFIX))
+              .toList();
+      for (Path path : removed) {
         delete(path);
       }
     }
     if (isMember()) {
-      forgetJoining();
+      deleteJoinAttempt();
     }
   }
 
@@ -74,112 +79,121 @@ public final class MemberFiles {
   }
 
   /**
-   * Makes this node a member.
+   * Atomically creates the membership files.
    *
-   * @param key of the cluster; null for a worker
-   * @param founding of a new cluster; null for one that exists
+   * @param key the cluster key, or null for a worker
+   * @param bootstrapRecord the bootstrap record of a new cluster, or null when joining an existing
+   *     cluster
    */
   public void create(
       MemberRecord record,
       Credentials credentials,
       @Nullable ClusterKey key,
-      @Nullable Founding founding)
+      @Nullable BootstrapRecord bootstrapRecord)
       throws IOException {
-    Path next = root.resolve(NEXT);
-    delete(next);
-    PrivateFile.directory(next);
-    writeJson(next.resolve(RECORD), record);
-    credentials.save(next.resolve(CREDENTIALS));
+    Path staging = root.resolve(STAGING_DIRECTORY);
+    delete(staging);
+    PrivateFile.directory(staging);
+    writeJson(staging.resolve(RECORD_FILE), record);
+    credentials.save(staging.resolve(CREDENTIALS_FILE));
     if (key != null) {
-      key.save(next.resolve(KEY));
+      key.save(staging.resolve(CLUSTER_KEY_FILE));
     }
-    if (founding != null) {
-      writeJson(next.resolve(FOUNDING), founding);
+    if (bootstrapRecord != null) {
+      writeJson(staging.resolve(BOOTSTRAP_FILE), bootstrapRecord);
     }
-    PrivateFile.rename(next, member);
-    forgetJoining();
+    PrivateFile.rename(staging, member);
+    deleteJoinAttempt();
   }
 
-  /** Ends the membership: after a crash at any moment it has ended or not begun to end. */
+  /**
+   * Atomically removes the membership files. After a crash, the membership is either intact or
+   * fully removed.
+   */
   public void remove() throws IOException {
     if (isMember()) {
-      Path left = root.resolve(LEFT + "." + System.nanoTime());
-      PrivateFile.rename(member, left);
-      delete(left);
+      Path removed = root.resolve(REMOVED_DIRECTORY_PREFIX + "." + System.nanoTime());
+      PrivateFile.rename(member, removed);
+      delete(removed);
     }
-    forgetJoining();
+    deleteJoinAttempt();
   }
 
   public MemberRecord record() throws IOException {
-    return readJson(member.resolve(RECORD), MemberRecord.class);
+    return readJson(member.resolve(RECORD_FILE), MemberRecord.class);
   }
 
   public void save(MemberRecord record) throws IOException {
-    writeJson(member.resolve(RECORD), record);
+    writeJson(member.resolve(RECORD_FILE), record);
   }
 
   public Credentials credentials() throws IOException {
-    return Credentials.load(member.resolve(CREDENTIALS));
+    return Credentials.load(member.resolve(CREDENTIALS_FILE));
   }
 
   public void save(Credentials credentials) throws IOException {
-    credentials.save(member.resolve(CREDENTIALS));
+    credentials.save(member.resolve(CREDENTIALS_FILE));
   }
 
   public ClusterKey clusterKey() throws IOException {
-    return ClusterKey.load(member.resolve(KEY));
+    return ClusterKey.load(member.resolve(CLUSTER_KEY_FILE));
   }
 
   public void save(ClusterKey key) throws IOException {
-    key.save(member.resolve(KEY));
+    key.save(member.resolve(CLUSTER_KEY_FILE));
   }
 
-  /** This manager was taken out of the store: what it has of it must never be used again. */
-  public void forgetStore() throws IOException {
+  /**
+   * Deletes the Raft store after this manager has been removed from the Raft cluster. The data must
+   * never be reused.
+   */
+  public void deleteStore() throws IOException {
     delete(store());
   }
 
-  /** This node became a worker: what only a manager may have goes. */
-  public void forgetManager() throws IOException {
-    Files.deleteIfExists(member.resolve(KEY));
-    Files.deleteIfExists(member.resolve(FOUNDING));
+  /** Deletes the manager-only files after this node has been demoted to a worker. */
+  public void deleteManagerFiles() throws IOException {
+    Files.deleteIfExists(member.resolve(CLUSTER_KEY_FILE));
+    Files.deleteIfExists(member.resolve(BOOTSTRAP_FILE));
     delete(store());
   }
 
-  public Optional<Founding> founding() throws IOException {
-    Path file = member.resolve(FOUNDING);
-    return Files.exists(file) ? Optional.of(readJson(file, Founding.class)) : Optional.empty();
+  public Optional<BootstrapRecord> bootstrapRecord() throws IOException {
+    Path file = member.resolve(BOOTSTRAP_FILE);
+    return Files.exists(file)
+        ? Optional.of(readJson(file, BootstrapRecord.class))
+        : Optional.empty();
   }
 
-  public void founded() throws IOException {
-    Files.deleteIfExists(member.resolve(FOUNDING));
+  public void deleteBootstrapRecord() throws IOException {
+    Files.deleteIfExists(member.resolve(BOOTSTRAP_FILE));
   }
 
-  public Optional<JoinAttempt> joining() throws IOException {
-    Path file = root.resolve(JOINING);
+  public Optional<JoinAttempt> joinAttempt() throws IOException {
+    Path file = root.resolve(JOIN_ATTEMPT_FILE);
     return Files.exists(file) ? Optional.of(readJson(file, JoinAttempt.class)) : Optional.empty();
   }
 
   public void save(JoinAttempt attempt) throws IOException {
-    writeJson(root.resolve(JOINING), attempt);
+    writeJson(root.resolve(JOIN_ATTEMPT_FILE), attempt);
   }
 
-  public void forgetJoining() throws IOException {
-    Files.deleteIfExists(root.resolve(JOINING));
+  public void deleteJoinAttempt() throws IOException {
+    Files.deleteIfExists(root.resolve(JOIN_ATTEMPT_FILE));
   }
 
-  /** Where the store keeps its files. */
+  /** Returns the directory of the Raft store. */
   public Path store() {
     return member.resolve("store");
   }
 
-  /** Where the agent remembers its assignments. */
+  /** Returns the file in which the agent persists its assignments. */
   public Path assignments() {
     return member.resolve("assignments");
   }
 
-  /** What this node was assigned is not for it to do. */
-  public void forgetAssignments() throws IOException {
+  /** Deletes the persisted assignments so that this node does not run them. */
+  public void deleteAssignments() throws IOException {
     Files.deleteIfExists(assignments());
   }
 
@@ -192,7 +206,7 @@ public final class MemberFiles {
     try {
       return ApiCodec.decode(text, type);
     } catch (IllegalArgumentException e) {
-      throw new IOException(file + " is broken: " + e.getMessage(), e);
+      throw new IOException(file + " is corrupt: " + e.getMessage(), e);
     }
   }
 

@@ -7,17 +7,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member remembers of its cluster between two starts, besides its credentials.
+ * The cluster information, other than credentials, that a node persists across restarts.
  *
- * @param advertiseHost where others reach this host: an IP address or a host name
- * @param apiAddress host:port of this node's API and sessions when it is a manager
- * @param raftAddress host:port of this node's replication when it is a manager
- * @param listenAddress host:port to bind; may be the wildcard address
- * @param dataPathAddress address of the overlay traffic
- * @param managers where the managers' sessions were, as last told
- * @param peers where the managers replicate, as last known; empty for workers
- * @param ownAddress whether the advertised host was this machine's own when it joined, and not one
- *     that is translated to it; null if that is not known
+ * @param advertiseHost the IP address or hostname advertised to other nodes
+ * @param apiAddress the host:port of this node's API and agent sessions when it is a manager
+ * @param raftAddress the host:port of this node's Raft endpoint when it is a manager
+ * @param listenAddress the host:port to bind, which may be a wildcard address
+ * @param dataPathAddress the address for overlay network traffic
+ * @param managers the managers' last known session addresses
+ * @param peers the managers' last known Raft addresses; empty on workers
+ * @param ownAddress whether the advertised host was a local address, rather than a NAT address,
+ *     when the node joined; null if unknown
  */
 @Withers
 public record MemberRecord(
@@ -35,7 +35,7 @@ public record MemberRecord(
     peers = List.copyOf(peers);
   }
 
-  /** A manager and where it replicates. */
+  /** A manager's node ID and Raft address. */
   public record RaftPeer(Id node, String address) {}
 
   public NodeAgent.DataPath dataPath() {

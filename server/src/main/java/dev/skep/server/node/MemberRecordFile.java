@@ -5,7 +5,7 @@ import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The member's record and its copy on disk. */
+/** Holds the {@link MemberRecord} in memory and persists changes to disk. */
 public final class MemberRecordFile {
   private static final Logger LOG = LoggerFactory.getLogger(MemberRecordFile.class);
 
@@ -22,8 +22,8 @@ public final class MemberRecordFile {
   }
 
   /**
-   * Changes the record. A disk that refuses is no reason to stop: what is kept here are addresses,
-   * which are told again.
+   * Updates the record. A failed write is only logged, because the managers will send the addresses
+   * again.
    */
   public synchronized void update(UnaryOperator<MemberRecord> change) {
     MemberRecord changed = change.apply(record);
@@ -34,7 +34,7 @@ public final class MemberRecordFile {
     try {
       files.save(changed);
     } catch (IOException e) {
-      LOG.warn("the managers' addresses cannot be remembered: {}", e.toString());
+      LOG.warn("failed to save the manager addresses: {}", e.toString());
     }
   }
 }

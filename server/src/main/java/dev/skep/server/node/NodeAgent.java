@@ -6,42 +6,43 @@ import dev.skep.server.session.client.SessionAgent;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** The agent of this host, as long as it is a member of a cluster. */
+/** The agent that runs tasks on this host while it is part of a cluster. */
 public interface NodeAgent extends SessionAgent, AutoCloseable {
-  /** Makes agents; there is at most one at a time. */
+  /** Creates agents. At most one agent exists at a time. */
   @FunctionalInterface
   interface Factory {
     /**
-     * Makes and starts an agent.
+     * Creates and starts an agent.
      *
-     * @param node this node
-     * @param assignments the file in which it remembers its assignments
-     * @param dataPath where other nodes send what is for containers here
-     * @param reportsAvailable to be called when there is something to report
+     * @param node this node's ID
+     * @param assignments the file in which the agent persists its assignments
+     * @param dataPath the address to which other nodes send traffic for local containers
+     * @param reportsAvailable called when the agent has status updates to report
      */
     NodeAgent start(Id node, Path assignments, DataPath dataPath, Runnable reportsAvailable);
   }
 
   /**
-   * An address for the traffic between containers of different nodes.
+   * The address for container traffic between nodes.
    *
-   * @param address an IP address or a host name
-   * @param chosen whether the user chose it for that; otherwise it is the advertised one
+   * @param address an IP address or hostname
+   * @param explicit whether the user specified the address explicitly; if not, it is the advertised
+   *     address
    */
-  record DataPath(String address, boolean chosen) {}
+  record DataPath(String address, boolean explicit) {}
 
-  /** What this host and its tasks use. */
+  /** Returns the meter for the resource usage of this host and its tasks. */
   UsageMeter usage();
 
   /**
-   * Ends all tasks, because this node leaves its cluster; blocks.
+   * Stops all tasks before this node leaves the cluster, and blocks until they have stopped.
    *
-   * @param patience after which those that still run are left alone
-   * @return whether nothing is left
+   * @param timeout the maximum time to wait; tasks that have not stopped by then are left running
+   * @return whether all tasks stopped
    */
-  boolean drain(Duration patience);
+  boolean drain(Duration timeout);
 
-  /** Ends the agent; its tasks go on running. */
+  /** Stops the agent. Its tasks keep running. */
   @Override
   void close();
 }

@@ -1,8 +1,8 @@
 package dev.skep.server.node;
 
 import dev.skep.server.session.HostPort;
-import dev.skep.server.tunnel.Destination;
-import dev.skep.store.atomix.transport.Refusals;
+import dev.skep.server.tunnel.TunnelTarget;
+import dev.skep.store.atomix.transport.RejectionLogger;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
@@ -12,20 +12,20 @@ import java.security.SecureRandom;
 import java.time.InstantSource;
 
 /**
- * What a node's life is made of.
+ * The settings and dependencies of the node lifecycle.
  *
- * @param vertx for servers and clients
- * @param data the data directory, which exists and is this process's alone
- * @param listen where a manager serves other hosts, unless a request says otherwise
- * @param raftListen where a manager's store replicates
- * @param host what is known of this host
- * @param agents makes the agent
- * @param destination what managers may reach here
- * @param api serves the native API to other managers
- * @param refusals told of whoever is not let in at any port
- * @param metrics where all parts say what they measure
- * @param clock the host's
- * @param random keys, ids and jitter
+ * @param vertx the Vert.x instance for servers and clients
+ * @param data the data directory, which must exist and be used only by this process
+ * @param listen the default address on which a manager serves other nodes
+ * @param raftListen the listen address for Raft replication
+ * @param host information about the local host
+ * @param agents the factory for the agent
+ * @param tunnelTarget the local endpoints that managers can reach through tunnels
+ * @param api the handler that serves the native API to other managers
+ * @param rejections logs rejected connections on all ports
+ * @param metrics the metrics registry for all components
+ * @param clock the host's clock
+ * @param random the source of randomness for keys, IDs and jitter
  */
 public record NodeEnvironment(
     Vertx vertx,
@@ -34,9 +34,9 @@ public record NodeEnvironment(
     HostPort raftListen,
     LocalHost host,
     NodeAgent.Factory agents,
-    Destination destination,
+    TunnelTarget tunnelTarget,
     Handler<HttpServerRequest> api,
-    Refusals refusals,
+    RejectionLogger rejections,
     PrometheusRegistry metrics,
     InstantSource clock,
     SecureRandom random) {}

@@ -3,26 +3,29 @@ package dev.skep.server.node;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.session.SessionMessage.ManagerAddress;
-import dev.skep.store.atomix.Trouble;
+import dev.skep.store.atomix.ManagerAlarm;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * Where this node stands.
+ * The current status of this node.
  *
- * @param state membership, in swarm's words
- * @param node this node's id; empty outside a cluster
- * @param cluster the cluster's id; empty outside a cluster
- * @param role the role of this node's certificate; empty outside a cluster
- * @param address what this node advertises, without a port; empty outside a cluster
- * @param controlAvailable whether this node serves the cluster's state: a running manager
- * @param leader whether this node leads the managers now
- * @param error why the last attempt to be a member failed; empty when nothing is wrong
- * @param managers the managers that this node knows of
- * @param host what the host has, as the agent reports it
- * @param engineError why there is no container engine; empty when there is one
- * @param caCertificate PEM of the cluster's root; empty outside a cluster
- * @param troubles of managers, as far as this one knows; empty on workers
+ * @param state the membership state, using Docker Swarm's terms
+ * @param node this node's ID, or empty outside a cluster
+ * @param cluster the cluster ID, or empty outside a cluster
+ * @param role the role in this node's certificate, or empty outside a cluster
+ * @param address the advertised address without a port, or an empty string outside a cluster
+ * @param controlAvailable whether this node is a running manager that serves the cluster state
+ * @param leader whether this node is currently the leader
+ * @param error the last membership error, or an empty string if there is none
+ * @param dockerError the last membership error as the Docker API reports it
+ * @param managers the managers known to this node
+ * @param host the host description reported by the agent
+ * @param engineError the reason why the container engine is unavailable, or an empty string if it
+ *     is available
+ * @param caCertificate the cluster's root CA certificate in PEM format, or an empty string outside
+ *     a cluster
+ * @param alarms the manager alarms known to this node; empty on workers
  */
 public record NodeInfo(
     State state,
@@ -33,18 +36,20 @@ public record NodeInfo(
     boolean controlAvailable,
     boolean leader,
     String error,
+    String dockerError,
     List<ManagerAddress> managers,
     Node.Description host,
     String engineError,
     String caCertificate,
-    List<Trouble> troubles) {
+    List<ManagerAlarm> alarms) {
   public NodeInfo {
     managers = List.copyOf(managers);
-    troubles = List.copyOf(troubles);
+    alarms = List.copyOf(alarms);
   }
 
-  /** Of a node that is member of no cluster. */
-  public static NodeInfo outside(State state, String error, LocalHost host) {
+  /** Returns the status of a node that is not part of a cluster. */
+  public static NodeInfo outsideCluster(
+      State state, String error, String dockerError, LocalHost host) {
     return new NodeInfo(
         state,
         Optional.empty(),
@@ -54,6 +59,7 @@ public record NodeInfo(
         false,
         false,
         error,
+        dockerError,
         List.of(),
         host.description(),
         host.engineError(),
@@ -61,21 +67,26 @@ public record NodeInfo(
         List.of());
   }
 
-  /** Swarm's {@code LocalNodeState}. */
+  /** The node's membership state, which corresponds to {@code LocalNodeState} in Docker Swarm. */
   public enum State {
-    /** Member of no cluster. */
+    /** The node is not part of a cluster. */
     INACTIVE,
-    /** Has begun to join or to resume and has not finished. */
+    /** The node is joining a cluster or resuming a join. */
     PENDING,
-    /** A manager that does not know the cluster's state yet; swarm has no word for it. */
+    /**
+     * The node is a manager that has not loaded the cluster state yet. Docker Swarm has no
+     * equivalent state.
+     */
     LOADING,
-    /** A member. */
+    /** The node is an active cluster member. */
     ACTIVE,
-    /** A member whose daemon could not start its part; {@code error} says why. */
+    /**
+     * The node is a cluster member but failed to start. {@link NodeInfo#error} contains the reason.
+     */
     ERROR;
 
-    /** The word of Docker's API. */
-    public String word() {
+    /** Returns the name of this state in the Docker API. */
+    public String apiName() {
       return name().toLowerCase(java.util.Locale.ROOT);
     }
   }

@@ -8,64 +8,67 @@ import dev.skep.server.tunnel.NodeTunnels;
 import java.util.concurrent.CompletionStage;
 
 /**
- * What the interfaces may ask of this host's membership. Safe for any thread; nothing blocks. All
- * stages fail with a {@link LifecycleException} for expected refusals.
+ * The cluster membership operations that the APIs can perform on this node. Implementations are
+ * thread-safe and non-blocking. Expected errors fail the returned stage with a {@link
+ * LifecycleException}.
  */
 public interface NodeLifecycle {
-  /** Where this node stands. */
+  /** Returns the current status of this node. */
   NodeInfo info();
 
   /**
-   * Makes a new cluster with this node as its first manager.
+   * Creates a cluster with this node as its first manager.
    *
-   * @return this node's id
+   * @return this node's ID
    */
   CompletionStage<Id> init(InitRequest request);
 
   /**
-   * Makes this node a member of an existing cluster, in the role that the token stands for. When it
-   * takes longer than 20 seconds (swarm's bound) the stage fails with {@link
-   * LifecycleException.Reason#TIMEOUT} and the attempt goes on; {@link #info()} tells how it ends.
+   * Joins an existing cluster in the role that the token grants. After 20 seconds, as in Docker
+   * Swarm, the stage fails with {@link LifecycleException.Reason#TIMEOUT} while the attempt
+   * continues in the background. Use {@link #info()} to check the result.
    *
-   * @return the role in which it joined
+   * @return the role in which the node joined
    */
   CompletionStage<Node.Role> join(JoinRequest request);
 
   /**
-   * Leaves the cluster: the agent stops its tasks, a manager leaves the store first, and the data
-   * of the membership is deleted.
+   * Leaves the cluster. A manager first leaves the Raft cluster. The agent then stops its tasks,
+   * and the membership data is deleted.
    *
-   * @param force also when the cluster loses its quorum or its last manager by it
+   * @param force whether to leave even if this breaks quorum or removes the last manager
    */
   CompletionStage<Void> leave(boolean force);
 
   /**
-   * The token with which nodes join; managers only.
+   * Returns the join token for a role. Available only on managers.
    *
-   * @param rotate whether to make a new one first, which makes the old one worthless
+   * @param rotate whether to generate a new token first, which invalidates the old one
    */
   CompletionStage<String> joinToken(Node.Role role, boolean rotate);
 
   /**
-   * What this node and its tasks use; members only.
+   * Returns the meter for the resource usage of this node and its tasks.
    *
-   * @throws LifecycleException {@link LifecycleException#notInCluster}
+   * @throws LifecycleException {@link LifecycleException#notInCluster} if the node is not part of a
+   *     cluster
    */
   UsageMeter usage();
 
   /**
-   * The cluster's state; managers only.
+   * Returns the interface for reading and modifying the cluster state. Available only on managers.
    *
-   * @throws LifecycleException with swarm's texts: {@link LifecycleException#notInCluster} or
-   *     {@link LifecycleException#notManager}; or {@link LifecycleException#loading}
-   * @throws dev.skep.api.store.StoreException.NoQuorum if a manager has started without one
+   * @throws LifecycleException {@link LifecycleException#notInCluster}, {@link
+   *     LifecycleException#notManager} or {@link LifecycleException#loading} if the node is not a
+   *     ready manager
+   * @throws dev.skep.api.store.StoreException.NoQuorum if the manager started without a quorum
    */
   ClusterAccess cluster();
 
   /**
-   * Connections to what other nodes have; managers only.
+   * Returns the tunnels to other nodes. Available only on managers.
    *
-   * @throws RuntimeException as {@link #cluster}
+   * @throws RuntimeException under the same conditions as {@link #cluster}
    */
   NodeTunnels tunnels();
 }

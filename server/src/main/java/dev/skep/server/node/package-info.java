@@ -1,16 +1,16 @@
 /**
- * A node's life: outside any cluster, joining one, member as worker or manager, gone.
+ * The node lifecycle: creating or joining a cluster, running as a worker or manager, and leaving.
  *
- * <p>This package has what the rest of the server sees of it ({@link
- * dev.skep.server.node.NodeLifecycle}) and the files that it rests on. {@link
- * dev.skep.server.node.lifecycle} goes from state to state; {@link dev.skep.server.node.enrolment}
- * gets a node into a cluster, {@link dev.skep.server.node.manager} is what a manager has beyond a
- * worker.
+ * <p>This package contains the interface used by the rest of the server ({@link
+ * dev.skep.server.node.NodeLifecycle}) and the node's persistent files. {@link
+ * dev.skep.server.node.lifecycle} implements the state transitions, {@link
+ * dev.skep.server.node.enrollment} enrolls nodes in a cluster, and {@link
+ * dev.skep.server.node.manager} contains the manager-only components.
  *
- * <p>What always holds: each step is written to the data directory before it takes effect, so a
- * process that dies at any moment resumes by itself; a node's identity is its certificate's key,
- * never its address; a node that is told that it was removed stops its tasks' sessions but never
- * deletes its certificates by itself.
+ * <p>Each step is written to the data directory before it takes effect, so the daemon resumes
+ * automatically after a crash. A node is identified by its certificate's key, never by its address.
+ * A node that has been removed from the cluster stops its tasks, but never deletes its certificates
+ * automatically.
  */
 @NullMarked
 package dev.skep.server.node;

@@ -1,13 +1,13 @@
 package dev.skep.server.notification;
 
-/** What became of a message. Problems have nothing in them that a secret holds. */
+/** The outcome of a webhook delivery attempt. Error messages never contain values from secrets. */
 sealed interface DeliveryResult {
-  /** The receiver has it. */
-  record Taken() implements DeliveryResult {}
+  /** The receiver accepted the message. */
+  record Delivered() implements DeliveryResult {}
 
-  /** It did not arrive, but the same message may later. */
+  /** The message was not delivered, but a retry may succeed. */
   record Failed(String problem) implements DeliveryResult {}
 
-  /** The receiver finds fault with this message; it may well take others. */
-  record Refused(String problem) implements DeliveryResult {}
+  /** The receiver rejected this message, but may accept others. */
+  record Rejected(String problem) implements DeliveryResult {}
 }

@@ -29,63 +29,69 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * On the leader, sends events to whom notifications name. What was sent is written down now and
- * then, so a new leader repeats the last few rather than leaving any out.
+ * Sends events to the configured webhooks while this manager is the leader. Delivery progress is
+ * stored periodically, so a new leader may resend the last few events but does not skip any.
  */
 public final class Notifier implements AutoCloseable {
-  /** How soon an event is noticed. */
-  private static final Duration INTERVAL = Duration.ofMillis(250);
+  /** Interval at which to poll for new events. */
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
-  /** How soon the first notification is noticed; it still gets all events since it was made. */
-  private static final Duration IDLE_INTERVAL = Duration.ofSeconds(2);
+  /**
+   * Poll interval while no notifications are configured. A new notification still receives all
+   * events since its creation.
+   */
+  private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(2);
 
-  /** Between two writes that only say how far notifications are. */
-  private static final Duration REST = Duration.ofSeconds(5);
+  /** Minimum interval between store writes that only record delivery progress. */
+  private static final Duration CHECKPOINT_INTERVAL = Duration.ofSeconds(5);
 
   private static final Logger LOG = LoggerFactory.getLogger(Notifier.class);
 
   private final ClusterAccess access;
-  private final BooleanSupplier leads;
+  private final BooleanSupplier isLeader;
   private final Function<WebhookMessage, CompletionStage<DeliveryResult>> client;
   private final InstantSource clock;
   private final ScheduledExecutorService executor =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("skep-notifier").factory());
-  private final Map<Id, Delivery> deliveries = new HashMap<>();
-  private final Set<Id> underWay = new HashSet<>();
-  private Instant written = Instant.EPOCH;
+  private final Map<Id, DeliveryState> deliveries = new HashMap<>();
+  private final Set<Id> inFlight = new HashSet<>();
+  private Instant lastWriteAt = Instant.EPOCH;
   private boolean writing;
 
   /**
-   * @param leads whether this manager is the leader
+   * @param isLeader returns whether this manager is the leader
    */
   public Notifier(
-      ClusterAccess access, BooleanSupplier leads, WebhookClient client, InstantSource clock) {
+      ClusterAccess access, BooleanSupplier isLeader, WebhookClient client, InstantSource clock) {
     this.access = access;
-    this.leads = leads;
+    this.isLeader = isLeader;
     this.client = client::send;
     this.clock = clock;
   }
 
-  /** Begins to look. */
+  /** Starts polling. */
   public void start() {
-    lookAfter(INTERVAL);
+    schedulePoll(POLL_INTERVAL);
   }
 
-  /** Goes on until the executor is shut down. */
-  private void lookAfter(Duration pause) {
+  /** Schedules the next poll. Polling continues until the executor is shut down. */
+  private void schedulePoll(Duration delay) {
     executor.schedule(
         () -> {
-          look();
-          lookAfter(access.store().state().count(Kind.NOTIFICATION) > 0 ? INTERVAL : IDLE_INTERVAL);
+          poll();
+          schedulePoll(
+              access.store().state().count(Kind.NOTIFICATION) > 0
+                  ? POLL_INTERVAL
+                  : IDLE_POLL_INTERVAL);
         },
-        pause.toMillis(),
+        delay.toMillis(),
         TimeUnit.MILLISECONDS);
   }
 
-  private void look() {
+  private void poll() {
     try {
-      if (!leads.getAsBoolean()) {
+      if (!isLeader.getAsBoolean()) {
         deliveries.clear();
         return;
       }
@@ -98,87 +104,94 @@ public final class Notifier implements AutoCloseable {
       deliveries.keySet().retainAll(stored.keySet());
       if (!stored.isEmpty()) {
         List<Event> history = state.events().toList();
-        stored.values().forEach(each -> goOn(state, history, each));
-        write(stored);
+        stored.values().forEach(notification -> deliverNext(state, history, notification));
+        storeProgress(stored);
       }
     } catch (RuntimeException e) {
-      // A scheduled task that throws once never runs again.
-      LOG.error("looking after the notifications failed", e);
+      // Catch everything, because an exception would stop the polling.
+      LOG.error("failed to process notifications", e);
     }
   }
 
-  private void goOn(ClusterState state, List<Event> history, Notification stored) {
+  private void deliverNext(ClusterState state, List<Event> history, Notification stored) {
     Id id = stored.id();
-    Delivery known = deliveries.get(id);
-    Delivery delivery = known == null ? Delivery.of(stored) : known.with(stored);
+    DeliveryState previous = deliveries.get(id);
+    DeliveryState delivery =
+        previous == null ? DeliveryState.of(stored) : previous.mergeWith(stored);
     deliveries.put(id, delivery);
-    if (underWay.contains(id)
-        || delivery.isUntold(stored)
-        || clock.instant().isBefore(delivery.due())) {
+    if (inFlight.contains(id)
+        || delivery.hasUnrecordedSkip(stored)
+        || clock.instant().isBefore(delivery.nextAttemptAt())) {
       return;
     }
     delivery
         .next(history)
         .ifPresentOrElse(
             event -> {
-              underWay.add(id);
+              inFlight.add(id);
               send(state, stored, event)
-                  .whenCompleteAsync((result, _) -> ended(id, event, result), executor);
+                  .whenCompleteAsync((result, _) -> onAttemptFinished(id, event, result), executor);
             },
-            () -> deliveries.put(id, delivery.passed(history)));
+            () -> deliveries.put(id, delivery.skipToEnd(history)));
   }
 
-  private CompletionStage<DeliveryResult> send(ClusterState state, Notification to, Event event) {
+  private CompletionStage<DeliveryResult> send(
+      ClusterState state, Notification notification, Event event) {
     try {
       return client.apply(
-          WebhookMessage.of(to.spec(), event, name -> secret(state, name), clock.instant()));
+          WebhookMessage.of(
+              notification.spec(), event, name -> secret(state, name), clock.instant()));
     } catch (RuntimeException e) {
-      // What others say may have what a secret holds.
+      // Messages of other exceptions may contain secret values, so only their type is reported.
       return CompletableFuture.completedStage(
           new DeliveryResult.Failed(
               e instanceof IllegalStateException
                   ? String.valueOf(e.getMessage())
-                  : "cannot be sent: " + e.getClass().getSimpleName()));
+                  : "cannot send the message: " + e.getClass().getSimpleName()));
     }
   }
 
   private Bytes secret(ClusterState state, String name) {
     return state
-        .named(Kind.SECRET, name)
+        .idByName(Kind.SECRET, name)
         .flatMap(id -> state.payload(Kind.SECRET, id))
-        .map(secret -> access.reveal(secret.versions().getLast()))
-        .orElseThrow(() -> new IllegalStateException("there is no secret " + name));
+        .map(secret -> access.decrypt(secret.versions().getLast()))
+        .orElseThrow(() -> new IllegalStateException("secret not found: " + name));
   }
 
-  private void ended(Id id, Event event, DeliveryResult result) {
-    underWay.remove(id);
+  private void onAttemptFinished(Id id, Event event, DeliveryResult result) {
+    inFlight.remove(id);
     deliveries.computeIfPresent(
-        id, (_, delivery) -> delivery.ended(event, result, clock.instant()));
-    look();
+        id, (_, delivery) -> delivery.afterAttempt(event, result, clock.instant()));
+    poll();
   }
 
-  private void write(Map<Id, Notification> stored) {
+  private void storeProgress(Map<Id, Notification> stored) {
     Instant now = clock.instant();
-    boolean rested = !now.isBefore(written.plus(REST));
-    List<Notification> news = new ArrayList<>();
-    for (Notification each : stored.values()) {
-      Delivery delivery = deliveries.get(each.id());
-      if (delivery != null && delivery.isNews(each, rested)) {
-        news.add(delivery.notification());
+    boolean intervalElapsed = !now.isBefore(lastWriteAt.plus(CHECKPOINT_INTERVAL));
+    List<Notification> updates = new ArrayList<>();
+    for (Notification notification : stored.values()) {
+      DeliveryState delivery = deliveries.get(notification.id());
+      if (delivery != null && delivery.needsWrite(notification, intervalElapsed)) {
+        updates.add(delivery.notification());
       }
     }
-    if (writing || news.isEmpty()) {
+    if (writing || updates.isEmpty()) {
       return;
     }
     writing = true;
-    written = now;
+    lastWriteAt = now;
     access
-        .submit("notifications", (state, request) -> Admission.noteDeliveries(state, request, news))
+        .submit(
+            "notifications",
+            (state, request) -> Admission.recordDeliveries(state, request, updates))
         .whenCompleteAsync(
             (_, failure) -> {
               writing = false;
               if (failure != null) {
-                LOG.warn("how far notifications are is written later: {}", failure.getMessage());
+                LOG.warn(
+                    "failed to store the notification delivery progress; will retry: {}",
+                    failure.getMessage());
               }
             },
             executor);

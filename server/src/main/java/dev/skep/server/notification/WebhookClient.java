@@ -23,94 +23,107 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLException;
 
-/** Posts messages. Redirects are not followed; of an answer only the status counts. */
+/**
+ * Sends webhook messages with HTTP POST. Redirects are not followed, and only the response's status
+ * code is used.
+ */
 public final class WebhookClient implements AutoCloseable {
-  /** Receivers are asked to take a message, not to act on it. */
-  static final Duration PATIENCE = Duration.ofSeconds(10);
-
-  /** Reading the end of an answer spares the next message a connection; it is worth no more. */
-  private static final int READING_SECONDS = 1;
-
-  private static final int MOST_BYTES = 64 << 10;
-
-  /** Of one receiver; each notification has one message under way. */
-  private static final int CONNECTIONS = 100;
+  /**
+   * Timeout for connecting and for the response. Receivers are expected to accept a message quickly
+   * and process it later.
+   */
+  static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * Client errors that any message would meet (RFC 9110, 15.5): the address, the login or the
-   * moment is wrong. The others are about the message.
+   * Timeout for draining the response body. It is short because the body is read only so that the
+   * connection can be reused.
    */
-  private static final Set<Integer> NOT_OF_THE_MESSAGE =
+  private static final int DRAIN_TIMEOUT_SECONDS = 1;
+
+  private static final int MAX_RESPONSE_BYTES = 64 << 10;
+
+  /**
+   * Maximum number of connections per receiver. Each notification has at most one message in
+   * flight.
+   */
+  private static final int MAX_CONNECTIONS = 100;
+
+  /**
+   * The 4xx status codes that do not depend on the message (RFC 9110, section 15.5). They indicate
+   * a wrong URL, wrong credentials or a temporary condition. All other 4xx codes mean that the
+   * specific message was rejected.
+   */
+  private static final Set<Integer> RETRYABLE_CLIENT_ERRORS =
       Set.of(401, 402, 403, 404, 405, 407, 408, 410, 421, 425, 426, 429);
 
   private final Vertx vertx;
   private final HttpClientAgent client;
-  private final KnownAuthorities known;
-  private final Duration patience;
+  private final TrustedCertificateAuthorities authorities;
+  private final Duration timeout;
 
-  /** Connects when there is something to send. */
+  /** Creates a client. Connections are opened on demand. */
   public WebhookClient(Vertx vertx) {
-    this(vertx, KnownAuthorities.ofThisHost(), PATIENCE);
+    this(vertx, TrustedCertificateAuthorities.forLocalHost(), REQUEST_TIMEOUT);
   }
 
   /**
-   * @param known those who vouch for receivers where a message names none
-   * @param patience until an answer begins
+   * @param authorities the authorities to trust when a message does not specify a CA
+   * @param timeout the timeout for the start of a response
    */
-  WebhookClient(Vertx vertx, KnownAuthorities known, Duration patience) {
+  WebhookClient(Vertx vertx, TrustedCertificateAuthorities authorities, Duration timeout) {
     this.vertx = vertx;
-    this.known = known;
-    this.patience = patience;
-    this.client = vertx.createHttpClient(new PoolOptions().setHttp1MaxSize(CONNECTIONS));
+    this.authorities = authorities;
+    this.timeout = timeout;
+    this.client = vertx.createHttpClient(new PoolOptions().setHttp1MaxSize(MAX_CONNECTIONS));
   }
 
-  /** Sends a message. The stage never fails. */
+  /** Sends a message. The returned stage never completes exceptionally. */
   CompletionStage<DeliveryResult> send(WebhookMessage message) {
     Promise<Integer> status = Promise.promise();
     vertx
         .getOrCreateContext()
         .runOnContext(_ ->
-            // What throws within compose becomes a failure; elsewhere it would leave no result.
+            // Run everything inside compose so that an exception fails the future instead of
+            // leaving it incomplete.
             Future.succeededFuture()
-                .compose(_ -> trusted(message))
-                .compose(trust -> client.request(where(message, trust)))
+                .compose(_ -> trustOptions(message))
+                .compose(trust -> client.request(requestOptions(message, trust)))
                 .compose(request -> post(request, message.body()))
                 .onComplete(status));
     return status
         .future()
-        .map(answered -> result(answered, message.receiver()))
+        .map(statusCode -> result(statusCode, message.receiver()))
         .otherwise(failure ->
-            new DeliveryResult.Failed(message.receiver() + " " + words(failure, message)))
+            new DeliveryResult.Failed(message.receiver() + " " + describeFailure(failure, message)))
         .toCompletionStage();
   }
 
   private static DeliveryResult result(int status, String receiver) {
-    String problem = receiver + " answers " + status;
+    String problem = receiver + " responded with status " + status;
     if (status / 100 == 2) {
-      return new DeliveryResult.Taken();
+      return new DeliveryResult.Delivered();
     } else if (status / 100 == 3) {
-      return new DeliveryResult.Failed(
-          problem + ", and redirects are not followed: give the new address");
+      return new DeliveryResult.Failed(problem + "; redirects are not followed, so update the URL");
     }
-    return status / 100 == 4 && !NOT_OF_THE_MESSAGE.contains(status)
-        ? new DeliveryResult.Refused(problem)
+    return status / 100 == 4 && !RETRYABLE_CLIENT_ERRORS.contains(status)
+        ? new DeliveryResult.Rejected(problem)
         : new DeliveryResult.Failed(problem);
   }
 
-  /** Whose word is taken for who the receiver is. */
-  private Future<TrustOptions> trusted(WebhookMessage message) {
+  /** Returns the certificate authorities used to verify the receiver. */
+  private Future<TrustOptions> trustOptions(WebhookMessage message) {
     if (!message.ca().isEmpty()) {
       return Future.succeededFuture(
           new PemTrustOptions().addCertValue(Buffer.buffer(message.ca())));
     }
-    // Reads some files, once, and only if somebody is told by HTTPS.
+    // The trusted certificates are read from disk once, on the first HTTPS delivery.
     return "https".equalsIgnoreCase(message.url().getScheme())
-        ? vertx.executeBlocking(known::trust)
+        ? vertx.executeBlocking(authorities::trust)
         : Future.succeededFuture(new PemTrustOptions());
   }
 
-  private RequestOptions where(WebhookMessage message, TrustOptions trust) {
-    RequestOptions where =
+  private RequestOptions requestOptions(WebhookMessage message, TrustOptions trust) {
+    RequestOptions requestOptions =
         new RequestOptions()
             .setAbsoluteURI(message.url().toString())
             .setMethod(HttpMethod.POST)
@@ -119,49 +132,53 @@ public final class WebhookClient implements AutoCloseable {
                 new ClientSSLOptions()
                     .setHostnameVerificationAlgorithm("HTTPS")
                     .setTrustOptions(trust))
-            .setConnectTimeout(patience.toMillis());
-    message.headers().forEach(where::putHeader);
-    return where;
+            .setConnectTimeout(timeout.toMillis());
+    message.headers().forEach(requestOptions::putHeader);
+    return requestOptions;
   }
 
   private Future<Integer> post(HttpClientRequest request, String body) {
     return request
         .send(Buffer.buffer(body))
-        .timeout(patience.toMillis(), TimeUnit.MILLISECONDS)
+        .timeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
         .onFailure(_ -> request.reset())
         .compose(response ->
-            rest(response)
-                .timeout(READING_SECONDS, TimeUnit.SECONDS)
+            drainBody(response)
+                .timeout(DRAIN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .onFailure(_ -> request.reset())
                 .transform(_ -> Future.succeededFuture(response.statusCode())));
   }
 
-  private static Future<Void> rest(HttpClientResponse response) {
-    Promise<Void> read = Promise.promise();
+  private static Future<Void> drainBody(HttpClientResponse response) {
+    Promise<Void> drained = Promise.promise();
     int[] length = {0};
     response
-        .exceptionHandler(read::tryFail)
-        .endHandler(_ -> read.tryComplete())
-        .handler(part -> {
-          length[0] += part.length();
-          if (length[0] > MOST_BYTES) {
-            read.tryFail("too long");
+        .exceptionHandler(drained::tryFail)
+        .endHandler(_ -> drained.tryComplete())
+        .handler(chunk -> {
+          length[0] += chunk.length();
+          if (length[0] > MAX_RESPONSE_BYTES) {
+            drained.tryFail("response body is too large");
           }
         });
-    return read.future();
+    return drained.future();
   }
 
-  /** The messages of most failures have the URL, which may hold a secret. */
-  private String words(Throwable failure, WebhookMessage message) {
+  /**
+   * Describes a failure without using the exception's message, which usually includes the URL and
+   * could therefore leak a secret.
+   */
+  private String describeFailure(Throwable failure, WebhookMessage message) {
     return switch (failure) {
-      case TimeoutException _ -> "does not answer within " + patience.toSeconds() + " s";
-      case UnknownHostException _ -> "is unknown by name";
-      case SSLException tls -> Distrust.of(tls, !message.ca().isEmpty()).words();
-      // So it comes when the receiver refuses after the client's part of the handshake (TLS 1.3).
-      case DecoderException late when late.getCause() instanceof SSLException tls ->
-          words(tls, message);
-      case ConnectException _ -> "cannot be reached";
-      default -> "does not answer: " + failure.getClass().getSimpleName();
+      case TimeoutException _ -> "did not respond within " + timeout.toSeconds() + " s";
+      case UnknownHostException _ -> "could not be resolved";
+      case SSLException tls -> TlsFailure.of(tls, !message.ca().isEmpty()).description();
+      // In TLS 1.3, a rejection after the client has finished its part of the handshake arrives
+      // wrapped in this exception.
+      case DecoderException wrapper when wrapper.getCause() instanceof SSLException tls ->
+          describeFailure(tls, message);
+      case ConnectException _ -> "is unreachable";
+      default -> "did not respond: " + failure.getClass().getSimpleName();
     };
   }
 

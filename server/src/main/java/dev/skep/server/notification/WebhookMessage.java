@@ -5,7 +5,7 @@ import dev.skep.api.model.Event;
 import dev.skep.api.model.Notification;
 import dev.skep.api.tree.JsonWriter;
 import dev.skep.api.tree.Tree;
-import dev.skep.api.value.Blanks;
+import dev.skep.api.value.WebhookTemplate;
 import dev.skep.api.value.WebhookUrl;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -24,32 +24,40 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * What is sent for an event. Secrets may be in all of it, so it is never printed.
+ * The HTTP request to send for an event. Any part of it may contain secrets, so it must never be
+ * logged.
  *
- * @param receiver what people may read of where it goes
- * @param ca certificates of those who may vouch for the receiver; empty for {@link
- *     KnownAuthorities}
+ * @param receiver a description of the destination that is safe to show to users
+ * @param ca the CA certificates used to verify the receiver; empty to use {@link
+ *     TrustedCertificateAuthorities}
  */
 record WebhookMessage(
     String receiver, URI url, Map<String, String> headers, String body, String ca) {
   private static final String ALGORITHM = "HmacSHA256";
 
-  /** Scheme, host and port, if no secret and no login is in them. */
-  private static final Pattern OPEN_ADDRESS = Pattern.compile("https?://[^/?#{@]+(?=[/?#]|$)");
+  /**
+   * Matches a URL's scheme, host and port if they contain no secret placeholder and no credentials.
+   */
+  private static final Pattern PUBLIC_ORIGIN = Pattern.compile("https?://[^/?#{@]+(?=[/?#]|$)");
 
   /**
-   * Fills in what a notification leaves open, and signs it.
+   * Builds the message by expanding the notification's placeholders, and signs it.
    *
-   * @param secrets the content of a secret by its name
-   * @throws IllegalStateException if that is no message; says why without what secrets hold
+   * @param secrets returns the content of a secret by name
+   * @throws IllegalStateException if the result is not a valid message; the exception message
+   *     contains no secret values
    */
   static WebhookMessage of(
       Notification.Spec spec, Event event, Function<String, Bytes> secrets, Instant now) {
-    Map<String, String> said = event.texts();
+    Map<String, String> eventFields = event.templateFields();
     String body =
-        Blanks.fill(
+        WebhookTemplate.expand(
             spec.body(),
-            blank -> inJson(said.containsKey(blank) ? said.get(blank) : secret(blank, secrets)));
+            placeholder ->
+                escapeJson(
+                    eventFields.containsKey(placeholder)
+                        ? eventFields.get(placeholder)
+                        : secret(placeholder, secrets)));
     Map<String, String> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     headers.put("Content-Type", "application/json");
     headers.put("User-Agent", "skep");
@@ -66,22 +74,26 @@ record WebhookMessage(
   }
 
   private static String receiver(String url) {
-    Matcher open = OPEN_ADDRESS.matcher(url);
-    return open.lookingAt() ? open.group() : "its receiver";
+    Matcher origin = PUBLIC_ORIGIN.matcher(url);
+    return origin.lookingAt() ? origin.group() : "the receiver";
   }
 
-  private static String inJson(String text) {
+  private static String escapeJson(String text) {
     String quoted = JsonWriter.compact(Tree.of(text));
     return quoted.substring(1, quoted.length() - 1);
   }
 
-  private static String secret(String blank, Function<String, Bytes> secrets) {
-    String name = blank.substring(Blanks.SECRET.length());
+  private static String secret(String placeholder, Function<String, Bytes> secrets) {
+    String name = placeholder.substring(WebhookTemplate.SECRET_PREFIX.length());
     return text(secrets.apply(name))
-        .orElseThrow(() -> new IllegalStateException("the secret " + name + " is no text"));
+        .orElseThrow(
+            () -> new IllegalStateException("secret " + name + " is not valid UTF-8 text"));
   }
 
-  /** Files often begin or end in line breaks that nobody means. Bytes may be no text at all. */
+  /**
+   * Decodes a secret as UTF-8 and strips leading and trailing line breaks, which files often
+   * contain unintentionally. Returns empty for binary content.
+   */
   private static Optional<String> text(Bytes content) {
     try {
       ByteBuffer bytes = ByteBuffer.wrap(content.toArray());
@@ -105,44 +117,47 @@ record WebhookMessage(
   }
 
   private static String header(String name, String value, Function<String, Bytes> secrets) {
-    String filled = Blanks.fill(value, blank -> secret(blank, secrets));
-    if (filled.chars().anyMatch(Character::isISOControl)) {
-      throw new IllegalStateException("the header " + name + " would have several lines");
+    String expanded = WebhookTemplate.expand(value, placeholder -> secret(placeholder, secrets));
+    if (expanded.chars().anyMatch(Character::isISOControl)) {
+      throw new IllegalStateException(
+          "header " + name + " would contain a line break or another control character");
     }
-    return filled;
+    return expanded;
   }
 
   private static URI url(Notification.Spec spec, Function<String, Bytes> secrets) {
-    String url = Blanks.fill(spec.url(), blank -> secret(blank, secrets));
-    String problem = WebhookUrl.problem(url);
+    String url = WebhookTemplate.expand(spec.url(), placeholder -> secret(placeholder, secrets));
+    String problem = WebhookUrl.validate(url);
     if (!problem.isEmpty()) {
-      throw new IllegalStateException("its URL, with the secrets in it, " + problem);
+      throw new IllegalStateException("after secret substitution, the URL " + problem);
     }
     URI address = URI.create(url);
     if (!spec.ca().isEmpty() && !"https".equalsIgnoreCase(address.getScheme())) {
       throw new IllegalStateException(
-          "its URL, with the secrets in it, does not begin with https://, as 'ca' needs it");
+          "after secret substitution, the URL does not start with https://, which"
+              + " is required when 'ca' is set");
     }
     return address;
   }
 
   private static String signature(Bytes secret, String text) {
-    // Random bytes may end like a line, and yet all of them are the key.
+    // Line breaks are stripped only from text keys. A binary key may end in such bytes by chance,
+    // and they are part of the key.
     byte[] key = text(secret).map(Bytes::utf8).orElse(secret).toArray();
     if (key.length == 0) {
-      throw new IllegalStateException("the secret of its signing key is empty");
+      throw new IllegalStateException("the secret that holds the signing key is empty");
     }
     try {
       Mac mac = Mac.getInstance(ALGORITHM);
       mac.init(new SecretKeySpec(key, ALGORITHM));
       return HexFormat.of().formatHex(mac.doFinal(text.getBytes(StandardCharsets.UTF_8)));
     } catch (GeneralSecurityException e) {
-      throw new AssertionError("every Java has " + ALGORITHM, e);
+      throw new AssertionError("algorithm not available in this Java runtime: " + ALGORITHM, e);
     }
   }
 
   @Override
   public String toString() {
-    return "a message to " + receiver;
+    return "webhook message to " + receiver;
   }
 }

@@ -1,12 +1,12 @@
 /**
- * Tells those whom notifications name of events, by HTTP. {@link
- * dev.skep.server.notification.Delivery} decides what is due, {@link
- * dev.skep.server.notification.WebhookMessage} what is sent; {@link
- * dev.skep.server.notification.Notifier} carries it out.
+ * Delivers cluster events to the webhooks that notification resources define. {@link
+ * dev.skep.server.notification.DeliveryState} determines which event is due, {@link
+ * dev.skep.server.notification.WebhookMessage} builds the request, and {@link
+ * dev.skep.server.notification.Notifier} sends it.
  *
- * <p>What always holds: the leader alone sends; each notification gets its events in order, and one
- * at a time, so that a slow receiver keeps back nobody else; what a secret has put into a message
- * is in no log and no error.
+ * <p>Only the leader sends webhooks. Each webhook receives its events in order, one at a time, and
+ * a slow receiver does not delay the others. Values taken from secrets never appear in logs or
+ * errors.
  */
 @NullMarked
 package dev.skep.server.notification;

@@ -6,77 +6,85 @@ import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
 /**
- * A regular expression that gives up. Java's engine tries one way after the other, which for some
- * patterns are twice as many with every character; so the characters that it looks at are counted.
+ * A regular expression with a limit on the number of matching steps. Java's backtracking engine
+ * takes exponential time on some patterns, so this class counts character reads and aborts when
+ * there are too many.
  */
 record BoundedPattern(Pattern pattern) implements RegularExpression {
   /**
-   * About a second. An honest {@code .*password.*} looks at half the square of a value's length.
+   * Maximum number of character reads, which corresponds to about one second of matching. A
+   * legitimate pattern such as {@code .*password.*} needs about n²/2 reads for a value of length n.
    */
-  private static final int MAX_LOOKS = 50_000_000;
-
-  /** Turns that need no look, at each character of a value: far more than anything honest has. */
-  private static final int MAX_REPETITIONS = 5_000;
-
-  /** The looks of all patterns that one value is held to. */
-  private static final ScopedValue<int[]> LOOKS = ScopedValue.newInstance();
+  private static final int MAX_CHAR_READS = 50_000_000;
 
   /**
-   * Reads a pattern.
+   * Maximum repetition count in a pattern, far above any legitimate use. It is limited separately
+   * because zero-width repetitions do not read characters.
+   */
+  private static final int MAX_REPETITIONS = 5_000;
+
+  /** Counts the characters read by all patterns during the validation of one value. */
+  private static final ScopedValue<int[]> CHAR_READS = ScopedValue.newInstance();
+
+  /**
+   * Compiles a pattern.
    *
-   * @throws PatternSyntaxException if it is none, or repeats too much
+   * @throws PatternSyntaxException if the pattern is invalid or has too many repetitions
    */
   static BoundedPattern of(String pattern) {
-    Pattern read = Pattern.compile(pattern);
-    if (Repetitions.most(pattern) > MAX_REPETITIONS) {
+    Pattern compiled = Pattern.compile(pattern);
+    if (RegexRepetitionBound.max(pattern) > MAX_REPETITIONS) {
       throw new PatternSyntaxException(
-          "a part of it is repeated more than " + MAX_REPETITIONS + " times", pattern, -1);
+          "part of the pattern is repeated more than " + MAX_REPETITIONS + " times", pattern, -1);
     }
-    return new BoundedPattern(read);
+    return new BoundedPattern(compiled);
   }
 
-  /** Does what holds one value to a schema; all its patterns share the looks. */
-  static <T> T sharing(Supplier<T> check) {
-    return ScopedValue.where(LOOKS, new int[1]).call(check::get);
+  /** Runs the validation of one value, with all patterns sharing a single read budget. */
+  static <T> T withSharedBudget(Supplier<T> check) {
+    return ScopedValue.where(CHAR_READS, new int[1]).call(check::get);
   }
 
-  /** The pattern took too many steps on a value. */
-  static final class TooSlow extends RuntimeException {
+  /** Thrown when matching a value takes too many steps. */
+  static final class MatchLimitExceededException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    TooSlow(Pattern pattern) {
-      super("the pattern " + pattern + " takes too long on a value", null, false, false);
+    MatchLimitExceededException(Pattern pattern) {
+      super("the pattern " + pattern + " takes too long to match a value", null, false, false);
     }
   }
 
   @Override
   public boolean matches(String value) {
     try {
-      return pattern.matcher(new Counted(value, 0, value.length(), LOOKS.get())).find();
+      return pattern
+          .matcher(new CountingCharSequence(value, 0, value.length(), CHAR_READS.get()))
+          .find();
     } catch (StackOverflowError e) {
-      // The engine calls itself for each turn of some loops; nothing but the match is lost.
-      throw new TooSlow(pattern);
+      // The regex engine recurses on each iteration of some loops. The overflow affects only this
+      // match.
+      throw new MatchLimitExceededException(pattern);
     }
   }
 
-  /** A text that counts how often it is looked at. */
-  private final class Counted implements CharSequence {
+  /** A character sequence that counts how often it is read. */
+  private final class CountingCharSequence implements CharSequence {
     private final String text;
     private final int start;
     private final int end;
-    private final int[] looks;
+    private final int[] reads;
 
-    Counted(String text, int start, int end, int[] looks) {
+    CountingCharSequence(String text, int start, int end, int[] reads) {
       this.text = text;
       this.start = start;
       this.end = end;
-      this.looks = looks;
+      this.reads = reads;
     }
 
     @Override
     public char charAt(int index) {
-      if (++looks[0] > MAX_LOOKS) {
-        throw new TooSlow(pattern);
+      if (++reads[0] > MAX_CHAR_READS) {
+        throw new MatchLimitExceededException(pattern);
       }
       return text.charAt(start + index);
     }
@@ -88,7 +96,7 @@ record BoundedPattern(Pattern pattern) implements RegularExpression {
 
     @Override
     public CharSequence subSequence(int from, int to) {
-      return new Counted(text, start + from, start + to, looks);
+      return new CountingCharSequence(text, start + from, start + to, reads);
     }
 
     @Override

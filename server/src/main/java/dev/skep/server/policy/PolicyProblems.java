@@ -4,14 +4,13 @@ import com.networknt.schema.Error;
 import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaException;
 import com.networknt.schema.SchemaLocation;
-import dev.skep.admission.policy.SchemaCheck.Mismatch;
 import dev.skep.api.intent.DesiredPolicy;
 import dev.skep.api.intent.Problem;
 import dev.skep.api.tree.JsonWriter;
 import dev.skep.api.tree.Mapping;
 import dev.skep.api.tree.Mapping.Entry;
-import dev.skep.api.tree.Places;
 import dev.skep.api.tree.Position;
+import dev.skep.api.tree.PositionIndex;
 import dev.skep.api.tree.Scalar;
 import dev.skep.api.tree.Sequence;
 import dev.skep.api.tree.Tree;
@@ -22,16 +21,16 @@ import java.util.Optional;
 import java.util.regex.PatternSyntaxException;
 import java.util.stream.Stream;
 
-/** What is wrong with the schemas of policies themselves, with its place in the manifest. */
+/** Validates the schemas of policies and reports errors with their positions in the manifest. */
 public final class PolicyProblems {
   private static final String DRAFT = "https://json-schema.org/draft/2020-12/schema";
 
-  /** A schema that refers to itself has no end with this already. */
-  private static final Tree PLAIN = Tree.of(Map.of("image", Tree.of("app")));
+  /** A minimal service, which is enough to detect a schema that recurses infinitely. */
+  private static final Tree SAMPLE_SERVICE = Tree.of(Map.of("image", Tree.of("app")));
 
   private PolicyProblems() {}
 
-  /** Everything that keeps policies from being applied. */
+  /** Returns all errors that prevent the policies from being applied. */
   public static List<Problem> of(List<DesiredPolicy> policies) {
     return policies.stream().flatMap(policy -> of(policy).stream()).toList();
   }
@@ -46,70 +45,68 @@ public final class PolicyProblems {
                       schema.at("$schema").isPresent() ? schema.at("$schema").text() : DRAFT));
       Map<Position, Problem> problems = new LinkedHashMap<>();
       for (Error error : PolicySchemas.errors(draft, schema)) {
-        Position at =
-            Places.of(
+        Position position =
+            PositionIndex.of(
                 new Entry(schema.position(), schema),
-                PolicySchemas.steps(error.getInstanceLocation()));
-        problems.putIfAbsent(at, problem(at, PolicySchemas.mismatch(error).problem()));
+                PolicySchemas.segments(error.getInstanceLocation()));
+        problems.putIfAbsent(position, problem(position, PolicySchemas.mismatch(error).problem()));
       }
       if (!problems.isEmpty()) {
         return List.copyOf(problems.values());
       }
-      PolicySchemas.read(JsonWriter.compact(schema));
-      return new PolicySchemas()
-          .check(JsonWriter.compact(schema), PLAIN).stream()
-              .map(Mismatch::problem)
-              .filter(problem -> problem.startsWith(PolicySchemas.UNCHECKED))
-              .map(problem -> problem(schema.position(), problem))
-              .toList();
+      return PolicySchemas.findLimitProblem(JsonWriter.compact(schema), SAMPLE_SERVICE).stream()
+          .map(problem -> problem(schema.position(), problem))
+          .toList();
     } catch (SchemaException e) {
       return List.of(problem(schema, e));
     }
   }
 
   private static Problem problem(Tree schema, SchemaException failure) {
-    if (failure.getCause() instanceof PatternSyntaxException wrong) {
+    if (failure.getCause() instanceof PatternSyntaxException syntaxError) {
       return problem(
-          place(schema, wrong.getPattern()).orElse(schema.position()),
-          "no regular expression: " + wrong.getDescription());
+          findPosition(schema, syntaxError.getPattern()).orElse(schema.position()),
+          "invalid regular expression: " + syntaxError.getDescription());
     }
     String message = String.valueOf(failure.getMessage()).lines().findFirst().orElse("");
-    String wayOut =
+    String hint =
         message.endsWith("is not allowed to be loaded.")
-            ? " A policy refers to places in its own schema only; write what is meant there."
+            ? " A policy can only reference locations in its own schema; inline the referenced"
+                + " schema."
             : "";
     return problem(
         Stream.of(message.split("[\\s']+"))
             .sorted((a, b) -> b.length() - a.length())
-            .flatMap(word -> place(schema, word).or(() -> place(schema, "#" + word)).stream())
+            .flatMap(word ->
+                findPosition(schema, word).or(() -> findPosition(schema, "#" + word)).stream())
             .findFirst()
             .orElse(schema.position()),
-        message + wayOut);
+        message + hint);
   }
 
-  /** Where a key or a value stands that is written so. */
-  private static Optional<Position> place(Tree within, String text) {
-    return switch (within) {
+  /** Returns the position of the first key or scalar value that equals the given text. */
+  private static Optional<Position> findPosition(Tree tree, String text) {
+    return switch (tree) {
       case Scalar value ->
           value.text().equals(text) ? Optional.of(value.position()) : Optional.empty();
       case Sequence list ->
-          list.items().stream().flatMap(item -> place(item, text).stream()).findFirst();
+          list.items().stream().flatMap(item -> findPosition(item, text).stream()).findFirst();
       case Mapping mapping ->
           mapping.entries().entrySet().stream()
               .flatMap(entry ->
                   entry.getKey().equals(text)
                       ? Stream.of(entry.getValue().key())
-                      : place(entry.getValue().value(), text).stream())
+                      : findPosition(entry.getValue().value(), text).stream())
               .findFirst();
     };
   }
 
-  private static Problem problem(Position at, String what) {
+  private static Problem problem(Position position, String message) {
     return new Problem(
         Problem.Severity.ERROR,
-        at.file(),
-        at.line(),
-        at.column(),
-        "the schema is not valid: " + what);
+        position.file(),
+        position.line(),
+        position.column(),
+        "invalid schema: " + message);
   }
 }

@@ -10,7 +10,7 @@ import com.networknt.schema.dialect.Dialect;
 import com.networknt.schema.dialect.Dialects;
 import com.networknt.schema.keyword.DisallowUnknownKeywordFactory;
 import com.networknt.schema.path.NodePath;
-import dev.skep.admission.policy.SchemaCheck;
+import dev.skep.admission.policy.SchemaValidator;
 import dev.skep.api.tree.JsonWriter;
 import dev.skep.api.tree.Tree;
 import java.util.ArrayList;
@@ -18,43 +18,53 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 
 /**
- * Holds services to JSON Schemas of draft 2020-12, or of the draft that a schema names. Safe for
- * any thread.
+ * Validates services against JSON Schemas, using draft 2020-12 unless a schema specifies another
+ * draft. Thread-safe.
  */
-public final class PolicySchemas implements SchemaCheck {
-  /** A policy of fifty rules takes some hundred; references can multiply without end. */
+public final class PolicySchemas implements SchemaValidator {
+  /**
+   * Maximum number of evaluation steps. A policy with 50 rules takes a few hundred, but references
+   * can multiply the count without limit.
+   */
   private static final long MAX_STEPS = 20_000;
 
-  /** Compose files are not this deep; a schema that refers to itself has no end. */
+  /**
+   * Maximum evaluation depth. It exceeds the depth of any Compose file and stops infinitely
+   * recursive schemas.
+   */
   private static final int MAX_DEPTH = 100;
 
-  /** More policies than a cluster has; reading a schema takes longer than applying it. */
-  private static final int MAX_READ = 200;
+  /**
+   * Size of the compiled schema cache, which exceeds the expected number of policies in a cluster.
+   * Compiling a schema takes longer than applying it.
+   */
+  private static final int MAX_CACHED_SCHEMAS = 200;
 
-  /** Where all drafts have their names. They are in the library. */
-  private static final String DRAFTS = "//json-schema.org/";
+  /** The URI prefix of the JSON Schema meta-schemas, which are bundled with the library. */
+  private static final String META_SCHEMA_PREFIX = "//json-schema.org/";
 
-  /** How a problem begins that is none of the value. */
-  static final String UNCHECKED = "cannot be checked: ";
-
-  private final Map<String, Schema> read =
+  private final Map<String, Schema> cache =
       new LinkedHashMap<>(16, 0.75f, true) {
         private static final long serialVersionUID = 1L;
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<String, Schema> eldest) {
-          return size() > MAX_READ;
+          return size() > MAX_CACHED_SCHEMAS;
         }
       };
 
-  /** Made when the first policy is: most clusters have none, and the library takes its time. */
+  /**
+   * Initializes the library lazily, because it is slow to load and most clusters have no policies.
+   */
   private static final class Registry {
     static final SchemaRegistry STRICT =
         SchemaRegistry.withDefaultDialect(
             Dialect.builder(Dialects.getDraft202012())
-                // A word that is misspelt would be a rule that allows everything.
+                // Reject unknown keywords, because a misspelled rule would silently allow
+                // everything.
                 .unknownKeywordFactory(DisallowUnknownKeywordFactory.getInstance())
                 .build(),
             registry ->
@@ -63,7 +73,7 @@ public final class PolicySchemas implements SchemaCheck {
                     .schemaLoader(loader ->
                         loader
                             .fetchRemoteResources(false)
-                            .allow(name -> name.toString().contains(DRAFTS)))
+                            .allow(name -> name.toString().contains(META_SCHEMA_PREFIX)))
                     .schemaRegistryConfig(
                         SchemaRegistryConfig.builder()
                             .locale(Locale.ROOT)
@@ -72,14 +82,14 @@ public final class PolicySchemas implements SchemaCheck {
   }
 
   /**
-   * Reads a schema with all that it refers to.
+   * Compiles a schema and resolves its references.
    *
-   * @throws com.networknt.schema.SchemaException if it is none
+   * @throws com.networknt.schema.SchemaException if the schema is invalid
    */
-  static Schema read(String schema) {
-    Schema read = Registry.STRICT.getSchema(schema, InputFormat.JSON);
-    read.initializeValidators();
-    return read;
+  static Schema compile(String schema) {
+    Schema compiled = Registry.STRICT.getSchema(schema, InputFormat.JSON);
+    compiled.initializeValidators();
+    return compiled;
   }
 
   static SchemaRegistry registry() {
@@ -87,52 +97,68 @@ public final class PolicySchemas implements SchemaCheck {
   }
 
   @Override
-  public List<Mismatch> check(String schema, Tree value) {
-    Schema ready;
-    synchronized (read) {
-      ready = read.computeIfAbsent(schema, PolicySchemas::read);
+  public List<Mismatch> validate(String schema, Tree value) {
+    Schema compiled;
+    synchronized (cache) {
+      compiled = cache.computeIfAbsent(schema, PolicySchemas::compile);
     }
     try {
-      return mismatches(errors(ready, value));
-    } catch (BoundedPattern.TooSlow slow) {
-      return List.of(new Mismatch(List.of(), UNCHECKED + slow.getMessage()));
-    } catch (ValidationLimitExceededException endless) {
-      return List.of(new Mismatch(List.of(), UNCHECKED + "the schema takes too many steps"));
+      return mismatches(errors(compiled, value));
+    } catch (BoundedPattern.MatchLimitExceededException | ValidationLimitExceededException e) {
+      return List.of(new Mismatch(List.of(), limitProblem(e)));
     }
   }
 
+  /** Returns a problem if validating the value against the schema exceeds an evaluation limit. */
+  static Optional<String> findLimitProblem(String schema, Tree value) {
+    try {
+      errors(compile(schema), value);
+      return Optional.empty();
+    } catch (BoundedPattern.MatchLimitExceededException | ValidationLimitExceededException e) {
+      return Optional.of(limitProblem(e));
+    }
+  }
+
+  private static String limitProblem(RuntimeException exceeded) {
+    return "cannot be checked: "
+        + (exceeded instanceof ValidationLimitExceededException
+            ? "evaluating the schema takes too many steps"
+            : exceeded.getMessage());
+  }
+
   static List<Error> errors(Schema schema, Tree value) {
-    return BoundedPattern.sharing(() ->
+    return BoundedPattern.withSharedBudget(() ->
         schema.validate(
             JsonWriter.compact(value),
             InputFormat.JSON,
             context ->
                 context.executionConfig(
-                    bounds -> bounds.maxEvaluationSteps(MAX_STEPS).maxEvaluationDepth(MAX_DEPTH))));
+                    config -> config.maxEvaluationSteps(MAX_STEPS).maxEvaluationDepth(MAX_DEPTH))));
   }
 
   private static List<Mismatch> mismatches(List<Error> errors) {
-    Map<Choice, List<Mismatch>> together = new LinkedHashMap<>();
+    Map<SchemaAlternative, List<Mismatch>> groups = new LinkedHashMap<>();
     for (Error error : errors) {
-      Choice choice =
-          Choice.around(steps(error.getEvaluationPath()), steps(error.getInstanceLocation()));
-      together.computeIfAbsent(choice, _ -> new ArrayList<>()).add(mismatch(error));
+      SchemaAlternative choice =
+          SchemaAlternative.enclosing(
+              segments(error.getEvaluationPath()), segments(error.getInstanceLocation()));
+      groups.computeIfAbsent(choice, _ -> new ArrayList<>()).add(mismatch(error));
     }
-    return together.entrySet().stream()
-        .flatMap(group -> group.getKey().together(group.getValue()).stream())
+    return groups.entrySet().stream()
+        .flatMap(group -> group.getKey().combine(group.getValue()).stream())
         .distinct()
         .toList();
   }
 
   static Mismatch mismatch(Error error) {
-    List<String> path = steps(error.getInstanceLocation());
+    List<String> path = segments(error.getInstanceLocation());
     Object[] arguments = error.getArguments();
     return switch (error.getKeyword()) {
       case "required" -> {
         path.add(error.getProperty());
         yield new Mismatch(path, "is missing");
       }
-      // Told of the whole section, of which the other keys are no mistake.
+      // These errors are reported for the whole object, so add the offending key to the path.
       case "additionalProperties", "unevaluatedProperties", "propertyNames" -> {
         if (error.getProperty() != null) {
           path.add(error.getProperty());
@@ -144,17 +170,17 @@ public final class PolicySchemas implements SchemaCheck {
       case "pattern" -> new Mismatch(path, "does not match the pattern " + arguments[0]);
       case "minimum" -> new Mismatch(path, "must be at least " + arguments[0]);
       case "maximum" -> new Mismatch(path, "must be at most " + arguments[0]);
-      case "false" -> new Mismatch(path, "must not be there");
-      case "not" -> new Mismatch(path, "is what the policy forbids: " + arguments[0]);
+      case "false" -> new Mismatch(path, "is not allowed");
+      case "not" -> new Mismatch(path, "matches a schema that the policy forbids: " + arguments[0]);
       default -> new Mismatch(path, error.getMessage());
     };
   }
 
-  static List<String> steps(NodePath path) {
-    List<String> steps = new ArrayList<>();
+  static List<String> segments(NodePath path) {
+    List<String> segments = new ArrayList<>();
     for (int i = 0; i < path.getNameCount(); i++) {
-      steps.add(String.valueOf(path.getElement(i)));
+      segments.add(String.valueOf(path.getElement(i)));
     }
-    return steps;
+    return segments;
   }
 }

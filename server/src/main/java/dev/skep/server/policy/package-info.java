@@ -1,7 +1,7 @@
 /**
- * JSON Schema for the cluster's policies. Schemas are texts of strangers: none is fetched from
- * anywhere, and each check has a bound that is counted in steps, not in time, so that every manager
- * comes to the same answer.
+ * JSON Schema validation for the cluster's policies. Schemas are untrusted input: remote references
+ * are never fetched, and each validation is limited by a step count instead of a timeout so that
+ * all managers reach the same result.
  */
 @NullMarked
 package dev.skep.server.policy;

@@ -27,11 +27,13 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** What a node must know of a state. Pure. */
+/** Pure functions that derive a node's assignments from the cluster state. */
 final class AssignmentView {
   private AssignmentView() {}
 
-  /** A task as its node must know it; empty when it is not (or no longer) this node's. */
+  /**
+   * Returns the assignment for a task, or empty if the task is not currently assigned to the node.
+   */
   static Optional<AssignedTask> assigned(ClusterState state, Id node, Id task) {
     return state
         .task(task)
@@ -39,7 +41,10 @@ final class AssignmentView {
         .flatMap(found -> assigned(state, node, found));
   }
 
-  /** All tasks of a node, ended ones included: their containers are kept until the task goes. */
+  /**
+   * Returns all tasks assigned to a node. Terminated tasks are included because their containers
+   * are kept until the task is deleted.
+   */
   static List<AssignedTask> all(ClusterState state, Id node) {
     return state
         .tasksOnNode(node)
@@ -63,7 +68,7 @@ final class AssignmentView {
               revision.spec().labels(),
               task.slot(),
               node,
-              goal(task),
+              desiredState(task),
               revision.spec().task(),
               hostPorts,
               addresses(state, task, revision.spec()),
@@ -77,14 +82,14 @@ final class AssignmentView {
     return state
         .service(service)
         .flatMap(found ->
-            RegistryLogin.choose(
+            RegistryLogin.select(
                 task.container().image(),
                 found.logins(),
                 state.cluster().map(Cluster::logins).orElse(List.of())))
         .map(RegistryLogin::credentials);
   }
 
-  /** Those that are still its own. */
+  /** Returns the task's network addresses, or an empty list if they have been released. */
   private static List<NetworkAddress> addresses(ClusterState state, Task task, ServiceSpec spec) {
     if (!task.holdsAddresses()) {
       return List.of();
@@ -92,43 +97,49 @@ final class AssignmentView {
     List<String> networks = spec.addressedNetworks();
     return IntStream.range(0, networks.size())
         .mapToObj(i -> {
-          Id network = state.named(Kind.NETWORK, networks.get(i)).orElseThrow();
+          Id network = state.idByName(Kind.NETWORK, networks.get(i)).orElseThrow();
           return new NetworkAddress(network, networks.get(i), task.addresses().get(i));
         })
         .toList();
   }
 
   /**
-   * A task that has ended is never run again, even by a node that has lost its memory and
-   * container.
+   * Returns the desired state to send to the node. A terminated task must never run again, even if
+   * the node has lost both its local state and the container.
    */
-  private static TaskState goal(Task task) {
-    boolean over = task.state().terminal() && TaskState.SHUTDOWN.isAfter(task.desired());
-    return over ? TaskState.SHUTDOWN : task.desired();
+  private static TaskState desiredState(Task task) {
+    boolean terminated = task.state().isTerminal() && TaskState.SHUTDOWN.isAfter(task.desired());
+    return terminated ? TaskState.SHUTDOWN : task.desired();
   }
 
-  /** Those of some images that no service has, can be rolled back to, or had in a stack's past. */
-  static List<String> unneeded(ClusterState state, List<String> images) {
+  /**
+   * Returns the given images that are not referenced by any service, rollback target or earlier
+   * stack revision.
+   */
+  static List<String> unusedImages(ClusterState state, List<String> images) {
     Set<String> needed =
         state
             .resources(Kind.SERVICE_REVISION)
-            .map(
-                revision -> content(((ServiceRevision) revision).spec().task().container().image()))
+            .map(revision ->
+                digestOf(((ServiceRevision) revision).spec().task().container().image()))
             .collect(Collectors.toSet());
-    return images.stream().filter(image -> !needed.contains(content(image))).toList();
+    return images.stream().filter(image -> !needed.contains(digestOf(image))).toList();
   }
 
-  private static String content(String image) {
-    return ImageName.of(image).content();
+  private static String digestOf(String image) {
+    return ImageName.of(image).normalized();
   }
 
-  /** Whether a task may still need the contents it refers to. */
+  /** Returns whether a task may still need its secrets, configs and registry credentials. */
   static boolean needsPayloads(ClusterState state, AssignedTask task) {
     return !task.desired().isAfter(TaskState.COMPLETE)
-        && state.task(task.id()).filter(found -> !found.state().terminal()).isPresent();
+        && state.task(task.id()).filter(found -> !found.state().isTerminal()).isPresent();
   }
 
-  /** The versions of secrets and configs that a task refers to, and its login, by digest. */
+  /**
+   * Returns the secret and config versions that a task references, plus its registry credentials,
+   * keyed by digest.
+   */
   static Map<String, PayloadVersion> payloads(ClusterState state, AssignedTask task) {
     ContainerSpec container = task.spec().container();
     Map<String, PayloadVersion> found = new LinkedHashMap<>();

@@ -7,16 +7,16 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.session.AssignedTask;
 import dev.skep.api.session.SessionMessage;
-import dev.skep.api.session.SessionMessage.Asked;
 import dev.skep.api.session.SessionMessage.Heartbeat;
 import dev.skep.api.session.SessionMessage.Hello;
-import dev.skep.api.session.SessionMessage.ImagesInQuestion;
-import dev.skep.api.session.SessionMessage.ImagesUnneeded;
+import dev.skep.api.session.SessionMessage.ImageUsageRequest;
+import dev.skep.api.session.SessionMessage.LeaseRequest;
 import dev.skep.api.session.SessionMessage.Reports;
-import dev.skep.api.session.SessionMessage.TunnelWish;
+import dev.skep.api.session.SessionMessage.TunnelRequest;
+import dev.skep.api.session.SessionMessage.UnusedImages;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.store.Committed;
+import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
 import dev.skep.api.value.Kind;
@@ -43,19 +43,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A manager's side of all agent sessions. While this manager leads, it gives each node its
- * assignments and takes its reports and heartbeats; otherwise it redirects.
+ * The manager side of all agent sessions. While this manager is the leader, the dispatcher sends
+ * each node its assignments and receives its status reports and heartbeats. Otherwise, it redirects
+ * nodes to the leader.
  *
- * <p>Commits only mark what changed, on the store's thread; one thread of its own sends.
+ * <p>Commits are handled on the store's thread, which only marks what changed. A dedicated thread
+ * sends the updates.
  */
 public final class Dispatcher implements AutoCloseable {
-  /** Swarm's interval between two increments for the same node. */
+  /** Minimum interval between incremental updates to a node, as in Docker Swarm. */
   private static final Duration SEND_INTERVAL = Duration.ofMillis(100);
 
-  /** A new service is told of in steps: its networks first, then its tasks on their nodes. */
-  private static final int SENT_IN_A_ROW = 3;
+  /**
+   * Number of updates that may be sent without delay. A new service needs several in quick
+   * succession: first its networks, then its tasks.
+   */
+  private static final int SEND_BURST = 3;
 
-  /** How often the driver hears of heartbeats: several times in a lease. */
+  /**
+   * Interval at which heartbeats are passed to the controller driver. It is a fraction of the lease
+   * period.
+   */
   private static final Duration OBSERVE_INTERVAL = Duration.ofMillis(250);
 
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
@@ -63,112 +71,120 @@ public final class Dispatcher implements AutoCloseable {
 
   private final Id self;
   private final Store store;
-  private final Function<PayloadVersion, Bytes> contents;
+  private final Function<PayloadVersion, Bytes> decryptPayload;
   private final ScheduledExecutorService executor;
   private final ObservedNodes observed;
-  private final Withdrawals withdrawals;
+  private final DrainTracker drainTracker;
   private final ReportBatcher reports;
-  private final RenewalRequests renewals;
-  private final Grants grants;
-  private final Pacer sending;
-  private final Pacer observing;
-  private final AutoCloseable listening;
-  private final OpenSessions sessions = new OpenSessions();
-  private final Twins twins = new Twins();
+  private final RenewalRateLimiter renewals;
+  private final LeaseGranter leaseGranter;
+  private final ThrottledTask sendTask;
+  private final ThrottledTask observeTask;
+  private final AutoCloseable leadershipListener;
+  private final SessionRegistry sessions = new SessionRegistry();
+  private final DuplicateNodeDetector duplicateDetector = new DuplicateNodeDetector();
   private final Set<SessionConnection> connections = ConcurrentHashMap.newKeySet();
 
-  /** Nodes that came while nobody led. */
-  private final Map<SessionConnection, Hello> undecided = new HashMap<>();
+  /** Connections that arrived while the cluster had no leader. */
+  private final Map<SessionConnection, Hello> awaitingLeader = new HashMap<>();
 
-  private volatile boolean leading;
+  private volatile boolean isLeader;
   private @Nullable ChangeFeed feed;
 
   /**
-   * @param self this manager
-   * @param store this manager's
-   * @param contents opens what secrets and configs hold
-   * @param observe takes what the sessions know, by one thread, in order
-   * @param clock for leases; the driver's
-   * @param random draws ids of transactions; safe for any thread
+   * @param self this manager's node ID
+   * @param store this manager's store
+   * @param decryptPayload decrypts the content of secrets and configs
+   * @param observer receives the observed state of the sessions, in order, on a single thread
+   * @param clock the clock for leases; must be the one that the controller driver uses
+   * @param random a thread-safe generator for transaction IDs
    */
   public Dispatcher(
       Id self,
       Store store,
-      Function<PayloadVersion, Bytes> contents,
-      Consumer<Observations> observe,
+      Function<PayloadVersion, Bytes> decryptPayload,
+      Consumer<Observations> observer,
       InstantSource clock,
       RandomGenerator random) {
     this.self = self;
     this.store = store;
-    this.contents = contents;
+    this.decryptPayload = decryptPayload;
     this.executor =
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("skep-dispatcher").daemon().factory());
     this.observed = new ObservedNodes(clock);
-    this.withdrawals =
-        new Withdrawals(
-            clock, () -> observed.networksInForce(store.state().nodes(), sessions::hasNetworks));
+    this.drainTracker =
+        new DrainTracker(
+            clock,
+            () -> observed.appliedNetworkRevision(store.state().nodes(), sessions::hasNetworks));
     this.reports = new ReportBatcher(store, executor, random);
-    this.renewals = new RenewalRequests();
-    this.grants = new Grants(store, executor);
-    this.sending = new Pacer(executor, SEND_INTERVAL, SENT_IN_A_ROW, this::sendMarked);
-    this.observing =
-        new Pacer(executor, OBSERVE_INTERVAL, 1, () -> observe.accept(observed.observations()));
+    this.renewals = new RenewalRateLimiter();
+    this.leaseGranter = new LeaseGranter(store, executor);
+    this.sendTask = new ThrottledTask(executor, SEND_INTERVAL, SEND_BURST, this::sendMarked);
+    this.observeTask =
+        new ThrottledTask(
+            executor, OBSERVE_INTERVAL, 1, () -> observer.accept(observed.observations()));
     executor.scheduleWithFixedDelay(
         this::check, CHECK_INTERVAL.toMillis(), CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-    this.listening = store.leadership().listen(view -> executor.execute(() -> leadership(view)));
+    this.leadershipListener =
+        store.leadership().listen(view -> executor.execute(() -> onLeadershipChange(view)));
   }
 
-  /** A node has connected; what it says goes into the result. */
-  public SessionConnection connected(SessionChannel channel) {
+  /**
+   * Registers a new connection from a node. The caller must pass the node's messages to the
+   * returned object.
+   */
+  public SessionConnection onConnected(SessionChannel channel) {
     SessionConnection connection = new SessionConnection(this, channel, executor);
     connections.add(connection);
     return connection;
   }
 
-  private void leadership(Leadership.View view) {
-    if (view.isSelf() != leading) {
-      changeLead(view);
+  private void onLeadershipChange(Leadership.View view) {
+    if (view.isSelf() != isLeader) {
+      onRoleChange(view);
     }
-    Map<SessionConnection, Hello> retried = Map.copyOf(undecided);
-    undecided.clear();
+    Map<SessionConnection, Hello> retried = Map.copyOf(awaitingLeader);
+    awaitingLeader.clear();
     retried.forEach(this::hello);
   }
 
-  private void changeLead(Leadership.View view) {
-    leading = view.isSelf();
+  private void onRoleChange(Leadership.View view) {
+    isLeader = view.isSelf();
     observed.clear();
     reports.clear();
     renewals.clear();
-    twins.clear();
-    withdrawals.begin(store.state().revision().value());
-    if (leading) {
-      LOG.atInfo().addKeyValue("term", view.term()).log("leads: serving agent sessions");
-      feed = new ChangeFeed(store, this::committed, this::missed);
-      // What changed while another one led.
-      missed();
+    duplicateDetector.clear();
+    drainTracker.reset(store.state().revision().value());
+    if (isLeader) {
+      LOG.atInfo()
+          .addKeyValue("term", view.term())
+          .log("became the leader; serving agent sessions");
+      feed = new ChangeFeed(store, this::onCommit, this::resyncAll);
+      // Resend everything, because the state may have changed under the previous leader.
+      resyncAll();
     } else {
-      LOG.atInfo().addKeyValue("term", view.term()).log("leads no longer: redirecting agents");
+      LOG.atInfo().addKeyValue("term", view.term()).log("no longer the leader; redirecting agents");
       stopFeed();
       sessions.all().forEach(this::redirect);
     }
-    observing.request();
+    observeTask.request();
   }
 
-  private void missed() {
+  private void resyncAll() {
     sessions.markAll(store.state().revision());
-    sending.request();
+    sendTask.request();
   }
 
-  private void committed(Committed committed) {
-    committed.changes().forEach(change -> changed(change, committed.state()));
-    if (committed.changes().stream().anyMatch(ClusterNetworks::concerns)) {
-      sessions.markNetworks(committed.state().revision());
-      sending.request();
+  private void onCommit(CommitResult commit) {
+    commit.changes().forEach(change -> onChange(change, commit.state()));
+    if (commit.changes().stream().anyMatch(ClusterNetworks::isAffectedBy)) {
+      sessions.markNetworks(commit.state().revision());
+      sendTask.request();
     }
   }
 
-  private void changed(Change change, ClusterState state) {
+  private void onChange(Change change, ClusterState state) {
     switch (change) {
       case Change.Created(Task task) -> mark(task.node(), task);
       case Change.Deleted(Task task) -> mark(task.node(), task);
@@ -178,27 +194,27 @@ public final class Dispatcher implements AutoCloseable {
           mark(after.node(), after);
         }
       }
-      case Change.Created(Node node) -> nodeChanged(Optional.empty(), Optional.of(node), state);
+      case Change.Created(Node node) -> onNodeChange(Optional.empty(), Optional.of(node), state);
       case Change.Updated(Node before, Node after) ->
-          nodeChanged(Optional.of(before), Optional.of(after), state);
-      case Change.Deleted(Node node) -> nodeChanged(Optional.of(node), Optional.empty(), state);
+          onNodeChange(Optional.of(before), Optional.of(after), state);
+      case Change.Deleted(Node node) -> onNodeChange(Optional.of(node), Optional.empty(), state);
       case Change.Updated(Cluster before, Cluster after) when !before.spec().equals(after.spec()) ->
-          sessions.tell(OpeningMessages.welcome(state));
+          sessions.broadcast(InitialMessages.welcome(state));
       default -> {
-        // Nothing else is part of an assignment.
+        // Other changes do not affect assignments.
       }
     }
   }
 
   private void mark(@Nullable Id node, Task task) {
     if (sessions.mark(node, task.id())) {
-      sending.request();
+      sendTask.request();
     }
   }
 
-  private void nodeChanged(Optional<Node> before, Optional<Node> after, ClusterState state) {
-    if (OpeningMessages.changesManagers(before, after)) {
-      sessions.tell(new SessionMessage.Managers(OpeningMessages.managers(state)));
+  private void onNodeChange(Optional<Node> before, Optional<Node> after, ClusterState state) {
+    if (InitialMessages.changesManagers(before, after)) {
+      sessions.broadcast(new SessionMessage.Managers(InitialMessages.managers(state)));
     }
     if (after.isEmpty()) {
       before.ifPresent(node -> remove(node.id()));
@@ -207,27 +223,28 @@ public final class Dispatcher implements AutoCloseable {
 
   private void remove(Id node) {
     executor.execute(() -> {
-      sessions.of(node).ifPresent(connection -> connection.close(SessionEnd.REMOVED));
+      sessions.find(node).ifPresent(connection -> connection.close(SessionCloseCode.REMOVED));
       observed.forget(node);
-      twins.forget(node);
-      observing.request();
+      duplicateDetector.forget(node);
+      observeTask.request();
     });
   }
 
-  /** What a node is told of a task at the moment. */
-  AssignedTask told(ClusterState state, AssignedTask task) {
-    return withdrawals.told(state, task, OpeningMessages.lease(state));
+  /** Returns the version of an assignment that should be sent to the node now. */
+  AssignedTask effectiveAssignment(ClusterState state, AssignedTask task) {
+    return drainTracker.effectiveAssignment(state, task, InitialMessages.lease(state));
   }
 
   private void sendMarked() {
     try {
-      withdrawals.release(store.state()::task).forEach((task, node) -> sessions.mark(node, task));
-      if (sessions.sendMarked(store::state, contents)) {
-        sending.request();
+      drainTracker.release(store.state()::task).forEach((task, node) -> sessions.mark(node, task));
+      if (sessions.sendMarked(store::state, decryptPayload)) {
+        sendTask.request();
       }
     } catch (RuntimeException e) {
-      // Who was told what is uncertain now. The next check tries again.
-      LOG.error("telling the nodes what changed: a fault in the dispatcher", e);
+      // It is unknown which nodes received their updates, so mark all sessions for a resync. The
+      // next check retries.
+      LOG.error("internal dispatcher error while sending updates to nodes", e);
       sessions.markAll(store.state().revision());
     }
   }
@@ -235,57 +252,64 @@ public final class Dispatcher implements AutoCloseable {
   private void check() {
     try {
       ClusterState state = store.state();
-      Duration lease = OpeningMessages.lease(state);
-      connections.forEach(connection -> connection.check(lease));
-      if (leading) {
-        sending.request();
-        sessions.all().forEach(connection -> renewals.ask(connection, state));
-        observing.request();
+      Duration lease = InitialMessages.lease(state);
+      connections.forEach(connection -> connection.closeIfTimedOut(lease));
+      if (isLeader) {
+        sendTask.request();
+        sessions.all().forEach(connection -> renewals.requestIfNeeded(connection, state));
+        observeTask.request();
       }
     } catch (RuntimeException e) {
-      // A scheduled task that throws once never runs again.
-      LOG.error("checking the sessions failed", e);
+      // Catch everything, because a scheduled task that throws is never run again.
+      LOG.error("failed to check agent sessions", e);
     }
   }
 
-  /** Handles a node's first message; on the dispatcher's thread, as all below. */
+  /**
+   * Handles a node's first message. This method and the following ones run on the dispatcher
+   * thread.
+   */
   void hello(SessionConnection connection, Hello hello) {
     Id node = connection.node();
-    if (!leading && !knowsOtherLeader()) {
-      // An election takes a second; the node need not look for another manager meanwhile.
-      undecided.put(connection, hello);
-    } else if (!leading) {
+    if (!isLeader && !knowsOtherLeader()) {
+      // An election takes about a second, so hold the connection instead of making the node try
+      // another manager.
+      awaitingLeader.put(connection, hello);
+    } else if (!isLeader) {
       redirect(connection);
     } else if (!hello.node().equals(node)) {
-      LOG.atWarn().addKeyValue("node", node).log("claims to be node {}", hello.node());
-      connection.close(SessionEnd.MALFORMED);
+      LOG.atWarn()
+          .addKeyValue("node", node)
+          .log("the ID sent by the node does not match its certificate: {}", hello.node());
+      connection.close(SessionCloseCode.MALFORMED);
     } else {
-      // A leader that was asleep may be none any more. What its state of before says would stop
-      // tasks that are wanted by now, so the node hears nothing of it.
+      // Confirm leadership first. A leader that was paused may have been replaced, and its stale
+      // state could make the node stop tasks that should be running.
       store
           .latest()
           .whenCompleteAsync(
-              (newest, failure) -> confirmed(connection, hello, failure == null), executor);
+              (latest, failure) -> onLeadershipChecked(connection, hello, failure == null),
+              executor);
     }
   }
 
-  private void confirmed(SessionConnection connection, Hello hello, boolean leads) {
+  private void onLeadershipChecked(SessionConnection connection, Hello hello, boolean stillLeader) {
     if (!connections.contains(connection) || connection.session().isPresent()) {
       return;
     }
     ClusterState state = store.state();
-    if (!leading) {
+    if (!isLeader) {
       hello(connection, hello);
-    } else if (!leads) {
-      connection.close(SessionEnd.BUSY);
+    } else if (!stillLeader) {
+      connection.close(SessionCloseCode.BUSY);
     } else if (state.resource(Kind.NODE, connection.node()).isEmpty()) {
-      connection.close(SessionEnd.REMOVED);
-    } else if (!twins.admits(connection.node(), hello.process())) {
+      connection.close(SessionCloseCode.REMOVED);
+    } else if (!duplicateDetector.tryAdmit(connection.node(), hello.process())) {
       LOG.atWarn()
           .addKeyValue("node", connection.node())
           .addKeyValue("address", connection.channel().remoteAddress())
-          .log("a copy of the node's machine is refused");
-      connection.close(SessionEnd.COPIED);
+          .log("rejected a session from a cloned machine that has the same node identity");
+      connection.close(SessionCloseCode.DUPLICATE_NODE);
     } else {
       open(connection, hello, state);
     }
@@ -297,70 +321,73 @@ public final class Dispatcher implements AutoCloseable {
 
   private void open(SessionConnection connection, Hello hello, ClusterState state) {
     Id node = hello.node();
-    sessions.open(connection).ifPresent(earlier -> earlier.close(SessionEnd.REPLACED));
-    observed.opened(
+    sessions.open(connection).ifPresent(previous -> previous.close(SessionCloseCode.REPLACED));
+    observed.onSessionOpened(
         node,
         connection.channel().remoteAddress(),
         hello.description(),
-        OpeningMessages.lease(state));
+        InitialMessages.lease(state));
     connection.open();
-    connection.channel().send(OpeningMessages.welcome(state));
+    connection.channel().send(InitialMessages.welcome(state));
     sessions.mark(connection);
-    sending.request();
-    observing.request();
+    sendTask.request();
+    observeTask.request();
   }
 
-  void heard(Id node, Heartbeat heartbeat) {
-    if (leading) {
-      if (observed.heard(node, heartbeat, OpeningMessages.lease(store.state()))) {
-        sending.request();
+  void onHeartbeat(Id node, Heartbeat heartbeat) {
+    if (isLeader) {
+      if (observed.recordHeartbeat(node, heartbeat, InitialMessages.lease(store.state()))) {
+        sendTask.request();
       }
-      observing.request();
+      observeTask.request();
     }
   }
 
-  void reported(SessionConnection connection, Reports message) {
+  void onReports(SessionConnection connection, Reports message) {
     Id node = connection.node();
     Runnable acknowledge =
-        () -> connection.channel().send(new SessionMessage.Acknowledged(message.number()));
-    if (leading && !reports.offer(node, message, acknowledge)) {
-      connection.close(SessionEnd.BUSY);
+        () -> connection.channel().send(new SessionMessage.ReportsAck(message.number()));
+    if (isLeader && !reports.offer(node, message, acknowledge)) {
+      connection.close(SessionCloseCode.BUSY);
     }
   }
 
-  /** A node asks whether tasks may run there; no other manager than the leader can tell. */
-  void asked(SessionConnection connection, Asked question) {
-    if (leading) {
-      grants.ask(connection, question);
+  /** Handles a node's request for task leases, which only the leader can grant. */
+  void onRequest(SessionConnection connection, LeaseRequest request) {
+    if (isLeader) {
+      leaseGranter.enqueue(connection, request);
     }
   }
 
-  /** If what this manager knows is old, an image is fetched again, and no more. */
-  void asked(SessionConnection connection, ImagesInQuestion question) {
-    if (leading) {
+  /**
+   * Handles a node's query for unused images. A stale state is acceptable here, because at worst an
+   * image is pulled again.
+   */
+  void onRequest(SessionConnection connection, ImageUsageRequest request) {
+    if (isLeader) {
       connection
           .channel()
-          .send(new ImagesUnneeded(AssignmentView.unneeded(store.state(), question.images())));
+          .send(new UnusedImages(AssignmentView.unusedImages(store.state(), request.images())));
     }
   }
 
-  /** A manager wants to be connected to by a node; on any thread. */
-  void tunnelWanted(SessionConnection manager, TunnelWish wanted) {
-    TunnelRelay.relay(store.state(), sessions, manager, wanted);
+  /** Relays a manager's tunnel request to the target node. Can be called from any thread. */
+  void onTunnelRequest(SessionConnection manager, TunnelRequest request) {
+    TunnelRelay.relay(store.state(), sessions, manager, request);
   }
 
-  void closed(SessionConnection connection) {
+  void onClosed(SessionConnection connection) {
     connections.remove(connection);
-    undecided.remove(connection);
+    awaitingLeader.remove(connection);
     if (sessions.close(connection)) {
-      observed.closed(connection.node());
-      observing.request();
+      observed.onSessionClosed(connection.node());
+      observeTask.request();
     }
   }
 
   private void redirect(SessionConnection connection) {
-    connection.channel().send(OpeningMessages.redirect(store.state(), store.leadership().view()));
-    connection.close(SessionEnd.REDIRECTED);
+    connection.channel().send(InitialMessages.redirect(store.state(), store.leadership().view()));
+    connection.close(SessionCloseCode.REDIRECTED);
   }
 
   private void stopFeed() {
@@ -373,12 +400,12 @@ public final class Dispatcher implements AutoCloseable {
   @Override
   public void close() {
     try {
-      listening.close();
+      leadershipListener.close();
     } catch (Exception e) {
-      throw new IllegalStateException("the listener of the leadership cannot be closed", e);
+      throw new IllegalStateException("failed to close the leadership listener", e);
     }
     stopFeed();
     executor.shutdownNow();
-    connections.forEach(connection -> connection.close(SessionEnd.STOPPING));
+    connections.forEach(connection -> connection.close(SessionCloseCode.STOPPING));
   }
 }

@@ -3,24 +3,25 @@ package dev.skep.server.session;
 import java.net.InetAddress;
 
 /**
- * Where something listens: a host name or an IP address, and a port.
+ * A network address consisting of a hostname or IP address and a port.
  *
- * @param host without brackets
- * @param port from 0, which lets the system choose, to 65535
+ * @param host the hostname or IP address, without brackets
+ * @param port the port, from 0 to 65535; 0 lets the system choose one
  */
 public record HostPort(String host, int port) {
   private static final int MAX_PORT = 65_535;
 
   public HostPort {
     if (port < 0 || port > MAX_PORT) {
-      throw new IllegalArgumentException("no port: " + port);
+      throw new IllegalArgumentException("invalid port: " + port);
     }
   }
 
   /**
-   * Reads {@code host}, {@code host:port}, {@code [ipv6]:port} or an IPv6 address alone.
+   * Parses {@code host}, {@code host:port}, {@code [ipv6]:port} or a bare IPv6 address.
    *
-   * @throws IllegalArgumentException if the text is none of these; the message repeats it
+   * @throws IllegalArgumentException if the string has none of these forms; the message includes
+   *     the string
    */
   public static HostPort parse(String text, int defaultPort) {
     String host = text.strip();
@@ -30,30 +31,30 @@ public record HostPort(String host, int port) {
       if (host.startsWith("[")) {
         int end = host.indexOf(']');
         port = host.substring(end + 1);
-        host = literal(host.substring(1, end));
+        host = requireIpLiteral(host.substring(1, end));
       } else if (colon >= 0 && colon == host.lastIndexOf(':')) {
         port = host.substring(colon);
         host = host.substring(0, colon);
       } else if (colon >= 0) {
-        host = literal(host);
+        host = requireIpLiteral(host);
       }
       if (host.isEmpty() || (!port.isEmpty() && port.charAt(0) != ':')) {
-        throw new IllegalArgumentException("no host");
+        throw new IllegalArgumentException("missing host");
       }
       int number = port.isEmpty() ? defaultPort : Integer.parseInt(port.substring(1));
       return new HostPort(host, number);
     } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-      throw new IllegalArgumentException("no address: " + text, e);
+      throw new IllegalArgumentException("invalid address: " + text, e);
     }
   }
 
-  /** Looks nothing up. */
-  private static String literal(String address) {
+  /** Checks that the string is an IP address literal, without a DNS lookup. */
+  private static String requireIpLiteral(String address) {
     InetAddress.ofLiteral(address);
     return address;
   }
 
-  /** The text that {@link #parse} reads. */
+  /** Returns the address in the format accepted by {@link #parse}. */
   @Override
   public String toString() {
     return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;

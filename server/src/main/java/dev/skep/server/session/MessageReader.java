@@ -8,37 +8,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads what the other end of one connection says. Hosts are upgraded one after the other, so the
- * other end may be newer and say what this version has no word for. That is passed over, and told
- * only once: it may come with every heartbeat. For one thread at a time.
+ * Decodes the messages received on one connection. During a rolling upgrade, the peer may run a
+ * newer version and send message types that this version does not know. These are ignored, and
+ * logged only once because they may arrive with every heartbeat. Not thread-safe.
  */
 public final class MessageReader {
   private static final Logger LOG = LoggerFactory.getLogger(MessageReader.class);
 
-  private final String from;
-  private boolean told;
+  private final String peer;
+  private boolean logged;
 
   /**
-   * @param from who is at the other end, in words
+   * @param peer a description of the peer for log messages
    */
-  public MessageReader(String from) {
-    this.from = from;
+  public MessageReader(String peer) {
+    this.peer = peer;
   }
 
   /**
-   * A message; empty for one that this version does not know.
+   * Decodes a message, or returns empty if this version does not know its type.
    *
-   * @throws IllegalArgumentException if the bytes are none
+   * @throws IllegalArgumentException if the bytes are not a valid message
    */
   public Optional<SessionMessage> read(byte[] bytes) {
     try {
       return Optional.of(SessionCodec.decode(bytes));
     } catch (UnknownMessageException e) {
-      if (!told) {
-        told = true;
+      if (!logged) {
+        logged = true;
         LOG.info(
-            "{} is newer and sends '{}', which is ignored here until this skepd is upgraded",
-            from,
+            "{} runs a newer version and sent an unknown message type '{}';"
+                + " ignoring it until this daemon is upgraded",
+            peer,
             e.type());
       }
       return Optional.empty();

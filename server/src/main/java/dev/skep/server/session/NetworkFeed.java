@@ -1,7 +1,7 @@
 package dev.skep.server.session;
 
 import dev.skep.api.session.NetworkEdit;
-import dev.skep.api.session.NetworkLine;
+import dev.skep.api.session.NetworkStateLine;
 import dev.skep.api.session.NodeNetworks;
 import dev.skep.api.session.SessionMessage;
 import dev.skep.api.session.SessionMessage.Networks;
@@ -10,61 +10,69 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * What one node was told of its networks in this session. Only what differs is sent, and that is
- * found out when it is sent: however slow the node, nothing piles up. For one thread.
+ * Tracks the network state that has been sent to one node in the current session. Only differences
+ * are sent, and they are computed at send time, so nothing accumulates for a slow node. Not
+ * thread-safe.
  */
 final class NetworkFeed {
   private final SessionChannel channel;
-  private List<NetworkLine> told = List.of();
-  private long number;
+  private List<NetworkStateLine> sentLines = List.of();
+  private long sequenceNumber;
 
-  /** Revision of the state whose networks the node knows completely; negative before the first. */
-  private long level = -1;
+  /**
+   * The last revision whose network state has been sent completely; negative until the first
+   * update.
+   */
+  private long syncedRevision = -1;
 
   NetworkFeed(SessionChannel channel) {
     this.channel = channel;
   }
 
-  /** Whether the node may have networks: it was told of some, or has them from another session. */
-  boolean isUsed() {
-    return number == 0 || !told.isEmpty();
+  /**
+   * Returns whether the node may have networks, either from this session or left over from an
+   * earlier one.
+   */
+  boolean mayHaveNetworks() {
+    return sequenceNumber == 0 || !sentLines.isEmpty();
   }
 
   /**
-   * Sends what is new, as far as the channel takes it.
+   * Sends pending changes until the channel is full.
    *
-   * @param changed revision of the last state in which anything about networks changed
-   * @param networks gives those of a state that is not older
-   * @return whether something had to wait
+   * @param changedRevision the revision of the last network change
+   * @param networks supplies the networks at that revision or a later one
+   * @return whether any changes remain to be sent
    */
-  boolean send(long changed, Supplier<ClusterNetworks> networks) {
-    if (level >= changed) {
+  boolean send(long changedRevision, Supplier<ClusterNetworks> networks) {
+    if (syncedRevision >= changedRevision) {
       return false;
     }
     if (channel.isFull()) {
-      return true; // Before anything is compared: a slow node is tried ten times a second.
+      return true; // Skip the diff, because a slow node is retried ten times per second.
     }
-    NodeNetworks now = networks.get().on(channel.peer().node());
-    List<NetworkLine> lines = NetworkLine.of(now.overlays());
-    if (number > 0 && told.isEmpty() && lines.isEmpty()) {
-      // Where there are no networks, nobody waits for this node to know of their changes.
-      level = now.revision();
+    NodeNetworks current = networks.get().forNode(channel.peer().node());
+    List<NetworkStateLine> lines = NetworkStateLine.of(current.overlays());
+    if (sequenceNumber > 0 && sentLines.isEmpty() && lines.isEmpty()) {
+      // The node has no networks, so it does not need this change.
+      syncedRevision = current.revision();
     }
-    while (level < now.revision()) {
+    while (syncedRevision < current.revision()) {
       if (channel.isFull()) {
         return true;
       }
-      sendPart(now, lines);
+      sendPart(current, lines);
     }
     return false;
   }
 
-  private void sendPart(NodeNetworks now, List<NetworkLine> lines) {
-    List<NetworkEdit> edits = NetworkEdit.between(told, lines, Networks.MAX_LINES);
+  private void sendPart(NodeNetworks current, List<NetworkStateLine> lines) {
+    List<NetworkEdit> edits = NetworkEdit.diff(sentLines, lines, Networks.MAX_LINES);
     boolean last = edits.stream().mapToInt(edit -> edit.add().size()).sum() < Networks.MAX_LINES;
-    told = last ? lines : NetworkEdit.apply(told, edits);
-    level = last ? now.revision() : level;
-    SessionMessage part = new Networks(++number, last ? now.revision() : 0, now.port(), edits);
+    sentLines = last ? lines : NetworkEdit.apply(sentLines, edits);
+    syncedRevision = last ? current.revision() : syncedRevision;
+    SessionMessage part =
+        new Networks(++sequenceNumber, last ? current.revision() : 0, current.port(), edits);
     channel.send(part);
   }
 }

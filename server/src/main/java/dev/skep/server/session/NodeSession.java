@@ -23,42 +23,49 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What one node was told already and what it must still be told. Changes are remembered only by the
- * ids of their tasks, and looked up when they are sent: however slow the node, its session holds no
- * more than its tasks.
+ * Tracks what has been sent to one node and what is still pending. Changes are recorded only as
+ * task IDs and looked up at send time, so the session's memory use is bounded by the node's task
+ * count, however slow the node is.
  *
- * <p>Any thread may mark; one thread sends.
+ * <p>Any thread may mark changes. Only one thread may send.
  */
 final class NodeSession {
-  /** Swarm's bound of one increment. */
+  /** Maximum number of changes in one incremental update, as in Docker Swarm. */
   static final int MAX_CHANGES = 100;
 
-  /** Contents beyond this travel in messages of their own, after the tasks that refer to them. */
+  /**
+   * Size limit for the secret and config content in one message. The remainder is sent in separate
+   * messages after the tasks that reference it.
+   */
   static final int MAX_PAYLOAD_BYTES = 4 * 1024 * 1024;
 
   /**
-   * Nodes forget contents that no task of theirs refers to, the oldest first, and keep more than
-   * this; what may be forgotten is carried again.
+   * Maximum amount of secret and config content, in bytes, that the session assumes the node has
+   * cached. Beyond this amount, content is sent again when it is needed. Nodes evict unreferenced
+   * content, oldest first, but retain more than this amount.
    */
-  private static final long MAX_CARRIED_BYTES = 16 * 1024 * 1024;
+  private static final long MAX_TRACKED_PAYLOAD_BYTES = 16 * 1024 * 1024;
 
   private static final Logger LOG = LoggerFactory.getLogger(NodeSession.class);
 
   private final SessionChannel channel;
-  private final Set<String> carried = new HashSet<>();
-  private long carriedBytes;
-  private long number;
-  private final Set<Id> changed = new LinkedHashSet<>();
-  private boolean completeDue = true;
+  private final Set<String> sentDigests = new HashSet<>();
+  private long sentPayloadBytes;
+  private long sequenceNumber;
+  private final Set<Id> changedTasks = new LinkedHashSet<>();
+  private boolean fullSyncPending = true;
   private final NetworkFeed networks;
-  private final BiFunction<ClusterState, AssignedTask, AssignedTask> told;
+  private final BiFunction<ClusterState, AssignedTask, AssignedTask> assignmentMapper;
 
   /**
-   * @param told what the node shall hear of a task at the moment, by the state
+   * @param assignmentMapper maps an assignment to the version that should be sent to the node in
+   *     the given state
    */
-  NodeSession(SessionChannel channel, BiFunction<ClusterState, AssignedTask, AssignedTask> told) {
+  NodeSession(
+      SessionChannel channel,
+      BiFunction<ClusterState, AssignedTask, AssignedTask> assignmentMapper) {
     this.channel = channel;
-    this.told = told;
+    this.assignmentMapper = assignmentMapper;
     this.networks = new NetworkFeed(channel);
   }
 
@@ -70,151 +77,158 @@ final class NodeSession {
     return channel;
   }
 
-  /** Whether the node has networks of the cluster, so that their changes matter to it. */
+  /** Returns whether the node has cluster networks and therefore needs their updates. */
   boolean hasNetworks() {
-    return networks.isUsed();
+    return networks.mayHaveNetworks();
   }
 
-  /** A task of this node changed, came or went. */
+  /** Records that a task on this node was created, updated or deleted. */
   synchronized void mark(Id task) {
-    if (!completeDue) {
-      changed.add(task);
+    if (!fullSyncPending) {
+      changedTasks.add(task);
     }
   }
 
-  /** Changes were missed: the complete set must be sent again. */
-  synchronized void markComplete() {
-    completeDue = true;
-    changed.clear();
+  /** Records that changes were missed, so the complete set of assignments must be sent again. */
+  synchronized void markFullSync() {
+    fullSyncPending = true;
+    changedTasks.clear();
   }
 
-  /** Whether there is something about tasks that the node was not told yet. */
-  synchronized boolean hasNews() {
-    return completeDue || !changed.isEmpty();
+  /** Returns whether there are task changes that have not been sent yet. */
+  synchronized boolean hasPendingChanges() {
+    return fullSyncPending || !changedTasks.isEmpty();
   }
 
-  private synchronized boolean takeComplete() {
-    boolean due = completeDue;
-    completeDue = false;
+  private synchronized boolean takeFullSync() {
+    boolean due = fullSyncPending;
+    fullSyncPending = false;
     return due;
   }
 
   private synchronized List<Id> takeChanged() {
     List<Id> taken = new ArrayList<>();
-    Iterator<Id> waiting = changed.iterator();
-    while (waiting.hasNext() && taken.size() < MAX_CHANGES) {
-      taken.add(waiting.next());
-      waiting.remove();
+    Iterator<Id> pending = changedTasks.iterator();
+    while (pending.hasNext() && taken.size() < MAX_CHANGES) {
+      taken.add(pending.next());
+      pending.remove();
     }
     return taken;
   }
 
   /**
-   * Sends what changed of the node's networks, as far as the channel takes it. It comes before the
-   * tasks, whose containers need it.
+   * Sends pending network changes until the channel is full. Networks are sent before tasks because
+   * the containers depend on them.
    *
-   * @param changed revision of the last state in which anything about networks changed
-   * @param known gives those of a state that is not older
-   * @return whether something had to wait
+   * @param changedRevision the revision of the last network change
+   * @param snapshot supplies the networks at that revision or a later one
+   * @return whether any changes remain to be sent
    */
-  boolean sendNetworks(long changed, Supplier<ClusterNetworks> known) {
-    return networks.send(changed, known);
+  boolean sendNetworks(long changedRevision, Supplier<ClusterNetworks> snapshot) {
+    return networks.send(changedRevision, snapshot);
   }
 
   /**
-   * Sends what is due of the tasks, as far as the channel takes it.
+   * Sends pending task changes until the channel is full.
    *
-   * @param state gives one that contains everything that was marked before the call
-   * @return whether something had to wait
+   * @param state supplies a state that includes every change marked before this call
+   * @return whether any changes remain to be sent
    */
-  boolean send(Supplier<ClusterState> state, Function<PayloadVersion, Bytes> contents) {
+  boolean send(Supplier<ClusterState> state, Function<PayloadVersion, Bytes> decryptPayload) {
     if (channel.isFull()) {
       return true;
     }
-    if (takeComplete()) {
-      ClusterState now = state.get();
-      sendTasks(now, contents, true, AssignmentView.all(now, node()), List.of());
+    if (takeFullSync()) {
+      ClusterState current = state.get();
+      sendTasks(current, decryptPayload, true, AssignmentView.all(current, node()), List.of());
     }
     while (!channel.isFull()) {
       List<Id> batch = takeChanged();
       if (batch.isEmpty()) {
         return false;
       }
-      sendChanges(state.get(), contents, batch);
+      sendChanges(state.get(), decryptPayload, batch);
     }
     return true;
   }
 
   private void sendChanges(
-      ClusterState state, Function<PayloadVersion, Bytes> contents, List<Id> batch) {
+      ClusterState state, Function<PayloadVersion, Bytes> decryptPayload, List<Id> batch) {
     List<AssignedTask> put = new ArrayList<>();
     List<Id> removed = new ArrayList<>();
     for (Id task : batch) {
       AssignmentView.assigned(state, node(), task)
           .ifPresentOrElse(put::add, () -> removed.add(task));
     }
-    sendTasks(state, contents, false, put, removed);
+    sendTasks(state, decryptPayload, false, put, removed);
   }
 
   private void sendTasks(
       ClusterState state,
-      Function<PayloadVersion, Bytes> contents,
+      Function<PayloadVersion, Bytes> decryptPayload,
       boolean complete,
       List<AssignedTask> tasks,
       List<Id> removed) {
-    List<AssignedTask> put = tasks.stream().map(task -> told.apply(state, task)).toList();
-    List<List<Payload>> portions = portions(state, contents, put);
-    send(complete, put, removed, portions.isEmpty() ? List.of() : portions.getFirst());
-    // The node waits for contents that it lacks.
-    portions.stream().skip(1).forEach(more -> send(false, List.of(), List.of(), more));
+    List<AssignedTask> put =
+        tasks.stream().map(task -> assignmentMapper.apply(state, task)).toList();
+    List<List<Payload>> payloadChunks = payloadChunks(state, decryptPayload, put);
+    send(complete, put, removed, payloadChunks.isEmpty() ? List.of() : payloadChunks.getFirst());
+    // The node waits for missing secrets and configs, so they can be sent in later messages.
+    payloadChunks.stream().skip(1).forEach(chunk -> send(false, List.of(), List.of(), chunk));
   }
 
-  /** What the tasks refer to and the session has not carried yet, in portions of bounded size. */
-  private List<List<Payload>> portions(
-      ClusterState state, Function<PayloadVersion, Bytes> contents, List<AssignedTask> put) {
-    List<List<Payload>> portions = new ArrayList<>();
+  /**
+   * Returns the secret and config content that the tasks reference and that has not been sent in
+   * this session yet, split into chunks of limited size.
+   */
+  private List<List<Payload>> payloadChunks(
+      ClusterState state, Function<PayloadVersion, Bytes> decryptPayload, List<AssignedTask> put) {
+    List<List<Payload>> payloadChunks = new ArrayList<>();
     int bytes = MAX_PAYLOAD_BYTES;
     for (AssignedTask task : put) {
       if (!AssignmentView.needsPayloads(state, task)) {
         continue;
       }
       for (PayloadVersion version : AssignmentView.payloads(state, task).values()) {
-        Optional<Payload> payload = open(version, contents);
+        Optional<Payload> payload = loadIfUnsent(version, decryptPayload);
         if (payload.isPresent()) {
           if (bytes >= MAX_PAYLOAD_BYTES) {
-            portions.add(new ArrayList<>());
+            payloadChunks.add(new ArrayList<>());
             bytes = 0;
           }
-          portions.getLast().add(payload.get());
+          payloadChunks.getLast().add(payload.get());
           bytes += payload.get().content().length();
         }
       }
     }
-    return portions;
+    return payloadChunks;
   }
 
-  private Optional<Payload> open(PayloadVersion version, Function<PayloadVersion, Bytes> contents) {
-    if (!carried.add(version.digest())) {
+  private Optional<Payload> loadIfUnsent(
+      PayloadVersion version, Function<PayloadVersion, Bytes> decryptPayload) {
+    if (!sentDigests.add(version.digest())) {
       return Optional.empty();
     }
     try {
-      Bytes content = contents.apply(version);
-      carriedBytes += content.length();
-      if (carriedBytes > MAX_CARRIED_BYTES) {
-        carried.clear();
-        carriedBytes = 0;
+      Bytes content = decryptPayload.apply(version);
+      sentPayloadBytes += content.length();
+      if (sentPayloadBytes > MAX_TRACKED_PAYLOAD_BYTES) {
+        sentDigests.clear();
+        sentPayloadBytes = 0;
       }
       return Optional.of(new Payload(version.digest(), content));
     } catch (IllegalStateException e) {
-      // The node will report that the content is missing, which is where a user looks.
-      LOG.atWarn().addKeyValue("node", node()).log("cannot send a payload: {}", e.getMessage());
+      // The node will report the missing content in the task's status, where the user can see it.
+      LOG.atWarn()
+          .addKeyValue("node", node())
+          .log("cannot send a secret or config: {}", e.getMessage());
       return Optional.empty();
     }
   }
 
   private void send(
       boolean complete, List<AssignedTask> put, List<Id> removed, List<Payload> payloads) {
-    SessionMessage message = new Assignments(++number, complete, put, removed, payloads);
+    SessionMessage message = new Assignments(++sequenceNumber, complete, put, removed, payloads);
     channel.send(message);
   }
 }

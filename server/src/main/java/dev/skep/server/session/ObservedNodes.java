@@ -16,16 +16,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this leader's sessions have told of the nodes: leases, addresses, descriptions. In memory
- * only; a new leader begins with an empty one. Heartbeats are entered by whatever thread reads
- * them, so that a busy dispatcher ends no lease.
+ * The leases, addresses and descriptions of nodes, as reported through this leader's sessions. The
+ * data is kept only in memory, so a new leader starts empty. Heartbeats are recorded directly on
+ * the thread that receives them, so a busy dispatcher cannot cause a lease to expire.
  */
 final class ObservedNodes {
   /**
-   * How long a node may stay away after its connection was closed in time. Its kernel closed it, so
-   * the host is alive and the engine keeps its containers: most likely skepd starts again, and
-   * moving its tasks would do harm. A host that dies closes nothing, and its lease is not
-   * prolonged.
+   * Grace period for a node whose connection was closed while its lease was valid. A closed
+   * connection shows that the host's kernel is alive and its containers are still running. Most
+   * likely skepd is restarting, and rescheduling the tasks would be disruptive. A host that crashes
+   * does not close its connection, so its lease is not extended.
    */
   static final Duration RESTART_GRACE = Duration.ofSeconds(10);
 
@@ -36,20 +36,20 @@ final class ObservedNodes {
     this.clock = clock;
   }
 
-  void opened(Id node, String address, Node.Description description, Duration lease) {
+  void onSessionOpened(Id node, String address, Node.Description description, Duration lease) {
     nodes.merge(
         node,
         new NodeObservation(clock.instant().plus(lease), true, address, description, 0),
-        (before, now) -> now.withNetworkRevision(before.networkRevision()));
+        (before, updated) -> updated.withNetworkRevision(before.networkRevision()));
   }
 
   /**
-   * A heartbeat came.
+   * Records a heartbeat and renews the node's lease.
    *
-   * @return whether other networks than before are in force on the node
+   * @return whether the node's applied network revision changed
    */
-  boolean heard(Id node, Heartbeat heartbeat, Duration lease) {
-    @Nullable NodeObservation known = nodes.get(node);
+  boolean recordHeartbeat(Id node, Heartbeat heartbeat, Duration lease) {
+    @Nullable NodeObservation previous = nodes.get(node);
     nodes.computeIfPresent(
         node,
         (id, before) ->
@@ -57,47 +57,56 @@ final class ObservedNodes {
                 clock.instant().plus(lease),
                 before.connected(),
                 before.address(),
-                described(before.description(), heartbeat.takenPorts()),
+                updatePorts(before.description(), heartbeat.conflictingPorts()),
                 heartbeat.networkRevision()));
-    return known != null && known.networkRevision() != heartbeat.networkRevision();
-  }
-
-  /** A new one only where there is something new: heartbeats are many. */
-  private static Node.Description described(Node.Description before, List<Node.Port> takenPorts) {
-    return before.takenPorts().equals(takenPorts) ? before : before.withTakenPorts(takenPorts);
+    return previous != null && previous.networkRevision() != heartbeat.networkRevision();
   }
 
   /**
-   * Revision whose networks are in force on every node that may be alive.
+   * Updates the conflicting ports in a node description. Heartbeats are frequent, so a new object
+   * is allocated only if the ports changed.
+   */
+  private static Node.Description updatePorts(Node.Description before, List<Node.Port> takenPorts) {
+    return before.conflictingPorts().equals(takenPorts)
+        ? before
+        : before.withConflictingPorts(takenPorts);
+  }
+
+  /**
+   * Returns the latest network revision that has been applied on all nodes that may still be alive.
    *
    * @param members the cluster's nodes
-   * @param matters which nodes have networks
+   * @param hasNetworks selects the nodes that have networks
    */
-  long networksInForce(Stream<Node> members, Predicate<Id> matters) {
+  long appliedNetworkRevision(Stream<Node> members, Predicate<Id> hasNetworks) {
     Instant now = clock.instant();
     return members
-        .filter(node -> matters.test(node.id()))
-        .mapToLong(node -> networksInForce(node, now))
+        .filter(node -> hasNetworks.test(node.id()))
+        .mapToLong(node -> appliedNetworkRevision(node, now))
         .min()
         .orElse(Long.MAX_VALUE);
   }
 
-  private long networksInForce(Node member, Instant now) {
-    @Nullable NodeObservation heard = nodes.get(member.id());
-    if (heard == null) {
-      // After a change of leaders a node goes on with what it has until it finds the new one.
+  private long appliedNetworkRevision(Node member, Instant now) {
+    @Nullable NodeObservation observation = nodes.get(member.id());
+    if (observation == null) {
+      // After a leader change, a node keeps using its old configuration until it finds the new
+      // leader.
       return member.status().state() == Node.State.DOWN ? Long.MAX_VALUE : 0;
     }
-    return heard.leaseEnds().isAfter(now) ? heard.networkRevision() : Long.MAX_VALUE;
+    return observation.leaseExpiry().isAfter(now) ? observation.networkRevision() : Long.MAX_VALUE;
   }
 
-  /** The connection ended; within its lease the node gets time to come back. */
-  void closed(Id node) {
+  /**
+   * Records that a node's connection closed. If its lease is still valid, the node gets a grace
+   * period to reconnect.
+   */
+  void onSessionClosed(Id node) {
     Instant now = clock.instant();
     nodes.computeIfPresent(
         node,
         (id, before) ->
-            before.withLeaseEnds(afterClose(before.leaseEnds(), now)).withConnected(false));
+            before.withLeaseExpiry(afterClose(before.leaseExpiry(), now)).withConnected(false));
   }
 
   private static Instant afterClose(Instant leaseEnds, Instant now) {

@@ -25,34 +25,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts the reports of all nodes into few transactions: one under way at a time, the next one takes
- * what has come meanwhile. Lives on the dispatcher's thread.
+ * Batches the task status reports of all nodes to reduce the number of transactions. One
+ * transaction is in flight at a time, and the next contains the reports that arrived in the
+ * meantime. Confined to the dispatcher thread.
  */
 final class ReportBatcher {
-  /** Swarm's interval. */
-  static final Duration INTERVAL = Duration.ofMillis(100);
+  /** Average interval between batches, as in Docker Swarm. */
+  static final Duration BATCH_INTERVAL = Duration.ofMillis(100);
 
   /**
-   * An update goes on with the next task when it hears of the last one, which takes two reports.
+   * Number of batches that may be committed without delay. A rolling update needs two reports about
+   * one task before it proceeds to the next.
    */
-  private static final int IN_A_ROW = 3;
+  private static final int BURST = 3;
 
-  /** Reports that wait at most; a node that comes with more is sent away and repeats them later. */
+  /**
+   * Maximum number of queued reports. A node that would exceed it is disconnected and resends its
+   * reports later.
+   */
   static final int MAX_QUEUED = 200_000;
 
-  /** As the controllers' transactions: others hardly wait for it. The size is estimated. */
+  /**
+   * Maximum estimated size of a batch. It matches the limit for controller transactions, so that
+   * other writes are not delayed noticeably.
+   */
   private static final int MAX_BATCH_BYTES = 512 * 1024;
 
   private static final int BYTES_PER_REPORT = 300;
   private static final int BYTES_PER_CHARACTER = 3;
   private static final int BYTES_PER_PORT = 64;
-  private static final long RETRY_MILLIS = 200;
+  private static final long RETRY_DELAY_MILLIS = 200;
   private static final Logger LOG = LoggerFactory.getLogger(ReportBatcher.class);
 
   private final Store store;
   private final ScheduledExecutorService executor;
   private final RandomGenerator random;
-  private final Pacer pacer;
+  private final ThrottledTask flushTask;
   private final Deque<Entry> queue = new ArrayDeque<>();
   private int queued;
   private long generation;
@@ -68,14 +76,14 @@ final class ReportBatcher {
     this.store = store;
     this.executor = executor;
     this.random = random;
-    this.pacer = new Pacer(executor, INTERVAL, IN_A_ROW, this::next);
+    this.flushTask = new ThrottledTask(executor, BATCH_INTERVAL, BURST, this::flush);
   }
 
   /**
-   * Takes a message of a node.
+   * Queues the reports in a node's message.
    *
-   * @param acknowledge runs on the dispatcher's thread when all of it is in the store
-   * @return false if too much waits already; then nothing of it was taken
+   * @param acknowledge runs on the dispatcher thread once all of the reports are committed
+   * @return false if the queue is full, in which case none of the reports were queued
    */
   boolean offer(Id node, Reports reports, Runnable acknowledge) {
     if (queued + reports.tasks().size() > MAX_QUEUED) {
@@ -85,13 +93,17 @@ final class ReportBatcher {
     reports.tasks().forEach(report -> queue.add(new Entry.Report(node, report)));
     queue.add(new Entry.Acknowledgement(acknowledge));
     if (!committing) {
-      // Else it goes on after the commit, and a run that finds nothing to do would delay that.
-      pacer.request();
+      // An in-flight commit requests the next flush when it completes. An empty flush now would
+      // only delay that one.
+      flushTask.request();
     }
     return true;
   }
 
-  /** Forgets everything: this manager does not lead any more, and the nodes repeat elsewhere. */
+  /**
+   * Discards all queued reports after a loss of leadership. The nodes resend them to the new
+   * leader.
+   */
   void clear() {
     queue.clear();
     queued = 0;
@@ -99,7 +111,7 @@ final class ReportBatcher {
     generation++;
   }
 
-  private void next() {
+  private void flush() {
     if (committing || queue.isEmpty()) {
       return;
     }
@@ -111,8 +123,8 @@ final class ReportBatcher {
       switch (queue.remove()) {
         case Entry.Report(Id node, TaskReport report) -> {
           queued--;
-          if (tellsNews(state, report)) {
-            bytes += size(report.status());
+          if (changesStatus(state, report)) {
+            bytes += estimateSize(report.status());
             batch.put(report.task(), new Mutation.ReportTask(report.task(), node, report.status()));
           }
         }
@@ -121,7 +133,7 @@ final class ReportBatcher {
     }
     if (batch.isEmpty()) {
       acknowledgements.forEach(Runnable::run);
-      goOn();
+      scheduleNextFlush();
     } else {
       committing = true;
       commit(
@@ -131,59 +143,65 @@ final class ReportBatcher {
     }
   }
 
-  private void goOn() {
+  private void scheduleNextFlush() {
     if (!queue.isEmpty()) {
-      pacer.request();
+      flushTask.request();
     }
   }
 
-  private void commit(Transaction transaction, List<Runnable> acknowledgements, long of) {
+  private void commit(
+      Transaction transaction, List<Runnable> acknowledgements, long expectedGeneration) {
     store
         .commit(transaction)
         .whenCompleteAsync(
             (committed, failure) -> {
-              if (of != generation) {
+              if (expectedGeneration != generation) {
                 return;
               }
-              if (failure != null && mayRepeat(failure)) {
+              if (failure != null && isRetryable(failure)) {
                 executor.schedule(
-                    () -> repeat(transaction, acknowledgements, of),
-                    RETRY_MILLIS,
+                    () -> retry(transaction, acknowledgements, expectedGeneration),
+                    RETRY_DELAY_MILLIS,
                     TimeUnit.MILLISECONDS);
                 return;
               }
               if (failure != null) {
-                LOG.error("reports were refused and are dropped", failure);
+                LOG.error(
+                    "the store rejected a batch of task status reports; dropping them", failure);
               }
               acknowledgements.forEach(Runnable::run);
               committing = false;
-              goOn();
+              scheduleNextFlush();
             },
             executor);
   }
 
-  private void repeat(Transaction transaction, List<Runnable> acknowledgements, long of) {
-    if (of == generation) {
-      commit(transaction, acknowledgements, of);
+  private void retry(
+      Transaction transaction, List<Runnable> acknowledgements, long expectedGeneration) {
+    if (expectedGeneration == generation) {
+      commit(transaction, acknowledgements, expectedGeneration);
     }
   }
 
-  /** Everything passes but a refusal: reports have no preconditions that could be overtaken. */
-  private static boolean mayRepeat(Throwable failure) {
+  /**
+   * Returns whether a commit can be retried. Every store failure except a rejection is transient,
+   * because reports have no preconditions that could become outdated.
+   */
+  private static boolean isRetryable(Throwable failure) {
     @Nullable Throwable cause =
         failure instanceof CompletionException ? failure.getCause() : failure;
     return cause instanceof StoreException && !(cause instanceof StoreException.Rejected);
   }
 
-  private static boolean tellsNews(ClusterState state, TaskReport report) {
+  private static boolean changesStatus(ClusterState state, TaskReport report) {
     return state
         .task(report.task())
         .filter(task -> !task.state().isAfter(report.status().state()))
-        .filter(task -> !task.status().saysTheSameAs(report.status()))
+        .filter(task -> !task.status().equalsIgnoringTimestamps(report.status()))
         .isPresent();
   }
 
-  private static int size(Task.Status status) {
+  private static int estimateSize(Task.Status status) {
     return BYTES_PER_REPORT
         + BYTES_PER_CHARACTER * (status.message().length() + status.error().length())
         + BYTES_PER_PORT * status.ports().size();

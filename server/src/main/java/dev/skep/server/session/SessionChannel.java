@@ -3,20 +3,23 @@ package dev.skep.server.session;
 import dev.skep.api.session.SessionMessage;
 import dev.skep.server.ca.NodeIdentity;
 
-/** A manager's end of a connection to a node. Safe for any thread; nothing blocks. */
+/** The manager's end of a connection to a node. All methods are thread-safe and non-blocking. */
 public interface SessionChannel {
-  /** Who is at the other end, by its certificate. */
+  /** Returns the node's identity from its certificate. */
   NodeIdentity peer();
 
-  /** The address from which it connects, without a port. */
+  /** Returns the node's source address, without the port. */
   String remoteAddress();
 
-  /** Sends a message, in the order of the calls; lost if the connection is. */
+  /**
+   * Sends a message. Messages are delivered in call order, and are dropped if the connection is
+   * lost.
+   */
   void send(SessionMessage message);
 
-  /** Whether so much waits to be sent that nothing more should be. */
+  /** Returns whether the write queue is full, in which case nothing more should be sent. */
   boolean isFull();
 
-  /** Closes after what was sent. */
-  void close(SessionEnd reason);
+  /** Closes the connection after pending messages have been sent. */
+  void close(SessionCloseCode reason);
 }

@@ -10,22 +10,29 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * One connection of a node: nothing but a hello is taken first; then it is a session. What comes in
- * is handed to the dispatcher's thread; how much may wait there is bounded.
+ * A connection from a node. The first message must be a hello, after which the connection becomes a
+ * session. Incoming messages are handed to the dispatcher thread, with a limit on how many can be
+ * queued.
  */
 public final class SessionConnection {
-  /** A node waits for an acknowledgement before it reports again, so few messages are enough. */
-  private static final int MAX_WAITING = 32;
+  /**
+   * Maximum number of queued incoming messages. A small limit is enough because a node waits for an
+   * acknowledgment before it reports again.
+   */
+  private static final int MAX_QUEUED_MESSAGES = 32;
 
-  /** For the first message, and for one that reads or writes nothing: so many leases. */
-  private static final int PATIENCE_LEASES = 2;
+  /**
+   * Number of lease periods after which a connection is closed if the node has sent nothing or has
+   * stopped reading.
+   */
+  private static final int TIMEOUT_LEASES = 2;
 
   private final Dispatcher dispatcher;
   private final SessionChannel channel;
   private final ScheduledExecutorService executor;
-  private final AtomicInteger waiting = new AtomicInteger();
+  private final AtomicInteger queued = new AtomicInteger();
   private volatile Optional<NodeSession> session = Optional.empty();
-  private volatile long heardNanos = System.nanoTime();
+  private volatile long lastReceivedNanos = System.nanoTime();
   private volatile OptionalLong stuckSinceNanos = OptionalLong.empty();
 
   SessionConnection(
@@ -35,7 +42,7 @@ public final class SessionConnection {
     this.executor = executor;
   }
 
-  /** Whose connection it is, by its certificate. */
+  /** Returns the node ID from the peer's certificate. */
   Id node() {
     return channel.peer().node();
   }
@@ -49,26 +56,26 @@ public final class SessionConnection {
   }
 
   void open() {
-    session = Optional.of(new NodeSession(channel, dispatcher::told));
+    session = Optional.of(new NodeSession(channel, dispatcher::effectiveAssignment));
   }
 
-  /** Something came in; called in order by the connection's thread. */
-  public void received(SessionMessage message) {
-    heardNanos = System.nanoTime();
+  /** Handles an incoming message. Called in order on the connection's thread. */
+  public void onMessage(SessionMessage message) {
+    lastReceivedNanos = System.nanoTime();
     if (message instanceof SessionMessage.Heartbeat heartbeat) {
       if (session.isPresent()) {
-        dispatcher.heard(node(), heartbeat);
+        dispatcher.onHeartbeat(node(), heartbeat);
       }
-    } else if (message instanceof SessionMessage.TunnelWish wanted) {
-      // Many may be wanted at once, and none shall wait behind assignments.
+    } else if (message instanceof SessionMessage.TunnelRequest request) {
+      // Tunnel requests can arrive in bursts and must not wait behind assignments.
       if (session.isPresent()) {
-        dispatcher.tunnelWanted(this, wanted);
+        dispatcher.onTunnelRequest(this, request);
       }
-    } else if (waiting.incrementAndGet() > MAX_WAITING) {
-      close(SessionEnd.BUSY);
+    } else if (queued.incrementAndGet() > MAX_QUEUED_MESSAGES) {
+      close(SessionCloseCode.BUSY);
     } else {
       execute(() -> {
-        waiting.decrementAndGet();
+        queued.decrementAndGet();
         handle(message);
       });
     }
@@ -78,51 +85,51 @@ public final class SessionConnection {
     switch (message) {
       case SessionMessage.Hello hello when session.isEmpty() -> dispatcher.hello(this, hello);
       case SessionMessage.Reports reports when session.isPresent() ->
-          dispatcher.reported(this, reports);
-      case SessionMessage.Asked question when session.isPresent() ->
-          dispatcher.asked(this, question);
-      case SessionMessage.ImagesInQuestion question when session.isPresent() ->
-          dispatcher.asked(this, question);
-      default -> close(SessionEnd.MALFORMED);
+          dispatcher.onReports(this, reports);
+      case SessionMessage.LeaseRequest request when session.isPresent() ->
+          dispatcher.onRequest(this, request);
+      case SessionMessage.ImageUsageRequest request when session.isPresent() ->
+          dispatcher.onRequest(this, request);
+      default -> close(SessionCloseCode.MALFORMED);
     }
   }
 
-  /** The connection is gone. */
-  public void closed() {
-    execute(() -> dispatcher.closed(this));
+  /** Handles the loss of the connection. */
+  public void onClosed() {
+    execute(() -> dispatcher.onClosed(this));
   }
 
-  /** What the node sent was no message. */
-  public void malformed() {
-    close(SessionEnd.MALFORMED);
+  /** Closes the connection because the node sent data that is not a valid message. */
+  public void onMalformedMessage() {
+    close(SessionCloseCode.MALFORMED);
   }
 
-  void close(SessionEnd reason) {
+  void close(SessionCloseCode reason) {
     channel.close(reason);
-    closed();
+    onClosed();
   }
 
-  /** Whether the last attempt to send had to leave something. */
-  void waits(boolean left) {
-    if (!left) {
+  /** Records whether the last send attempt left data unsent. */
+  void recordSendResult(boolean incomplete) {
+    if (!incomplete) {
       stuckSinceNanos = OptionalLong.empty();
     } else if (stuckSinceNanos.isEmpty()) {
       stuckSinceNanos = OptionalLong.of(System.nanoTime());
     }
   }
 
-  /** Whether the last attempt to send found the channel full. */
+  /** Returns whether the last send attempt found the channel full. */
   boolean isStuck() {
     return stuckSinceNanos.isPresent();
   }
 
-  void check(Duration lease) {
+  void closeIfTimedOut(Duration lease) {
     long now = System.nanoTime();
-    long patience = lease.toNanos() * PATIENCE_LEASES;
+    long timeout = lease.toNanos() * TIMEOUT_LEASES;
     OptionalLong since = stuckSinceNanos;
-    boolean stuck = since.isPresent() && now - since.getAsLong() > patience;
-    if (now - heardNanos > patience || stuck) {
-      close(SessionEnd.SLOW);
+    boolean stuck = since.isPresent() && now - since.getAsLong() > timeout;
+    if (now - lastReceivedNanos > timeout || stuck) {
+      close(SessionCloseCode.SLOW);
     }
   }
 
@@ -130,7 +137,7 @@ public final class SessionConnection {
     try {
       executor.execute(step);
     } catch (RejectedExecutionException stopping) {
-      // The dispatcher is closed, and closes all channels.
+      // The dispatcher has been closed, which also closes all channels.
       return;
     }
   }

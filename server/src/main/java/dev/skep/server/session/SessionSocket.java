@@ -7,47 +7,50 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.ServerWebSocket;
 
-/** A node's connection to this manager over a WebSocket. */
+/** A WebSocket connection from a node to this manager. */
 public record SessionSocket(NodeIdentity peer, ServerWebSocket socket) implements SessionChannel {
-  /** Where managers serve sessions. */
+  /** The URL path at which managers serve sessions. */
   public static final String PATH = "/skep/v1/session";
 
-  /** Of both sides, in bytes. */
-  public static final int MAX_FRAME = 1024 * 1024;
+  /** Maximum WebSocket frame size in either direction, in bytes. */
+  public static final int MAX_FRAME_BYTES = 1024 * 1024;
 
   /**
-   * The largest message of a node: a thousand reports, each with two texts of a thousand characters
-   * at worst, of up to three bytes each.
+   * Maximum size of a message from a node. The worst case is 1,000 reports, each with two strings
+   * of 1,000 characters at up to three bytes per character.
    */
-  private static final int MAX_FROM_NODE = 8 * 1024 * 1024;
+  private static final int MAX_NODE_MESSAGE_BYTES = 8 * 1024 * 1024;
 
-  /** What may wait for a node that reads slowly, besides the message that crosses the bound. */
+  /** Write queue limit for a node that reads slowly. One message may exceed the limit. */
   private static final int MAX_QUEUED_BYTES = 4 * 1024 * 1024;
 
-  /** Bounds messages and frames; nothing is compressed, because contents may be secret. */
-  public static HttpServerOptions bounded(HttpServerOptions options) {
+  /**
+   * Applies the frame and message size limits. Compression is disabled because messages may contain
+   * secrets.
+   */
+  public static HttpServerOptions applyLimits(HttpServerOptions options) {
     return options
-        .setMaxWebSocketFrameSize(MAX_FRAME)
-        .setMaxWebSocketMessageSize(MAX_FROM_NODE)
+        .setMaxWebSocketFrameSize(MAX_FRAME_BYTES)
+        .setMaxWebSocketMessageSize(MAX_NODE_MESSAGE_BYTES)
         .setPerFrameWebSocketCompressionSupported(false)
         .setPerMessageWebSocketCompressionSupported(false);
   }
 
-  /** Hands a node's connection to the dispatcher; on the connection's event loop. */
+  /** Hands a node's connection to the dispatcher. Called on the connection's event loop. */
   public static void serve(NodeIdentity peer, ServerWebSocket socket, Dispatcher dispatcher) {
     socket.setWriteQueueMaxSize(MAX_QUEUED_BYTES);
-    SessionConnection connection = dispatcher.connected(new SessionSocket(peer, socket));
+    SessionConnection connection = dispatcher.onConnected(new SessionSocket(peer, socket));
     MessageReader reader = new MessageReader("node " + peer.node());
     socket.binaryMessageHandler(bytes -> {
       try {
-        reader.read(bytes.getBytes()).ifPresent(connection::received);
+        reader.read(bytes.getBytes()).ifPresent(connection::onMessage);
       } catch (IllegalArgumentException e) {
-        connection.malformed();
+        connection.onMalformedMessage();
       }
     });
-    socket.textMessageHandler(text -> connection.malformed());
-    socket.closeHandler(end -> connection.closed());
-    socket.exceptionHandler(failure -> connection.closed());
+    socket.textMessageHandler(text -> connection.onMalformedMessage());
+    socket.closeHandler(end -> connection.onClosed());
+    socket.exceptionHandler(failure -> connection.onClosed());
   }
 
   @Override
@@ -67,12 +70,12 @@ public record SessionSocket(NodeIdentity peer, ServerWebSocket socket) implement
     try {
       return socket.writeQueueFull();
     } catch (IllegalStateException closed) {
-      return false; // Nothing waits there any more, and what is sent is lost.
+      return false; // The socket is closed, so nothing is queued and further messages are dropped.
     }
   }
 
   @Override
-  public void close(SessionEnd reason) {
+  public void close(SessionCloseCode reason) {
     if (!socket.isClosed()) {
       socket.close((short) reason.code(), reason.name());
     }

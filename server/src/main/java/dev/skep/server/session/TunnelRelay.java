@@ -1,54 +1,58 @@
 package dev.skep.server.session;
 
 import dev.skep.api.session.SessionMessage;
-import dev.skep.api.session.SessionMessage.ConnectBack;
 import dev.skep.api.session.SessionMessage.ConnectDaemon;
+import dev.skep.api.session.SessionMessage.ConnectEngine;
 import dev.skep.api.session.SessionMessage.ConnectPort;
-import dev.skep.api.session.SessionMessage.DaemonWanted;
+import dev.skep.api.session.SessionMessage.DaemonTunnelRequest;
+import dev.skep.api.session.SessionMessage.EngineTunnelRequest;
 import dev.skep.api.session.SessionMessage.ManagerAddress;
-import dev.skep.api.session.SessionMessage.PortWanted;
-import dev.skep.api.session.SessionMessage.TunnelRefused;
-import dev.skep.api.session.SessionMessage.TunnelWanted;
-import dev.skep.api.session.SessionMessage.TunnelWish;
+import dev.skep.api.session.SessionMessage.PortTunnelRequest;
+import dev.skep.api.session.SessionMessage.TunnelRejected;
+import dev.skep.api.session.SessionMessage.TunnelRequest;
 import dev.skep.api.state.ClusterState;
 import java.util.Optional;
 
 /**
- * Tells nodes which manager wants a connection from them. Only the leader can, for it has their
- * sessions; the connection then goes past it.
+ * Relays a manager's tunnel request to the target node. Only the leader can do this, because it
+ * holds the sessions. The node then connects directly to the requesting manager.
  */
 final class TunnelRelay {
   private TunnelRelay() {}
 
-  /** Passes a manager's wish on, or tells why not. */
+  /** Forwards a manager's tunnel request to the node, or responds with the reason why it cannot. */
   static void relay(
-      ClusterState state, OpenSessions sessions, SessionConnection from, TunnelWish wanted) {
+      ClusterState state,
+      SessionRegistry sessions,
+      SessionConnection requester,
+      TunnelRequest request) {
     Optional<ManagerAddress> manager =
-        OpeningMessages.managers(state).stream()
-            .filter(known -> from.channel().peer().isManager() && known.node().equals(from.node()))
+        InitialMessages.managers(state).stream()
+            .filter(candidate ->
+                requester.channel().peer().isManager() && candidate.node().equals(requester.node()))
             .findFirst();
-    Optional<SessionChannel> node = sessions.of(wanted.node()).map(SessionConnection::channel);
+    Optional<SessionChannel> node = sessions.find(request.node()).map(SessionConnection::channel);
     if (manager.isEmpty()) {
-      refuse(from, wanted, "only managers may be connected to");
+      reject(requester, request, "only managers can request a tunnel");
     } else if (node.isEmpty()) {
-      refuse(from, wanted, "it has no connection to the managers; see skep node ls");
+      reject(requester, request, "it is not connected to a manager; see skep node ls");
     } else if (node.get().isFull()) {
-      refuse(from, wanted, "it reads too slowly what the managers send; try again");
+      reject(requester, request, "it is not keeping up with messages from the managers; try again");
     } else {
-      node.get().send(order(wanted, manager.get()));
+      node.get().send(toCommand(request, manager.get()));
     }
   }
 
-  private static SessionMessage order(TunnelWish wish, ManagerAddress manager) {
-    return switch (wish) {
-      case TunnelWanted wanted -> new ConnectBack(wanted.token(), manager);
-      case DaemonWanted wanted -> new ConnectDaemon(wanted.token(), manager);
-      case PortWanted wanted -> new ConnectPort(wanted.token(), manager, wanted.port());
+  private static SessionMessage toCommand(TunnelRequest tunnelRequest, ManagerAddress manager) {
+    return switch (tunnelRequest) {
+      case EngineTunnelRequest request -> new ConnectEngine(request.token(), manager);
+      case DaemonTunnelRequest request -> new ConnectDaemon(request.token(), manager);
+      case PortTunnelRequest request -> new ConnectPort(request.token(), manager, request.port());
     };
   }
 
-  private static void refuse(SessionConnection from, TunnelWish wanted, String reason) {
-    SessionMessage refusal = new TunnelRefused(wanted.token(), reason);
-    from.channel().send(refusal);
+  private static void reject(SessionConnection requester, TunnelRequest request, String reason) {
+    SessionMessage rejection = new TunnelRejected(request.token(), reason);
+    requester.channel().send(rejection);
   }
 }

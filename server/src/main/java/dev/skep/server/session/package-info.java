@@ -1,12 +1,17 @@
 /**
- * Agent sessions: the leader's {@link dev.skep.server.session.Dispatcher} and the node's {@link
- * dev.skep.server.session.client.SessionClient}, over one WebSocket with mutual TLS.
+ * Agent sessions between the leader's {@link dev.skep.server.session.Dispatcher} and each node's
+ * {@link dev.skep.server.session.client.SessionClient}, carried over one WebSocket with mutual TLS.
  *
- * <p>What always holds: a node is who its certificate says; only the leader serves sessions, others
- * redirect; a session carries the complete set of assignments first and increments after that,
- * taken from the state at the moment of sending, so a missed change is only late; a report is
- * acknowledged after it is in the store and repeated until then; nothing that a node sends can make
- * a manager keep an unbounded amount.
+ * <p>The package maintains these invariants:
+ *
+ * <ul>
+ *   <li>A node is identified by its certificate.
+ *   <li>Only the leader serves sessions. Other managers redirect to it.
+ *   <li>A session starts with the complete set of assignments, followed by incremental updates.
+ *       Each is computed from the state at the time of sending, so a missed change is only delayed.
+ *   <li>A status report is acknowledged after it is committed, and the node resends it until then.
+ *   <li>A node cannot make a manager buffer an unbounded amount of data.
+ * </ul>
  */
 @NullMarked
 package dev.skep.server.session;

@@ -2,11 +2,11 @@ package dev.skep.server.tunnel;
 
 import dev.skep.api.Id;
 import dev.skep.api.session.SessionMessage.ContainerPort;
-import dev.skep.api.session.SessionMessage.DaemonWanted;
-import dev.skep.api.session.SessionMessage.PortWanted;
-import dev.skep.api.session.SessionMessage.TunnelRefused;
-import dev.skep.api.session.SessionMessage.TunnelWanted;
-import dev.skep.api.session.SessionMessage.TunnelWish;
+import dev.skep.api.session.SessionMessage.DaemonTunnelRequest;
+import dev.skep.api.session.SessionMessage.EngineTunnelRequest;
+import dev.skep.api.session.SessionMessage.PortTunnelRequest;
+import dev.skep.api.session.SessionMessage.TunnelRejected;
+import dev.skep.api.session.SessionMessage.TunnelRequest;
 import dev.skep.server.ca.NodeIdentity;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
@@ -26,155 +26,174 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** A manager's connections to what other nodes have. Safe for any thread; nothing blocks. */
+/**
+ * The manager side of reverse tunnels to endpoints on other nodes. This class is thread-safe and
+ * non-blocking.
+ */
 public final class NodeTunnels implements AutoCloseable {
-  /** Where managers take the connections of nodes. */
+  /** The path on which managers accept tunnel connections from nodes. */
   public static final String PATH = "/skep/v1/tunnel";
 
   static final String PROTOCOL = "skep-tunnel";
   static final String TOKEN_HEADER = "Skep-Token";
 
-  /** Why the node cannot give what is wanted, URL-encoded; without it, all is well. */
-  static final String PROBLEM_HEADER = "Skep-Problem";
+  /**
+   * Header with the URL-encoded reason why the node cannot reach the tunnel target. It is absent on
+   * success.
+   */
+  static final String PROBLEM_HEADER = "Skep-Error";
 
   private static final int TOKEN_BYTES = 32;
 
-  /** A node that is there needs some milliseconds, and seconds if its processors are busy. */
-  private static final Duration PATIENCE = Duration.ofSeconds(15);
+  /**
+   * How long to wait for a node to connect. A healthy node needs a few milliseconds, or a few
+   * seconds under heavy CPU load.
+   */
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(15);
 
-  /** Far more than anybody watches at a time; each costs two sockets and some 50 KiB. */
-  private static final int MOST = 8_192;
+  /**
+   * Maximum number of tunnels, which is far above normal use. Each one needs two sockets and about
+   * 50 KiB.
+   */
+  private static final int MAX_TUNNELS = 8_192;
 
-  private static final String LATE =
-      "it did not connect in time; it may be busy, be cut off from this manager, or run an older"
-          + " skepd";
+  private static final String TIMEOUT_MESSAGE =
+      "the node did not connect in time; it may be overloaded, unable to reach this manager, or"
+          + " running an older version of skepd";
 
   private static final int NO_CONTENT = 204;
   private static final int FORBIDDEN = 403;
 
-  private record Awaited(Id node, CompletableFuture<Arrival> arrival) {}
+  private record PendingRequest(Id node, CompletableFuture<PendingTunnel> tunnel) {}
 
-  private final Predicate<TunnelWish> leader;
+  private final Predicate<TunnelRequest> sendToLeader;
   private final RandomGenerator random;
-  private final Duration patience;
-  private final Map<String, Awaited> awaited = new ConcurrentHashMap<>();
-  private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+  private final Duration timeout;
+  private final Map<String, PendingRequest> pendingRequests = new ConcurrentHashMap<>();
+  private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
   /**
-   * Tunnels to this manager.
+   * Creates an instance with the default timeout.
    *
-   * @param leader brings a request to the leader; false if there is no way to it now
-   * @param random draws tokens: nobody may guess them
+   * @param sendToLeader sends a tunnel request to the leader, and returns false if the leader is
+   *     currently unreachable
+   * @param random the source of tokens; must be cryptographically secure
    */
-  public NodeTunnels(Predicate<TunnelWish> leader, RandomGenerator random) {
-    this(leader, random, PATIENCE);
+  public NodeTunnels(Predicate<TunnelRequest> sendToLeader, RandomGenerator random) {
+    this(sendToLeader, random, CONNECT_TIMEOUT);
   }
 
   /**
-   * The same with another limit.
+   * Creates an instance with a custom timeout.
    *
-   * @param patience how long a node may take to connect
+   * @param timeout how long to wait for a node to connect
    */
-  public NodeTunnels(Predicate<TunnelWish> leader, RandomGenerator random, Duration patience) {
-    this.leader = leader;
+  public NodeTunnels(
+      Predicate<TunnelRequest> sendToLeader, RandomGenerator random, Duration timeout) {
+    this.sendToLeader = sendToLeader;
     this.random = random;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   /**
-   * Has a node open a connection that leads to its engine.
+   * Requests a tunnel to a node's Docker Engine.
    *
-   * @return fails with an {@link UnreachableException} that says why, but not which node
+   * @return a stage that completes with the tunnel, or fails with an {@link UnreachableException}
+   *     whose message gives the reason but does not name the node
    */
-  public CompletionStage<Arrival> toEngine(Id node) {
-    return open(node, token -> new TunnelWanted(token, node));
+  public CompletionStage<PendingTunnel> toEngine(Id node) {
+    return open(node, token -> new EngineTunnelRequest(token, node));
   }
 
   /**
-   * Has a node open a connection that leads to its own API.
+   * Requests a tunnel to the API of a node's daemon.
    *
-   * @return fails as {@link #toEngine} does
+   * @return a stage that completes or fails as described for {@link #toEngine}
    */
-  public CompletionStage<Arrival> toDaemon(Id node) {
-    return open(node, token -> new DaemonWanted(token, node));
+  public CompletionStage<PendingTunnel> toDaemon(Id node) {
+    return open(node, token -> new DaemonTunnelRequest(token, node));
   }
 
   /**
-   * Has a node open a connection that leads into a container.
+   * Requests a tunnel to a port in a container.
    *
-   * @return fails as {@link #toEngine} does
+   * @return a stage that completes or fails as described for {@link #toEngine}
    */
-  public CompletionStage<Arrival> toPort(Id node, ContainerPort port) {
-    return open(node, token -> new PortWanted(token, node, port));
+  public CompletionStage<PendingTunnel> toPort(Id node, ContainerPort port) {
+    return open(node, token -> new PortTunnelRequest(token, node, port));
   }
 
-  private CompletionStage<Arrival> open(Id node, Function<String, TunnelWish> wish) {
-    if (open.size() + awaited.size() >= MOST) {
+  private CompletionStage<PendingTunnel> open(
+      Id node, Function<String, TunnelRequest> requestFactory) {
+    if (channels.size() + pendingRequests.size() >= MAX_TUNNELS) {
       return failed(
-          "too many connections to other nodes are open (%d): end some, or use another manager"
-              .formatted(MOST));
+          ("too many open tunnels to other nodes (%d): close some connections, or use another"
+                  + " manager")
+              .formatted(MAX_TUNNELS));
     }
-    byte[] drawn = new byte[TOKEN_BYTES];
-    random.nextBytes(drawn);
-    String token = HexFormat.of().formatHex(drawn);
-    CompletableFuture<Arrival> arrival = new CompletableFuture<>();
-    awaited.put(token, new Awaited(node, arrival));
-    CompletableFuture.delayedExecutor(patience.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
-        .execute(() -> fail(token, LATE));
-    if (!leader.test(wish.apply(token))) {
-      fail(token, "no manager leads at the moment: try again in some seconds");
+    byte[] tokenBytes = new byte[TOKEN_BYTES];
+    random.nextBytes(tokenBytes);
+    String token = HexFormat.of().formatHex(tokenBytes);
+    CompletableFuture<PendingTunnel> tunnel = new CompletableFuture<>();
+    pendingRequests.put(token, new PendingRequest(node, tunnel));
+    CompletableFuture.delayedExecutor(timeout.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
+        .execute(() -> fail(token, TIMEOUT_MESSAGE));
+    if (!sendToLeader.test(requestFactory.apply(token))) {
+      fail(token, "the cluster has no leader: try again in a few seconds");
     }
-    return arrival;
+    return tunnel;
   }
 
-  private static <T> CompletionStage<T> failed(String text) {
-    return CompletableFuture.failedStage(new UnreachableException(text));
+  private static <T> CompletionStage<T> failed(String message) {
+    return CompletableFuture.failedStage(new UnreachableException(message));
   }
 
-  private void fail(String token, String text) {
-    @Nullable Awaited given = awaited.remove(token);
-    if (given != null) {
-      given.arrival().completeExceptionally(new UnreachableException(text));
+  private void fail(String token, String message) {
+    @Nullable PendingRequest pending = pendingRequests.remove(token);
+    if (pending != null) {
+      pending.tunnel().completeExceptionally(new UnreachableException(message));
     }
   }
 
-  /** The leader says that the node cannot be asked. */
-  public void refused(TunnelRefused refusal) {
-    fail(refusal.token(), refusal.reason());
+  /** Fails a tunnel request that the leader could not deliver to the node. */
+  public void onRejected(TunnelRejected rejection) {
+    fail(rejection.token(), rejection.reason());
   }
 
-  /** A node has opened a connection; on the connection's event loop. */
-  public void arrived(NodeIdentity peer, HttpServerRequest request) {
+  /** Handles a tunnel connection from a node. Must be called on the connection's event loop. */
+  public void onConnection(NodeIdentity peer, HttpServerRequest request) {
     String token = request.headers().get(TOKEN_HEADER);
-    @Nullable Awaited wanted = token == null ? null : awaited.get(token);
-    if (wanted == null || !wanted.node().equals(peer.node()) || !awaited.remove(token, wanted)) {
-      request.response().setStatusCode(FORBIDDEN).end("nobody waits for this connection");
+    @Nullable PendingRequest pending = token == null ? null : pendingRequests.get(token);
+    if (pending == null
+        || !pending.node().equals(peer.node())
+        || !pendingRequests.remove(token, pending)) {
+      request.response().setStatusCode(FORBIDDEN).end("unknown or expired tunnel token");
       return;
     }
-    @Nullable String problem = request.getHeader(PROBLEM_HEADER);
-    if (problem != null) {
-      wanted.arrival().completeExceptionally(new UnreachableException(decoded(problem)));
+    @Nullable String error = request.getHeader(PROBLEM_HEADER);
+    if (error != null) {
+      pending.tunnel().completeExceptionally(new UnreachableException(decodeError(error)));
       request.response().setStatusCode(NO_CONTENT).end();
       return;
     }
     request.pause();
-    Arrival arrival = new Arrival(request);
-    open.add(arrival.channel());
-    wanted.arrival().complete(arrival);
+    PendingTunnel tunnel = new PendingTunnel(request);
+    channels.add(tunnel.channel());
+    pending.tunnel().complete(tunnel);
   }
 
-  private static String decoded(String problem) {
+  private static String decodeError(String error) {
     try {
-      return URLDecoder.decode(problem, StandardCharsets.UTF_8);
+      return URLDecoder.decode(error, StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
-      return "it cannot give what is wanted, and does not say why";
+      return "the node could not open the tunnel and sent a malformed error message";
     }
   }
 
-  /** Ends what is open. */
+  /** Fails all pending requests and closes all open tunnels. */
   @Override
   public void close() {
-    awaited.keySet().forEach(token -> fail(token, "this manager stops"));
-    open.close();
+    pendingRequests.keySet().forEach(token -> fail(token, "this manager is shutting down"));
+    channels.close();
   }
 }

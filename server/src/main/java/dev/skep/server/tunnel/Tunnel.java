@@ -15,120 +15,126 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
- * Carries bytes both ways between two connections, no faster than they are taken. When one side
- * ends its output, the other hears of it and may still answer; when both have, or one breaks, both
- * connections are closed. Each may be on an event loop of its own.
+ * Relays bytes in both directions between two connections, with backpressure. Half-close is
+ * propagated: when one side shuts down its output, the other side sees end of stream and can still
+ * respond. Both connections are closed when both directions have ended or either connection fails.
+ * The connections can be on different event loops.
  */
 public final class Tunnel {
   private final Channel client;
-  private final Channel engine;
-  private final AtomicInteger ended = new AtomicInteger();
+  private final Channel upstream;
+  private final AtomicInteger endedDirections = new AtomicInteger();
 
-  private Tunnel(Channel client, Channel engine) {
+  private Tunnel(Channel client, Channel upstream) {
     this.client = client;
-    this.engine = engine;
+    this.upstream = upstream;
   }
 
   /**
-   * Joins the connections; on the client's event loop.
+   * Starts relaying data between two connections. Must be called on the client's event loop.
    *
-   * @param client the handler that learns when the client's connection closes, and nothing else any
-   *     more; those before it go, except for TLS
-   * @param engine has no handlers but those to be removed
+   * @param client the context of the client's last handler, which from now on is only notified when
+   *     the connection closes. All handlers before it are removed, except for TLS.
+   * @param upstream the upstream channel, whose handlers are all removed
    */
-  public static void join(ChannelHandlerContext client, Channel engine) {
-    join(client, engine, Unpooled.EMPTY_BUFFER);
+  public static void join(ChannelHandlerContext client, Channel upstream) {
+    join(client, upstream, Unpooled.EMPTY_BUFFER);
   }
 
   /**
-   * The same.
+   * Starts relaying data between two connections, after sending an initial message to the client.
    *
-   * @param greeting what the client gets before anything of the other side
+   * @param preamble the bytes to send to the client before any relayed data
    */
-  static void join(ChannelHandlerContext client, Channel engine, ByteBuf greeting) {
-    if (isTooLate(client.channel(), engine)) {
+  static void join(ChannelHandlerContext client, Channel upstream, ByteBuf preamble) {
+    if (closeIfEitherInactive(client.channel(), upstream)) {
       return;
     }
-    Tunnel tunnel = new Tunnel(client.channel(), engine);
-    Direction fromClient = tunnel.new Direction(client.channel(), engine);
-    Direction fromEngine = tunnel.new Direction(engine, client.channel());
-    engine.pipeline().forEach(old -> engine.pipeline().remove(old.getValue()));
-    engine.pipeline().addLast(fromEngine);
-    fromClient.takeOver(client);
-    client.channel().writeAndFlush(greeting);
-    fromClient.begin();
-    fromEngine.begin();
+    Tunnel tunnel = new Tunnel(client.channel(), upstream);
+    Direction fromClient = tunnel.new Direction(client.channel(), upstream);
+    Direction fromUpstream = tunnel.new Direction(upstream, client.channel());
+    upstream.pipeline().forEach(handler -> upstream.pipeline().remove(handler.getValue()));
+    upstream.pipeline().addLast(fromUpstream);
+    fromClient.install(client);
+    client.channel().writeAndFlush(preamble);
+    fromClient.start();
+    fromUpstream.start();
   }
 
   /**
-   * Joins two connections of the kind that clients have; on any thread.
+   * Starts relaying data between two inbound HTTP connections. Can be called from any thread.
    *
-   * @param greeting what each gets before anything of the other side
+   * @param preamble supplies the bytes to send to each side before any relayed data
    */
   static void join(
-      ChannelHandlerContext one, ChannelHandlerContext other, Supplier<ByteBuf> greeting) {
-    Tunnel tunnel = new Tunnel(one.channel(), other.channel());
-    Direction fromOne = tunnel.new Direction(one.channel(), other.channel());
-    Direction fromOther = tunnel.new Direction(other.channel(), one.channel());
-    one.executor()
+      ChannelHandlerContext first, ChannelHandlerContext second, Supplier<ByteBuf> preamble) {
+    Tunnel tunnel = new Tunnel(first.channel(), second.channel());
+    Direction fromFirst = tunnel.new Direction(first.channel(), second.channel());
+    Direction fromSecond = tunnel.new Direction(second.channel(), first.channel());
+    first
+        .executor()
         .execute(() -> {
-          if (isTooLate(one.channel(), other.channel())) {
+          if (closeIfEitherInactive(first.channel(), second.channel())) {
             return;
           }
-          fromOne.takeOver(one);
-          one.channel().writeAndFlush(greeting.get());
-          other
+          fromFirst.install(first);
+          first.channel().writeAndFlush(preamble.get());
+          second
               .executor()
               .execute(() -> {
-                if (isTooLate(other.channel(), one.channel())) {
+                if (closeIfEitherInactive(second.channel(), first.channel())) {
                   return;
                 }
-                fromOther.takeOver(other);
-                other.channel().writeAndFlush(greeting.get());
-                fromOne.begin();
-                fromOther.begin();
+                fromSecond.install(second);
+                second.channel().writeAndFlush(preamble.get());
+                fromFirst.start();
+                fromSecond.start();
               });
         });
   }
 
-  /** Who went while the other connection was being made has no handlers that could end that. */
-  private static boolean isTooLate(Channel one, Channel other) {
-    if (one.isActive() && other.isActive()) {
+  /**
+   * If either channel is already closed, closes both and returns true. This covers a channel that
+   * closed while the other was still connecting, before a handler was installed to propagate the
+   * close.
+   */
+  private static boolean closeIfEitherInactive(Channel first, Channel second) {
+    if (first.isActive() && second.isActive()) {
       return false;
     }
-    one.close();
-    other.close();
+    first.close();
+    second.close();
     return true;
   }
 
   private final class Direction extends ChannelInboundHandlerAdapter {
     private final Channel from;
     private final Channel to;
-    private boolean over;
+    private boolean inputEnded;
 
     Direction(Channel from, Channel to) {
       this.from = from;
       this.to = to;
     }
 
-    /** Comes before the last handler, in place of all others but TLS. */
-    void takeOver(ChannelHandlerContext last) {
+    /** Inserts this handler before the last one and removes all other handlers except for TLS. */
+    void install(ChannelHandlerContext last) {
       last.pipeline().addBefore(last.name(), null, this);
-      // What the decoder has read beyond the request comes out of it now.
+      // Removing the HTTP decoder releases any bytes that it has buffered beyond the request.
       last.pipeline()
           .toMap()
-          .forEach((name, old) -> {
-            if (old != this && old != last.handler() && !(old instanceof SslHandler)) {
+          .forEach((name, handler) -> {
+            if (handler != this && handler != last.handler() && !(handler instanceof SslHandler)) {
               last.pipeline().remove(name);
             }
           });
     }
 
-    void begin() {
+    void start() {
       ((DuplexChannelConfig) from.config()).setAllowHalfClosure(true);
       from.config().setAutoRead(true);
       if (!from.isActive()) {
-        // It went before anybody listened here.
+        // The channel closed before this handler was installed.
         to.close();
       }
     }
@@ -140,7 +146,8 @@ public final class Tunnel {
         to.flush();
         from.config().setAutoRead(false);
         if (to.isWritable()) {
-          // Perhaps that was told before the line above, and is not told again.
+          // The writability event may have fired before auto-read was disabled, and would not fire
+          // again.
           from.config().setAutoRead(true);
         }
       }
@@ -151,7 +158,7 @@ public final class Tunnel {
       to.flush();
     }
 
-    /** Whoever sends to this side may go on. */
+    /** Resumes reading from the opposite channel when this one becomes writable. */
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext context) {
       if (from.isWritable() && !((DuplexChannel) to).isInputShutdown()) {
@@ -162,24 +169,24 @@ public final class Tunnel {
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
       if (event instanceof ChannelInputShutdownEvent || event instanceof SslCloseCompletionEvent) {
-        end();
+        onInputEnded();
       } else {
         context.fireUserEventTriggered(event);
       }
     }
 
-    private void end() {
-      if (!over) {
-        over = true;
+    private void onInputEnded() {
+      if (!inputEnded) {
+        inputEnded = true;
         to.writeAndFlush(Unpooled.EMPTY_BUFFER)
-            .addListener((ChannelFuture delivered) -> ended(delivered.isSuccess()));
+            .addListener((ChannelFuture delivered) -> onOutputFlushed(delivered.isSuccess()));
       }
     }
 
-    private void ended(boolean delivered) {
-      if (ended.incrementAndGet() == 2 || !delivered) {
+    private void onOutputFlushed(boolean delivered) {
+      if (endedDirections.incrementAndGet() == 2 || !delivered) {
         client.close();
-        engine.close();
+        upstream.close();
         return;
       }
       SslHandler tls = to.pipeline().get(SslHandler.class);
@@ -190,7 +197,7 @@ public final class Tunnel {
       }
     }
 
-    /** After a failure; after an orderly end the other side is closed already. */
+    /** Closes the other side after a failure. After an orderly shutdown, it is already closed. */
     @Override
     public void channelInactive(ChannelHandlerContext context) {
       to.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(delivered -> to.close());

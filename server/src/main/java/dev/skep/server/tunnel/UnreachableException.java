@@ -1,17 +1,19 @@
 package dev.skep.server.tunnel;
 
 /**
- * A node, or what is wanted of it, cannot be reached now; the message says what, why and the way
- * out.
+ * Thrown when a node, or an endpoint on it, is currently unreachable. The message states the cause
+ * and, where known, the fix.
  */
 public final class UnreachableException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   /**
-   * @param message for people
+   * Creates the exception.
+   *
+   * @param message a human-readable description of the failure
    */
   public UnreachableException(String message) {
-    // An expected outcome, not a fault: a stack trace would tell nothing.
+    // This failure is expected, so no stack trace is captured.
     super(message, null, false, false);
   }
 }

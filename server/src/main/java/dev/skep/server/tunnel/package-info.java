@@ -1,11 +1,18 @@
 /**
- * Connections from a manager to what other nodes have, such as their Docker Engine. Nothing listens
- * on workers: the manager draws a token and asks for a connection through the leader, the node
- * opens one to the manager's port and shows the token, and both ends join it to what it is for.
+ * Reverse tunnels from a manager to endpoints on other nodes, such as their Docker Engine. Workers
+ * do not listen for connections. Instead, the manager generates a token and sends a tunnel request
+ * through the leader. The node connects to the manager's port and presents the token, and each side
+ * then joins that connection to its local endpoint.
  *
- * <p>What always holds: both certificates are checked, and a token is good for the node that was
- * asked, once, and for seconds; bytes go directly between the two hosts, whoever leads; whoever
- * reads slowly slows the writer down; nothing blocks an event loop, on which sessions live, too.
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>Both certificates are verified.
+ *   <li>A token is valid only for the requested node, can be used once, and expires within seconds.
+ *   <li>Data flows directly between the two hosts, not through the leader.
+ *   <li>Backpressure is propagated, so a slow reader slows down the writer.
+ *   <li>Nothing blocks the event loops, which also serve agent sessions.
+ * </ul>
  */
 @NullMarked
 package dev.skep.server.tunnel;

@@ -1,7 +1,7 @@
 package dev.skep.server.usage;
 
-import dev.skep.admission.decision.Refusal;
-import dev.skep.admission.decision.RefusedException;
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.api.Id;
 import dev.skep.api.codec.ApiCodec;
 import dev.skep.api.http.TaskUsageView;
@@ -10,7 +10,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.tree.JsonReader;
-import dev.skep.server.client.HttpReply;
+import dev.skep.server.client.BufferedResponse;
 import dev.skep.server.docker.proxy.EngineAddress;
 import dev.skep.server.http.NativeApi;
 import dev.skep.server.tunnel.UnreachableException;
@@ -32,92 +32,101 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Asks the nodes what they use. Safe for any thread; nothing blocks. */
+/** Collects resource usage from the nodes. Thread-safe and non-blocking. */
 final class ClusterUsage {
-  /** A node answers from its memory; it has to connect first, and may be busy. */
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  /**
+   * Timeout for a node's response. The data is served from memory, but the node has to connect
+   * first and may be busy.
+   */
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
 
-  /** A connection on which an answer was given up is closed soon. */
-  private static final int IDLE_SECONDS = 10;
+  /** Idle timeout for connections, which cleans up after requests that have timed out. */
+  private static final int IDLE_TIMEOUT_SECONDS = 10;
 
-  /** Half of the time between two samples of a node. */
-  private static final Duration FRESH = Duration.ofSeconds(5);
+  /** How long a result is cached, which is half of a node's sampling interval. */
+  private static final Duration CACHE_TTL = Duration.ofSeconds(5);
 
   private final Vertx vertx;
   private final HttpClientAgent client;
-  private final NodeDaemons daemons;
+  private final DaemonAddressResolver daemons;
   private final InstantSource clock;
-  private @Nullable Asked last;
+  private @Nullable CachedUsage cached;
 
-  ClusterUsage(Vertx vertx, NodeDaemons daemons, InstantSource clock) {
+  ClusterUsage(Vertx vertx, DaemonAddressResolver daemons, InstantSource clock) {
     this.vertx = vertx;
     this.client =
         vertx.createHttpClient(
             new HttpClientOptions()
-                .setIdleTimeout(IDLE_SECONDS)
+                .setIdleTimeout(IDLE_TIMEOUT_SECONDS)
                 .setIdleTimeoutUnit(TimeUnit.SECONDS));
     this.daemons = daemons;
     this.clock = clock;
   }
 
-  /** An answer for all who ask within some seconds. */
-  private record Asked(Instant at, CompletionStage<UsageView> answer) {}
+  /** A cached result, shared by all callers for a few seconds. */
+  private record CachedUsage(Instant at, CompletionStage<UsageView> result) {}
 
-  /** What all nodes use. Never fails for a node. */
-  synchronized CompletionStage<UsageView> all(ClusterState state) {
+  /**
+   * Returns the resource usage of all nodes. A node that cannot be queried is reported as missing
+   * and does not cause the call to fail.
+   */
+  synchronized CompletionStage<UsageView> collect(ClusterState state) {
     Instant now = clock.instant();
-    @Nullable Asked known = last;
-    if (known == null || Duration.between(known.at(), now).abs().compareTo(FRESH) >= 0) {
-      known = new Asked(now, ask(state));
-      last = known;
+    @Nullable CachedUsage entry = cached;
+    if (entry == null || Duration.between(entry.at(), now).abs().compareTo(CACHE_TTL) >= 0) {
+      entry = new CachedUsage(now, query(state));
+      cached = entry;
     }
-    return known.answer();
+    return entry.result();
   }
 
-  /** What one node tells, or why it does not. */
-  private record Told(Optional<UsageView.Node> usage, Optional<UsageView.Missing> missing) {}
+  /** The resource usage reported by one node, or the reason why it is missing. */
+  private record NodeResult(
+      Optional<UsageView.Node> usage, Optional<UsageView.UnresponsiveNode> missing) {}
 
-  private CompletionStage<UsageView> ask(ClusterState state) {
-    List<CompletableFuture<Told>> asked =
-        state.nodes().map(node -> ask(state, node).toCompletableFuture()).toList();
-    return CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new))
+  private CompletionStage<UsageView> query(ClusterState state) {
+    List<CompletableFuture<NodeResult>> pending =
+        state.nodes().map(node -> query(state, node).toCompletableFuture()).toList();
+    return CompletableFuture.allOf(pending.toArray(CompletableFuture[]::new))
         .thenApply(_ -> {
-          List<Told> told = asked.stream().map(CompletableFuture::join).toList();
+          List<NodeResult> results = pending.stream().map(CompletableFuture::join).toList();
           return new UsageView(
-              told.stream().flatMap(each -> each.usage().stream()).toList(),
-              told.stream().flatMap(each -> each.missing().stream()).toList());
+              results.stream().flatMap(result -> result.usage().stream()).toList(),
+              results.stream().flatMap(result -> result.missing().stream()).toList());
         });
   }
 
-  private CompletionStage<Told> ask(ClusterState state, Node node) {
-    return ask(node.id(), "/node/usage", UsageView.Node.class)
+  private CompletionStage<NodeResult> query(ClusterState state, Node node) {
+    return query(node.id(), "/node/usage", UsageView.Node.class)
         .handle((usage, failure) ->
             failure == null
-                ? new Told(Optional.of(UsageViews.checked(state, node, usage)), Optional.empty())
-                : new Told(Optional.empty(), Optional.of(missing(node, failure))));
+                ? new NodeResult(
+                    Optional.of(UsageViews.sanitize(state, node, usage)), Optional.empty())
+                : new NodeResult(Optional.empty(), Optional.of(missing(node, failure))));
   }
 
-  private static UsageView.Missing missing(Node node, Throwable failure) {
+  private static UsageView.UnresponsiveNode missing(Node node, Throwable failure) {
     @Nullable Throwable cause = failure instanceof CompletionException ? failure.getCause() : null;
     String reason = String.valueOf(Objects.requireNonNullElse(cause, failure).getMessage());
-    return new UsageView.Missing(node.id().toString(), node.description().hostname(), reason);
+    return new UsageView.UnresponsiveNode(
+        node.id().toString(), node.description().hostname(), reason);
   }
 
   /**
-   * What a task used in the last hour.
+   * Returns a task's resource usage over the last hour.
    *
-   * @throws RefusedException if there is no such task
+   * @throws RejectedException if the task does not exist
    */
-  CompletionStage<TaskUsageView> of(ClusterState state, String task) {
-    Task found = state.task(id(task)).orElseThrow(() -> notFound(task));
+  CompletionStage<TaskUsageView> taskHistory(ClusterState state, String task) {
+    Task found = state.task(parseTaskId(task)).orElseThrow(() -> notFound(task));
     @Nullable Id node = found.node();
     return node == null
         ? CompletableFuture.completedStage(UsageViews.history(task, List.of()))
-        : ask(node, "/node/usage/" + found.id(), TaskUsageView.class);
+        : query(node, "/node/usage/" + found.id(), TaskUsageView.class);
   }
 
-  /** The id of a task that somebody has written. */
-  static Id id(String task) {
+  /** Parses a task ID from a request. An invalid ID is reported as not found. */
+  static Id parseTaskId(String task) {
     try {
       return Id.parse(task);
     } catch (IllegalArgumentException e) {
@@ -125,35 +134,38 @@ final class ClusterUsage {
     }
   }
 
-  private static RefusedException notFound(String task) {
-    return new RefusedException(new Refusal.NotFound("task " + task + " not found"));
+  private static RejectedException notFound(String task) {
+    return new RejectedException(new Rejection.NotFound("task " + task + " not found"));
   }
 
-  private <T extends Record> CompletionStage<T> ask(Id node, String path, Class<T> type) {
+  private <T extends Record> CompletionStage<T> query(Id node, String path, Class<T> type) {
     return daemons
-        .of(node)
-        .thenCompose(daemon -> ask(daemon, NativeApi.PREFIX + path))
-        .thenApply(reply -> answer(reply, type))
+        .addressOf(node)
+        .thenCompose(daemon -> query(daemon, NativeApi.PREFIX + path))
+        .thenApply(reply -> decode(reply, type))
         .toCompletableFuture()
-        .orTimeout(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
+        .orTimeout(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
         .exceptionallyCompose(failure ->
             CompletableFuture.failedStage(
                 failure instanceof TimeoutException
                     ? new UnreachableException(
-                        "it does not tell in " + PATIENCE.toSeconds() + " s what it uses")
+                        "the node did not report its resource usage within "
+                            + REQUEST_TIMEOUT.toSeconds()
+                            + " s")
                     : failure));
   }
 
-  private CompletionStage<HttpReply> ask(EngineAddress daemon, String uri) {
-    return HttpReply.to(vertx, client, daemon.request(HttpMethod.GET, uri), Buffer.buffer())
+  private CompletionStage<BufferedResponse> query(EngineAddress daemon, String uri) {
+    return BufferedResponse.send(
+            vertx, client, daemon.request(HttpMethod.GET, uri), Buffer.buffer())
         .recover(failure -> {
           throw new UnreachableException(
-              daemon.text() + " does not tell what it uses: " + failure.getMessage());
+              "cannot get resource usage from " + daemon.text() + ": " + failure.getMessage());
         })
         .toCompletionStage();
   }
 
-  private static <T extends Record> T answer(HttpReply reply, Class<T> type) {
+  private static <T extends Record> T decode(BufferedResponse reply, Class<T> type) {
     if (!reply.isOk()) {
       throw new UnreachableException(JsonReader.read(reply.body().toString()).at("message").text());
     }

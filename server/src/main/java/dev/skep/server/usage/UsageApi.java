@@ -5,7 +5,7 @@ import dev.skep.api.Id;
 import dev.skep.api.codec.ApiCodec;
 import dev.skep.api.http.UsageView;
 import dev.skep.api.state.ClusterState;
-import dev.skep.server.http.GuardedRoute;
+import dev.skep.server.http.AuthorizedRoute;
 import dev.skep.server.node.NodeInfo;
 import dev.skep.server.node.NodeLifecycle;
 import io.vertx.core.Future;
@@ -19,37 +19,39 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 
-/** The routes of the native API that tell what nodes and tasks use. */
+/** The native API routes for the resource usage of nodes and tasks. */
 public final class UsageApi {
   private final Vertx vertx;
   private final NodeLifecycle lifecycle;
   private final ClusterUsage usage;
 
-  /** The usage of all nodes, and of this one. */
-  public UsageApi(Vertx vertx, NodeLifecycle lifecycle, NodeDaemons daemons, InstantSource clock) {
+  /** Creates the routes for cluster-wide and local resource usage. */
+  public UsageApi(
+      Vertx vertx, NodeLifecycle lifecycle, DaemonAddressResolver daemons, InstantSource clock) {
     this.vertx = vertx;
     this.lifecycle = lifecycle;
     this.usage = new ClusterUsage(vertx, daemons, clock);
   }
 
-  /** All routes there are. */
-  public static List<GuardedRoute<UsageApi>> routes() {
+  /** Returns all resource usage routes. */
+  public static List<AuthorizedRoute<UsageApi>> routes() {
     return List.of(
-        route("/usage", (api, context) -> api.told(api.all(context))),
+        route("/usage", (api, context) -> api.toFuture(api.all(context))),
         route(
             "/tasks/{ref}/usage",
-            (api, context) -> api.told(api.usage.of(api.state(), context.pathParam("ref")))),
-        route("/node/usage", (api, _) -> api.measured(api::node)),
-        route("/node/usage/{task}", (api, context) -> api.measured(() -> api.task(context))));
+            (api, context) ->
+                api.toFuture(api.usage.taskHistory(api.state(), context.pathParam("ref")))),
+        route("/node/usage", (api, _) -> api.runBlocking(api::node)),
+        route("/node/usage/{task}", (api, context) -> api.runBlocking(() -> api.task(context))));
   }
 
-  private static GuardedRoute<UsageApi> route(
-      String path, BiFunction<UsageApi, RoutingContext, Future<?>> answer) {
-    return new GuardedRoute<>(
-        HttpMethod.GET, path, (api, context) -> api.answer(context, answer.apply(api, context)));
+  private static AuthorizedRoute<UsageApi> route(
+      String path, BiFunction<UsageApi, RoutingContext, Future<?>> handler) {
+    return new AuthorizedRoute<>(
+        HttpMethod.GET, path, (api, context) -> api.respond(context, handler.apply(api, context)));
   }
 
-  /** Adds the routes to a router, before those that are there. */
+  /** Registers the routes with a router, ahead of its existing routes. */
   public void addTo(Router router) {
     routes().forEach(route -> route.addTo(router, this));
   }
@@ -58,36 +60,41 @@ public final class UsageApi {
     return lifecycle.cluster().store().state();
   }
 
-  /** Of tasks there are many, and who shows the nodes needs none of them. */
+  /**
+   * Returns the resource usage of all nodes. With {@code tasks=false}, the potentially large
+   * per-task data is omitted.
+   */
   private CompletionStage<UsageView> all(RoutingContext context) {
     boolean tasks = !"false".equals(context.request().getParam("tasks"));
-    return usage.all(state()).thenApply(all -> tasks ? all : UsageViews.ofNodes(all));
+    return usage.collect(state()).thenApply(all -> tasks ? all : UsageViews.withoutTasks(all));
   }
 
-  private Future<?> told(CompletionStage<?> answer) {
-    return Future.fromCompletionStage(answer, vertx.getOrCreateContext());
+  private Future<?> toFuture(CompletionStage<?> stage) {
+    return Future.fromCompletionStage(stage, vertx.getOrCreateContext());
   }
 
-  /** What this node tells of itself. */
+  /** Returns the resource usage of the local node. */
   private Object node() {
-    NodeUsage newest = lifecycle.usage().newest();
+    NodeUsage latest = lifecycle.usage().latest();
     NodeInfo info = lifecycle.info();
     String id = info.node().map(Id::toString).orElse("");
-    return UsageViews.node(id, info.host().hostname(), newest);
+    return UsageViews.node(id, info.host().hostname(), latest);
   }
 
   private Object task(RoutingContext context) {
-    Id task = ClusterUsage.id(context.pathParam("task"));
-    return UsageViews.history(task.toString(), lifecycle.usage().of(task));
+    Id task = ClusterUsage.parseTaskId(context.pathParam("task"));
+    return UsageViews.history(task.toString(), lifecycle.usage().samplesOf(task));
   }
 
-  /** Whoever asks the meter may wait until it has read its files. */
-  private Future<?> measured(Callable<Object> answer) {
-    return vertx.executeBlocking(answer, false);
+  /**
+   * Runs a query on a worker thread, because the usage meter may block while it reads its files.
+   */
+  private Future<?> runBlocking(Callable<Object> query) {
+    return vertx.executeBlocking(query, false);
   }
 
-  private void answer(RoutingContext context, Future<?> answer) {
-    answer
+  private void respond(RoutingContext context, Future<?> result) {
+    result
         .compose(found -> vertx.executeBlocking(() -> ApiCodec.encode(found), false))
         .onSuccess(json ->
             context.response().putHeader("Content-Type", "application/json").end(json + "\n"))

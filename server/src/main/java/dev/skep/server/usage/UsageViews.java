@@ -14,14 +14,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Usage as the API shows it. */
+/** Converts resource usage measurements to their API views. */
 final class UsageViews {
-  /** More of a core's share than a thousandth is noise. */
+  /** CPU usage is rounded to a thousandth of a core, because finer values are noise. */
   private static final double PRECISION = 1000;
 
   private UsageViews() {}
 
-  /** A node, as it tells of itself. */
+  /** Returns the API view of the local node's resource usage. */
   static UsageView.Node node(String id, String name, NodeUsage usage) {
     return new UsageView.Node(
         id,
@@ -37,19 +37,19 @@ final class UsageViews {
             .toList());
   }
 
-  /** The same without what each task uses. */
-  static UsageView ofNodes(UsageView all) {
+  /** Returns a copy of the view without the per-task resource usage. */
+  static UsageView withoutTasks(UsageView all) {
     return new UsageView(
         all.nodes().stream()
-            .map(it ->
+            .map(node ->
                 new UsageView.Node(
-                    it.node(),
-                    it.name(),
-                    it.at(),
-                    it.cores(),
-                    it.cpu(),
-                    it.memoryBytes(),
-                    it.memoryTotalBytes(),
+                    node.node(),
+                    node.name(),
+                    node.at(),
+                    node.cores(),
+                    node.cpu(),
+                    node.memoryBytes(),
+                    node.memoryTotalBytes(),
                     List.of()))
             .toList(),
         all.missing());
@@ -61,31 +61,34 @@ final class UsageViews {
         entry.getKey().toString(),
         rounded(sample.cpu()),
         sample.memoryBytes(),
-        entry.getValue().count().memoryLimitBytes(),
+        entry.getValue().counters().memoryLimitBytes(),
         sample.receivedPerSecond(),
         sample.sentPerSecond());
   }
 
-  /** The same as the manager shows it, which knows who the node is and which tasks it has. */
-  static UsageView.Node checked(ClusterState state, Node node, UsageView.Node told) {
+  /**
+   * Validates a node's report against the cluster state. The node's identity is taken from the
+   * state, and tasks that are not assigned to the node are dropped.
+   */
+  static UsageView.Node sanitize(ClusterState state, Node node, UsageView.Node reported) {
     Set<String> tasks =
         state.tasksOnNode(node.id()).map(task -> task.id().toString()).collect(Collectors.toSet());
     return new UsageView.Node(
         node.id().toString(),
         node.description().hostname(),
-        told.at(),
-        told.cores(),
-        told.cpu(),
-        told.memoryBytes(),
-        told.memoryTotalBytes(),
-        told.tasks().stream().filter(task -> tasks.contains(task.task())).toList());
+        reported.at(),
+        reported.cores(),
+        reported.cpu(),
+        reported.memoryBytes(),
+        reported.memoryTotalBytes(),
+        reported.tasks().stream().filter(task -> tasks.contains(task.task())).toList());
   }
 
-  /** The last hour of a task. */
+  /** Returns the API view of a task's resource usage over the last hour. */
   static TaskUsageView history(String task, List<UsageSample> samples) {
     return new TaskUsageView(
         task,
-        (int) UsageMeter.EVERY.toSeconds(),
+        (int) UsageMeter.SAMPLE_INTERVAL.toSeconds(),
         samples.stream()
             .map(sample ->
                 new TaskUsageView.Sample(

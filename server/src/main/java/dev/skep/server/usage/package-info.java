@@ -1,10 +1,10 @@
 /**
- * What nodes and tasks use, for whoever asks a manager. Each node measures its own ({@link
- * dev.skep.agent.usage}); the manager asks all of them while somebody looks, and keeps nothing.
+ * Serves the resource usage of nodes and tasks from a manager. Each node measures its own usage
+ * ({@link dev.skep.agent.usage}). The manager queries the nodes on demand and keeps no history.
  *
- * <p>What always holds: none of it is in the store; a node that does not answer is told as missing
- * and never keeps the rest back; however many look, a node is asked once in some seconds; a node is
- * believed only about itself.
+ * <p>Invariants: usage data is never written to the store. An unresponsive node is reported as
+ * missing and does not block the others. Each node is queried at most once every few seconds,
+ * regardless of the number of clients. A node is trusted only for data about itself.
  */
 @NullMarked
 package dev.skep.server.usage;

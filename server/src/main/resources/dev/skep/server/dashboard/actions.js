@@ -1,51 +1,57 @@
 import { html, useState } from './preact.js';
-import { Dialog } from './parts.js';
+import { Dialog } from './components.js';
 
-/** A word as a shell takes it. */
-export const quoted = (word) => (/^[\w.,:/=@%+-]+$/.test(word) ? word : `'${String(word).replaceAll("'", "'\\''")}'`);
+/** Quotes an argument for a POSIX shell, if necessary. */
+export const shellQuote = (arg) => (/^[\w.,:/=@%+-]+$/.test(arg) ? arg : `'${String(arg).replaceAll("'", "'\\''")}'`);
 
-/** The command that does the same, to learn it or to keep it. */
-export const command = (...words) => `skep ${words.map(quoted).join(' ')}`;
+/** Formats a `skep` command line that can be pasted into a shell. */
+export const command = (...args) => `skep ${args.map(shellQuote).join(' ')}`;
 
-/** A button that opens a dialog; `children` is what that has, and is given a way to close it. */
-export function Asking({ name, title = name, children }) {
+/**
+ * A button that opens a dialog. `children` is a function that receives a `close` callback and renders the
+ * content.
+ */
+export function DialogButton({ label, title = label, children }) {
   const [open, setOpen] = useState(false);
   const close = () => setOpen(false);
   return html`
-    <button aria-haspopup="dialog" onClick=${() => setOpen(true)}>${name}</button>
+    <button aria-haspopup="dialog" onClick=${() => setOpen(true)}>${label}</button>
     ${open && html`<${Dialog} title=${title} close=${close}>${children(close)}<//>`}
   `;
 }
 
-/** Does something and says the command that would; a refusal is shown and leaves everything as it is. */
-export function Doing({ name, same, act, close, ready = true, grave = false }) {
-  const [state, set] = useState({});
+/**
+ * The Cancel and confirm buttons for an action, shown below the equivalent CLI command. If the action fails,
+ * the error is displayed and the form stays open.
+ */
+export function ActionButtons({ label, cli, action, close, ready = true }) {
+  const [state, setState] = useState({});
   const run = async (event) => {
     event.preventDefault();
-    set({ busy: true });
+    setState({ busy: true });
     try {
-      await act();
-      set({});
+      await action();
+      setState({});
       close();
-    } catch (failure) {
-      set({ failure });
+    } catch (error) {
+      setState({ error });
     }
   };
   return html`
-    <p class="command"><code>${same}</code></p>
-    ${state.failure && html`<${Refused} failure=${state.failure} />`}
+    <p class="command"><code>${cli}</code></p>
+    ${state.error && html`<${ErrorMessage} error=${state.error} />`}
     <p class="buttons">
-      <button type="button" class="plain" onClick=${close}>Cancel</button>
-      <button class=${grave ? 'main grave' : 'main'} disabled=${!ready || state.busy} onClick=${run}>${state.busy ? 'One moment…' : name}</button>
+      <button type="button" class="borderless" onClick=${close}>Cancel</button>
+      <button class="primary" disabled=${!ready || state.busy} onClick=${run}>${state.busy ? 'Please wait…' : label}</button>
     </p>
   `;
 }
 
-/** Why something was refused, with the places in files. */
-export const Refused = ({ failure }) => html`
-  <div class="refused" role="alert">
-    ${failure.problems?.length
-      ? failure.problems.map((problem) => html`<p>${problem.line > 0 && html`<b>Line ${problem.line}: </b>`}${problem.message}</p>`)
-      : html`<p>${failure.message}</p>`}
+/** Displays an error message. Manifest errors are listed individually with their line numbers. */
+export const ErrorMessage = ({ error }) => html`
+  <div class="error-message" role="alert">
+    ${error.problems?.length
+      ? error.problems.map((problem) => html`<p>${problem.line > 0 && html`<b>Line ${problem.line}: </b>`}${problem.message}</p>`)
+      : html`<p>${error.message}</p>`}
   </div>
 `;

@@ -1,40 +1,40 @@
-/** The native API, from the page that the same daemon serves. */
+/** Path prefix of the native API, which is served from the same origin as the dashboard. */
 export const PREFIX = '/skep/v1';
 
-/** A refusal, in the daemon's words. */
-export class Refusal extends Error {
+/** An error response from the API. */
+export class ApiError extends Error {
   constructor(status, body) {
-    super(body?.message ?? `the daemon answered with status ${status}`);
+    super(body?.message ?? `the daemon responded with status ${status}`);
     this.status = status;
     this.code = body?.code ?? '';
     this.problems = body?.problems ?? [];
   }
 }
 
-const TRIES = 5;
-const PAUSE = 400;
+const MAX_ATTEMPTS = 5;
+const RETRY_DELAY_MS = 400;
 
-export const pause = (millis) => new Promise((done) => setTimeout(done, millis));
+export const sleep = (millis) => new Promise((resolve) => setTimeout(resolve, millis));
 
-/** Of a manager that hangs; another one may answer then. */
-const LONGEST = 60_000;
+/** Timeout for GET requests. If a manager hangs, the retry may reach a different manager. */
+const READ_TIMEOUT_MS = 60_000;
 
-/** A whole answer. Reading again does no harm when the connection broke. */
-async function reach(path, { signal, ...options }) {
-  const again = options.method === 'GET';
-  for (let tries = 1; ; tries++) {
+/** Sends a request and reads the full response body. GET requests are idempotent, so they are retried on failure. */
+async function fetchWithRetry(path, { signal, ...options }) {
+  const retryable = options.method === 'GET';
+  for (let attempt = 1; ; attempt++) {
     try {
-      const response = await fetch(PREFIX + path, { ...options, signal: signal ?? (again ? AbortSignal.timeout(LONGEST) : undefined) });
+      const response = await fetch(PREFIX + path, { ...options, signal: signal ?? (retryable ? AbortSignal.timeout(READ_TIMEOUT_MS) : undefined) });
       return { response, text: await response.text() };
-    } catch (failure) {
-      if (!again || signal?.aborted || tries === TRIES) throw failure;
-      await pause(PAUSE);
+    } catch (error) {
+      if (!retryable || signal?.aborted || attempt === MAX_ATTEMPTS) throw error;
+      await sleep(RETRY_DELAY_MS);
     }
   }
 }
 
-/** What a text describes; nothing if it comes from somebody else than the daemon. */
-function described(text) {
+/** Parses a response body. Returns undefined if it is not JSON, such as an error page from a proxy. */
+function parseJson(text) {
   try {
     return JSON.parse(text);
   } catch {
@@ -42,109 +42,112 @@ function described(text) {
   }
 }
 
-async function ask(method, path, body, signal) {
-  const { response, text } = await reach(path, {
+async function request(method, path, body, signal) {
+  const { response, text } = await fetchWithRetry(path, {
     method,
     signal,
     headers: body ? { 'Content-Type': 'application/json' } : {},
     body: body && JSON.stringify(body),
   });
-  const answer = described(text);
-  if (!response.ok) throw new Refusal(response.status, answer);
-  return { answer, revision: Number(response.headers.get('Skep-Revision')) };
+  const data = parseJson(text);
+  if (!response.ok) throw new ApiError(response.status, data);
+  return { data, revision: Number(response.headers.get('Skep-Revision')) };
 }
 
-export const get = async (path) => (await ask('GET', path)).answer;
-export const post = async (path, body = {}) => (await ask('POST', path, body)).answer;
-export const patch = async (path, body) => (await ask('PATCH', path, body)).answer;
+export const get = async (path) => (await request('GET', path)).data;
+export const post = async (path, body = {}) => (await request('POST', path, body)).data;
+export const patch = async (path, body) => (await request('PATCH', path, body)).data;
 
-/** A list with the revision that it shows. */
-export const list = (path) => ask('GET', path);
+/** Fetches a list and returns it as `data`, together with the store revision at which it was read. */
+export const list = (path) => request('GET', path);
 
-/** Whether anybody is there; a host that is gone never says so. */
-export const knock = () => ask('GET', '/info', undefined, AbortSignal.timeout(10_000));
+/** Checks that a manager responds. The timeout is needed because a failed host does not close its connections. */
+export const ping = () => request('GET', '/info', undefined, AbortSignal.timeout(10_000));
 
-/** A path with its parts escaped: path`/stacks/${name}`. */
-export const path = (texts, ...parts) =>
-  texts.reduce((all, text, i) => all + encodeURIComponent(parts[i - 1]) + text);
+/** Template tag that URL-encodes the interpolated values, as in path`/stacks/${name}`. */
+export const path = (strings, ...parts) =>
+  strings.reduce((result, text, i) => result + encodeURIComponent(parts[i - 1]) + text);
 
-/** The text of a message, which may be compressed. */
-const textOf = (data) =>
+/** Returns the text of a WebSocket message. Binary messages are decompressed first. */
+const decodeMessage = (data) =>
   typeof data === 'string' ? data : new Response(data.stream().pipeThrough(new DecompressionStream('deflate-raw'))).text();
 
-/** Server-sent events of a text that has only whole ones, without comments. */
-export const eventsOf = (text) =>
+/** Parses a string of complete server-sent events, skipping keep-alive comments. */
+export const parseEvents = (text) =>
   text
     .split('\n\n')
     .filter((event) => event && event !== ':')
     .map((event) => Object.fromEntries(event.split('\n').map((line) => line.split(/: (.*)/s, 2))));
 
-/** Managers give a sign of life every 15 seconds. */
-const SILENCE = 40_000;
+/** Default idle timeout for streams. Managers send a keep-alive every 15 seconds. */
+const IDLE_TIMEOUT_MS = 40_000;
 
 /**
- * Follows a stream of events while somebody sees the page. It comes by a WebSocket: for other streams
- * browsers open six connections to a host, for all of its pages together. `path` is asked where to begin
- * each time; `hear` has a function for each kind. After `silence` milliseconds without anything the
- * other side is gone. Gives a function that ends it.
+ * Subscribes to an event stream while the page is visible. The stream uses a WebSocket because browsers allow
+ * only six HTTP/1.1 connections per host, shared by all tabs.
+ *
+ * @param path returns the stream's path; called on every connect, so that the stream can resume
+ * @param handlers a callback for each event type, plus the optional callbacks `open` and `error`
+ * @param idleTimeout the maximum time without a message, in milliseconds, before `error` is called
+ * @returns a function that ends the subscription
  */
-export function follow(path, hear, silence = SILENCE) {
-  let source;
+export function follow(path, handlers, idleTimeout = IDLE_TIMEOUT_MS) {
+  let current;
   let timer;
   const close = () => {
     clearTimeout(timer);
-    const left = source;
-    source = undefined;
-    // Browsers complain of those that are closed before they are there.
-    if (left?.readyState === WebSocket.CONNECTING) left.onopen = () => left.close();
-    else left?.close();
+    const previous = current;
+    current = undefined;
+    // Browsers log a warning if a WebSocket is closed while it is still connecting.
+    if (previous?.readyState === WebSocket.CONNECTING) previous.onopen = () => previous.close();
+    else previous?.close();
   };
-  const end = () => {
-    document.removeEventListener('visibilitychange', look);
+  const stop = () => {
+    document.removeEventListener('visibilitychange', syncWithVisibility);
     close();
   };
   const fail = () => {
-    end();
-    hear.error?.();
+    stop();
+    handlers.error?.();
   };
-  const heard = () => {
+  const resetIdleTimer = () => {
     clearTimeout(timer);
-    timer = setTimeout(fail, silence);
+    timer = setTimeout(fail, idleTimeout);
   };
   const open = () => {
     const socket = new WebSocket(PREFIX + path());
-    let turn = Promise.resolve();
-    /** Each after the one before, though some must be unpacked. */
-    const next = (action) => {
-      turn = turn.then(() => source === socket && action()).catch((failure) => {
-        if (source === socket) fail();
-        throw failure;
+    let queue = Promise.resolve();
+    /** Runs actions in order, even though decompression is asynchronous. */
+    const enqueue = (action) => {
+      queue = queue.then(() => current === socket && action()).catch((error) => {
+        if (current === socket) fail();
+        throw error;
       });
     };
     socket.binaryType = 'blob';
     socket.onmessage = ({ data }) =>
-      next(async () => {
-        heard();
-        const text = await textOf(data);
-        for (const { event, data, id } of eventsOf(text)) {
-          if (source !== socket) return;
-          hear[event]?.(JSON.parse(data), id);
+      enqueue(async () => {
+        resetIdleTimer();
+        const text = await decodeMessage(data);
+        for (const { event, data, id } of parseEvents(text)) {
+          if (current !== socket) return;
+          handlers[event]?.(JSON.parse(data), id);
         }
       });
     socket.onopen = () => {
-      heard();
-      hear.open?.();
+      resetIdleTimer();
+      handlers.open?.();
     };
-    // What was said before is heard first.
-    socket.onclose = () => next(fail);
-    source = socket;
-    heard();
+    // Process the messages that were already received before reporting the failure.
+    socket.onclose = () => enqueue(fail);
+    current = socket;
+    resetIdleTimer();
   };
-  const look = () => {
+  const syncWithVisibility = () => {
     if (document.hidden) close();
-    else if (!source) open();
+    else if (!current) open();
   };
-  document.addEventListener('visibilitychange', look);
-  look();
-  return end;
+  document.addEventListener('visibilitychange', syncWithVisibility);
+  syncWithVisibility();
+  return stop;
 }

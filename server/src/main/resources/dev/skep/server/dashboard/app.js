@@ -3,14 +3,14 @@ import { html, render } from './preact.js';
 import { ClusterView } from './cluster.js';
 import { EventsView } from './events.js';
 import { NodeView } from './node.js';
-import { Services } from './services.js';
+import { Sidebar } from './sidebar.js';
 import { ServiceView } from './service.js';
 import { StackView } from './stack.js';
 import { TaskView } from './task.js';
 import { ApplyView } from './apply.js';
-import { Link } from './link.js';
+import { ConnectionStatus } from './connection.js';
 
-/** What stands behind #/service/web and its like. */
+/** Maps the first segment of a route, such as "service" in #/service/web, to its view. */
 const VIEWS = {
   '': ClusterView,
   node: NodeView,
@@ -21,54 +21,54 @@ const VIEWS = {
   apply: ApplyView,
 };
 
-const PLACES = [['', 'Cluster'], ['events', 'Why'], ['apply', 'Apply']];
+const NAV_ITEMS = [['', 'Cluster'], ['events', 'Events'], ['apply', 'Apply']];
 
-function place() {
+function currentRoute() {
   const [, view = '', ref = ''] = location.hash.split('/');
   try {
     return { view: Object.hasOwn(VIEWS, view) ? view : '', ref: decodeURIComponent(ref) };
-  } catch (failure) {
-    return { view: '', ref: '' }; // Somebody wrote the address by hand.
+  } catch {
+    return { view: '', ref: '' }; // The URL contains an invalid percent-encoding.
   }
 }
 
-function Page({ feed, at }) {
-  const View = VIEWS[at.view];
+function Page({ feed, route }) {
+  const View = VIEWS[route.view];
   return html`
-    <a class="skip" href="#main" onClick=${toMain}>To the content</a>
-    <header class="top">
-      <a class="mark" href="#/"><img src="/dashboard/skep.svg" alt="" width="22" height="22" />skep</a>
-      <nav aria-label="Views">
-        ${PLACES.map(
+    <a class="skip-link" href="#main" onClick=${focusMain}>Skip to content</a>
+    <header class="top-bar">
+      <a class="brand" href="#/"><img src="/dashboard/skep.svg" alt="" width="22" height="22" />skep</a>
+      <nav aria-label="Main">
+        ${NAV_ITEMS.map(
           ([view, name]) =>
-            html`<a href=${`#/${view}`} aria-current=${view === at.view ? 'page' : undefined}>${name}</a>`,
+            html`<a href=${`#/${view}`} aria-current=${view === route.view ? 'page' : undefined}>${name}</a>`,
         )}
       </nav>
-      <${Link} link=${feed.link} />
+      <${ConnectionStatus} connection=${feed.connection} />
     </header>
-    <${Services} cluster=${feed.cluster} at=${at} />
+    <${Sidebar} cluster=${feed.cluster} route=${route} />
     <main id="main" tabindex="-1">
-      ${feed.cluster.nodes.size > 0 && html`<${View} key=${`${at.view}/${at.ref}`} feed=${feed} cluster=${feed.cluster} name=${at.ref} />`}
+      ${feed.cluster.nodes.size > 0 && html`<${View} key=${`${route.view}/${route.ref}`} feed=${feed} cluster=${feed.cluster} name=${route.ref} />`}
     </main>
   `;
 }
 
-const toMain = (event) => {
+const focusMain = (event) => {
   event.preventDefault();
   document.getElementById('main').focus();
 };
 
 const page = document.getElementById('page');
 page.textContent = '';
-const show = () => {
-  const at = place();
-  const name = feed.cluster.nodes.get(at.ref)?.hostname ?? feed.cluster.tasks.get(at.ref)?.name ?? at.ref;
+const renderPage = () => {
+  const route = currentRoute();
+  const name = feed.cluster.nodes.get(route.ref)?.hostname ?? feed.cluster.tasks.get(route.ref)?.name ?? route.ref;
   document.title = name ? `${name} · skep` : 'skep';
-  render(html`<${Page} feed=${feed} at=${at} />`, page);
+  render(html`<${Page} feed=${feed} route=${route} />`, page);
 };
-const feed = new Feed(show);
+const feed = new Feed(renderPage);
 addEventListener('hashchange', () => {
-  show();
+  renderPage();
   scrollTo(0, 0);
 });
-show();
+renderPage();

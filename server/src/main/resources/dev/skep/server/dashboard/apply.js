@@ -1,43 +1,46 @@
 import { get, path, post } from './api.js';
-import { command, Doing, Refused } from './actions.js';
+import { ActionButtons, command, ErrorMessage } from './actions.js';
 import { Diff } from './diff.js';
 import { html, useEffect, useState } from './preact.js';
 
 const VARIABLE = /(?<!\$)(?:\$\$)*\$[A-Za-z_{]/;
 const RELATIVE = /(?:^|[\s"'[,])(?:\.\.?|~)(?:\/[^\s:"',]*)?:|\b(?:source|device):\s*["']?[.~]/;
-/** In a line, or in two. */
+/** Matches a bind mount with a relative source in the long syntax, on one line or on two consecutive lines. */
 const RELATIVE_BIND = /type:\s*["']?bind["']?\s*[,\n]\s*source:\s*["']?[^/\s"'][^\n]*$/;
 
-/** What a text means only beside its file: a page has neither a folder nor variables. */
-export const outside = (text, same) =>
+/**
+ * Returns a problem for each line that uses a variable or a relative path. The dashboard cannot resolve them
+ * because it has no access to the user's environment or working directory.
+ */
+export const findLocalReferences = (text, cli) =>
   text.split('\n').flatMap((line, i, lines) => {
     if (/^\s*#/.test(line)) return [];
     const isRelative = RELATIVE.test(line) || RELATIVE_BIND.test(`${lines[i - 1]}\n${line}`);
-    const what = VARIABLE.test(line) ? 'a variable, and a page has none' : isRelative && 'a path from the folder of the file, which a page does not know';
-    return what ? [{ line: i + 1, message: `${what}. Where the file is, use: ${same}` }] : [];
+    const feature = VARIABLE.test(line) ? 'Variables' : isRelative && 'Relative paths';
+    return feature ? [{ line: i + 1, message: `${feature} are not supported in the dashboard. Run this command from the file's directory instead: ${cli}` }] : [];
   });
 
-/** A Compose file, shown as a diff before it is applied. */
+/** An editor for a Compose file that previews the changes before applying them. */
 export function ApplyView({ name }) {
   const [stack, setStack] = useState(name);
   const [text, setText] = useState('');
   const [plan, setPlan] = useState({});
   useEffect(() => {
-    if (name) get(path`/stacks/${name}`).then((detail) => setText(detail.manifest), (failure) => setPlan({ failure }));
+    if (name) get(path`/stacks/${name}`).then((detail) => setText(detail.manifest), (error) => setPlan({ error }));
   }, [name]);
   const send = (dryRun) => post(path`/stacks/${stack}`, { files: [{ name: `${stack}.yml`, text }], directory: '/', dryRun });
-  const same = command('apply', '-f', `${stack}.yml`, '-s', stack);
-  const look = async (event) => {
+  const cli = command('apply', '-f', `${stack}.yml`, '-s', stack);
+  const preview = async (event) => {
     event.preventDefault();
-    const problems = outside(text, same);
-    if (problems.length) return setPlan({ failure: { problems } });
-    setPlan(await send(true).then((changes) => ({ changes }), (failure) => ({ failure })));
+    const problems = findLocalReferences(text, cli);
+    if (problems.length) return setPlan({ error: { problems } });
+    setPlan(await send(true).then((changes) => ({ changes }), (error) => ({ error })));
   };
   const edit = (set) => (event) => {
     set(event.target.value);
     setPlan({});
   };
-  const open = async (event) => {
+  const loadFile = async (event) => {
     const [file] = event.target.files;
     if (!file) return;
     setText(await file.text());
@@ -46,18 +49,18 @@ export function ApplyView({ name }) {
   };
   return html`
     <h1>Apply a Compose file</h1>
-    <form class="apply" onSubmit=${look}>
+    <form class="apply" onSubmit=${preview}>
       <p>
         <label>Stack <input required value=${stack} onInput=${edit(setStack)} /></label>
-        <label>File <input type="file" accept=".yml,.yaml" onChange=${open} /></label>
+        <label>File <input type="file" accept=".yml,.yaml" onChange=${loadFile} /></label>
       </p>
-      <textarea aria-label="Text of the file" rows="18" spellcheck="false" required value=${text} onInput=${edit(setText)}></textarea>
-      ${!plan.changes && html`<p class="buttons"><button class="main">Show what would change</button></p>`}
+      <textarea aria-label="Compose file content" rows="18" spellcheck="false" required value=${text} onInput=${edit(setText)}></textarea>
+      ${!plan.changes && html`<p class="buttons"><button class="primary">Preview changes</button></p>`}
     </form>
-    ${plan.failure && html`<${Refused} failure=${plan.failure} />`}
+    ${plan.error && html`<${ErrorMessage} error=${plan.error} />`}
     ${plan.changes && html`
       <${Diff} changes=${plan.changes} />
-      <${Doing} name="Apply" same=${same} act=${() => send(false)} close=${() => (location.hash = `#/stack/${encodeURIComponent(stack)}`)} />
+      <${ActionButtons} label="Apply" cli=${cli} action=${() => send(false)} close=${() => (location.hash = `#/stack/${encodeURIComponent(stack)}`)} />
     `}
   `;
 }

@@ -1,55 +1,58 @@
 import { get, path } from './api.js';
 import { html, useState } from './preact.js';
-import { steady, useAnswer } from './parts.js';
-import { clock, short } from './words.js';
+import { memo, useRequest } from './components.js';
+import { formatTime, shortName } from './format.js';
 
-const SHOWN = 300;
+const MAX_VISIBLE_EVENTS = 300;
 
-/** What people asked for; everything else follows from that, or from what happened to a node. */
+/**
+ * Event sources that are controllers. Controllers only react to user requests and node changes, so the
+ * timeline highlights those two as causes.
+ */
 const CONTROLLERS = new Set([
-  'allocation', 'enforcement', 'eviction', 'global', 'images', 'job', 'networks', 'nodeavailability', 'reaping',
+  'allocation', 'enforcement', 'eviction', 'global', 'images', 'job', 'networks', 'nodeavailability', 'gc',
   'replicated', 'restart', 'rollingupdate', 'scheduling',
 ]);
 const isCause = (event) => event.kind === 'node' || !CONTROLLERS.has(event.source);
 
-const same = (event) => `${event.revision} ${event.id} ${event.what}`;
+const eventKey = (event) => `${event.revision} ${event.id} ${event.summary}`;
 
-/** Events once each, oldest first: those that were asked for and those that came since. */
-export function merged(kept, live) {
-  const known = new Set(kept.map(same));
-  return [...kept, ...live.filter((event) => !known.has(same(event)))];
+/** Merges the fetched event history with the events from the watch, oldest first and without duplicates. */
+export function mergeEvents(history, live) {
+  const known = new Set(history.map(eventKey));
+  return [...history, ...live.filter((event) => !known.has(eventKey(event)))];
 }
 
 const isAbout = (event, names) => names.some((name) => event.name === name || event.name.startsWith(`${name}.`) || event.id === name);
 
-/** What happened to an object and why, newest first; what follows from something stands below it. */
-export function Timeline({ feed, kind, of, names = [of] }) {
-  const { value } = useAnswer(() => get(kind ? path`/events?kind=${kind}&ref=${of}` : '/events'), of);
-  const [wanted, setWanted] = useState('');
+/** Lists the events of one object, newest first. Without `kind`, lists the events of the whole cluster. */
+export function Timeline({ feed, kind, objectRef, names = [objectRef] }) {
+  const { value } = useRequest(() => get(kind ? path`/events?kind=${kind}&ref=${objectRef}` : '/events'), objectRef);
+  const [filter, setFilter] = useState('');
   if (!value) return null;
   const live = kind ? feed.events.filter((event) => isAbout(event, names)) : feed.events;
-  const events = merged(value, live).filter((event) => !wanted || `${event.name} ${event.why} ${event.what}`.toLowerCase().includes(wanted));
-  return html`<section class="timeline" aria-label="What happened and why">
+  const events = mergeEvents(value, live).filter((event) => !filter || `${event.name} ${event.reason} ${event.summary}`.toLowerCase().includes(filter));
+  return html`<section class="timeline" aria-label="Events">
     <header>
-      <h2>What happened, and why</h2>
-      <input type="search" placeholder="Only about…" aria-label="Only events about" onInput=${(event) => setWanted(event.target.value.toLowerCase())} />
+      <h2>Events</h2>
+      <input type="search" placeholder="Filter events" aria-label="Filter events" onInput=${(event) => setFilter(event.target.value.toLowerCase())} />
     </header>
-    ${events.length === 0 && html`<p class="quiet">Nothing that is remembered.</p>`}
-    <ol>${events.slice(-SHOWN).reverse().map((event) => html`<${Entry} key=${same(event)} event=${event} />`)}</ol>
+    ${events.length === 0 && html`<p class="muted">No events found.</p>`}
+    <ol>${events.slice(-MAX_VISIBLE_EVENTS).reverse().map((event) => html`<${EventRow} key=${eventKey(event)} event=${event} />`)}</ol>
   </section>`;
 }
 
-const LINKED = new Set(['node', 'service', 'stack']);
+const LINKED_KINDS = new Set(['node', 'service', 'stack']);
 
-const Entry = steady(({ event }) => {
+const EventRow = memo(({ event }) => {
   const target = event.kind === 'task' || event.kind === 'node' ? event.id : event.name;
-  const isLinked = event.kind === 'task' || LINKED.has(event.kind);
+  const isLinked = event.kind === 'task' || LINKED_KINDS.has(event.kind);
   return html`<li class=${isCause(event) ? 'cause' : ''}>
-    <time datetime=${event.at} title=${new Date(event.at).toLocaleString()}>${clock(event.at)}</time>
-    <span class="who">${isLinked ? html`<a href=${`#/${event.kind}/${encodeURIComponent(target)}`}>${short(event.name)}</a>` : short(event.name)}</span>
-    <span class="why">${event.why || event.what}</span>
-    <span class="by">${event.source}</span>
+    <time datetime=${event.at} title=${new Date(event.at).toLocaleString()}>${formatTime(event.at)}</time>
+    <span class="object">${isLinked ? html`<a href=${`#/${event.kind}/${encodeURIComponent(target)}`}>${shortName(event.name)}</a>` : shortName(event.name)}</span>
+    <span class="message">${event.reason || event.summary}</span>
+    <span class="source">${event.source}</span>
   </li>`;
 });
 
-export const EventsView = ({ feed }) => html`<h1 class="unseen">Events</h1><${Timeline} feed=${feed} />`;
+export const EventsView = ({ feed }) => html`<h1 class="sr-only">Events</h1><${Timeline} feed=${feed} />`;

@@ -1,34 +1,37 @@
-import { follow, knock, list, pause, Refusal } from './api.js';
-import { apply, clusterOf } from './model.js';
+import { ApiError, follow, list, ping, sleep } from './api.js';
+import { applyChange, buildCluster } from './model.js';
 
-const FIRST_PAUSE = 250;
-const LONGEST_PAUSE = 4000;
-/** People see no more than some pictures a second, and each costs. */
-const FRAME = 120;
-/** Between two pictures of a large cluster the page rests so many times as long as one took. */
-const SHARE = 5;
-/** For how long it is worth saying that the page goes on. */
-const NEWS = 10_000;
-const KEPT_EVENTS = 500;
+const INITIAL_BACKOFF_MS = 250;
+const MAX_BACKOFF_MS = 4000;
+/** Minimum delay between renders. Rendering is expensive, and a few updates per second are enough. */
+const MIN_RENDER_DELAY_MS = 120;
+/**
+ * The delay between renders is at least this multiple of the last render time, to limit CPU usage in large
+ * clusters.
+ */
+const RENDER_DELAY_FACTOR = 5;
+/** How long the status shows "Reconnected" after the connection is restored. */
+const RECONNECTED_NOTICE_MS = 10_000;
+const RETAINED_EVENTS = 500;
 
 /**
- * Keeps a cluster up to date by the watch, and says when there is something new to see. `link` is
- * one of connecting, live, lost and signed-out.
+ * Keeps a local copy of the cluster state in sync through the watch API, and calls `render` when it changes.
+ * `connection.state` is one of connecting, connected, disconnected, and signed-out.
  */
 export class Feed {
-  cluster = clusterOf({});
+  cluster = buildCluster({});
   events = [];
-  link = { state: 'connecting', since: Date.now() };
+  connection = { state: 'connecting', since: Date.now() };
   #revision = 0;
-  /** When the cluster was as it is shown, as far as one knows. */
-  #known = Date.now();
-  #pause = FIRST_PAUSE;
-  #rest = FRAME;
-  #waiting = false;
-  #show;
+  /** The last time at which the local state was known to be current. */
+  #lastSyncedAt = Date.now();
+  #backoff = INITIAL_BACKOFF_MS;
+  #renderDelay = MIN_RENDER_DELAY_MS;
+  #renderScheduled = false;
+  #render;
 
-  constructor(show) {
-    this.#show = show;
+  constructor(render) {
+    this.#render = render;
     this.#load();
   }
 
@@ -36,108 +39,111 @@ export class Feed {
     try {
       const kinds = ['node', 'service', 'stack', 'task'];
       const lists = await Promise.all(['/nodes', '/services', '/stacks', '/tasks'].map(list));
-      this.cluster = clusterOf(Object.fromEntries(kinds.map((kind, i) => [kind, lists[i].answer])));
-      // What a later list has already is told again, which changes nothing in the end.
+      this.cluster = buildCluster(Object.fromEntries(kinds.map((kind, i) => [kind, lists[i].data])));
+      // Watch from the oldest revision. Replaying changes that a newer list already contains is harmless.
       this.#revision = Math.min(...lists.map((each) => each.revision));
-      this.#follow();
-    } catch (failure) {
-      this.#lost(failure, () => this.#load());
+      this.#watch();
+    } catch (error) {
+      this.#handleDisconnect(error, () => this.#load());
     }
   }
 
-  #follow() {
-    const begin = () => {
-      if (this.link.state === 'live') this.#say({ state: 'connecting', since: Date.now() });
+  #watch() {
+    const watchPath = () => {
+      if (this.connection.state === 'connected') this.#setConnection({ state: 'connecting', since: Date.now() });
       return `/watch?objects=true&after=${this.#revision}`;
     };
-    const hear = {
+    const handlers = {
       open: () => {
-        this.#known = Date.now();
-        this.#pause = FIRST_PAUSE;
-        const resumed = this.link.state === 'lost';
-        this.#say({ state: 'live', since: Date.now(), resumed });
-        if (resumed) setTimeout(() => this.link.resumed && this.#say({ ...this.link, resumed: false }), NEWS);
+        this.#lastSyncedAt = Date.now();
+        this.#backoff = INITIAL_BACKOFF_MS;
+        const reconnected = this.connection.state === 'disconnected';
+        this.#setConnection({ state: 'connected', since: Date.now(), reconnected });
+        if (reconnected) setTimeout(() => this.connection.reconnected && this.#setConnection({ ...this.connection, reconnected: false }), RECONNECTED_NOTICE_MS);
       },
       objects: (changes, id) => {
         for (const change of changes) {
-          if (change.kind === 'service' && change.op === 'updated') this.#renewed(change);
-          apply(this.cluster, change);
+          if (change.kind === 'service' && change.op === 'updated') this.#refreshUpToDate(change);
+          applyChange(this.cluster, change);
         }
-        this.#heard(id);
+        this.#advance(id);
       },
       change: (event, id) => {
         this.events.push(event);
-        if (this.events.length > 2 * KEPT_EVENTS) this.events = this.events.slice(-KEPT_EVENTS);
-        this.#heard(id);
+        if (this.events.length > 2 * RETAINED_EVENTS) this.events = this.events.slice(-RETAINED_EVENTS);
+        this.#advance(id);
       },
-      ping: () => (this.#known = Date.now()),
+      ping: () => (this.#lastSyncedAt = Date.now()),
       compacted: () => (this.#revision = 0),
-      error: () => this.#lost(new Error('the connection broke'), () => this.#again()),
+      error: () => this.#handleDisconnect(new Error('the event stream was interrupted'), () => this.#resume()),
     };
-    follow(begin, hear);
+    follow(watchPath, handlers);
   }
 
-  /** Too much happened since, so that there is no way but to begin anew. */
-  #again() {
+  /** Resumes the watch, or reloads all lists if the last seen revision has been compacted. */
+  #resume() {
     if (this.#revision === 0) this.#load();
-    else this.#follow();
+    else this.#watch();
   }
 
-  #heard(id) {
-    this.#known = Date.now();
+  #advance(id) {
+    this.#lastSyncedAt = Date.now();
     if (id) this.#revision = Number(id);
-    this.refresh();
+    this.scheduleRender();
   }
 
-  /** With another spec, other tasks are up to date, and no change of theirs tells it. */
-  async #renewed({ id, fields }) {
-    const known = this.cluster.services.get(id);
-    if (!known || known.revision === fields.revision) return;
+  /**
+   * Refetches the `upToDate` flags of a service's tasks after its spec changes. The watch does not report them
+   * because the tasks themselves are not modified.
+   */
+  async #refreshUpToDate({ id, fields }) {
+    const cached = this.cluster.services.get(id);
+    if (!cached || cached.revision === fields.revision) return;
     try {
-      const { answer } = await list(`/services/${id}/tasks`);
-      for (const { id: task, upToDate } of answer) {
-        apply(this.cluster, { op: 'updated', kind: 'task', id: task, fields: { upToDate } });
+      const { data } = await list(`/services/${id}/tasks`);
+      for (const { id: task, upToDate } of data) {
+        applyChange(this.cluster, { op: 'updated', kind: 'task', id: task, fields: { upToDate } });
       }
-      this.refresh();
-    } catch (failure) {
-      if (failure.status !== 404) throw failure;
+      this.scheduleRender();
+    } catch (error) {
+      if (error.status !== 404) throw error;
     }
   }
 
-  async #lost(failure, next) {
-    const signedOut = failure instanceof Refusal && failure.status === 401;
-    if (signedOut) return this.#say({ state: 'signed-out', why: failure.message });
-    if (this.link.state !== 'lost') this.#say({ state: 'lost', since: this.#known, why: failure.message });
-    await pause(this.#pause);
-    this.#pause = Math.min(2 * this.#pause, LONGEST_PAUSE);
-    // A stream does not say why it cannot be opened, a request does.
+  async #handleDisconnect(error, retry) {
+    const signedOut = error instanceof ApiError && error.status === 401;
+    if (signedOut) return this.#setConnection({ state: 'signed-out', message: error.message });
+    if (this.connection.state !== 'disconnected') this.#setConnection({ state: 'disconnected', since: this.#lastSyncedAt, message: error.message });
+    await sleep(this.#backoff);
+    this.#backoff = Math.min(2 * this.#backoff, MAX_BACKOFF_MS);
+    // A WebSocket does not expose why it failed to connect, so send a regular request to get the error.
     try {
-      await knock();
-      next();
-    } catch (reason) {
-      this.#lost(reason, next);
+      await ping();
+      retry();
+    } catch (pingError) {
+      this.#handleDisconnect(pingError, retry);
     }
   }
 
-  #say(link) {
-    this.link = link;
-    this.refresh();
+  #setConnection(connection) {
+    this.connection = connection;
+    this.scheduleRender();
   }
 
-  /** Shows what is new, with all that comes within a moment. */
-  refresh() {
-    if (this.#waiting) return;
-    this.#waiting = true;
+  /** Schedules a render. Changes that arrive in the meantime are batched into it. */
+  scheduleRender() {
+    if (this.#renderScheduled) return;
+    this.#renderScheduled = true;
     setTimeout(
       () =>
         requestAnimationFrame(() => {
-          const begun = performance.now();
-          this.#waiting = false;
-          this.#show();
-          // When the browser has drawn it.
-          setTimeout(() => (this.#rest = Math.max(FRAME, SHARE * (performance.now() - begun))));
+          const start = performance.now();
+          this.#renderScheduled = false;
+          this.#render();
+          // This callback runs after the browser has painted the frame.
+          setTimeout(() => (this.#renderDelay = Math.max(MIN_RENDER_DELAY_MS, RENDER_DELAY_FACTOR * (performance.now() - start))));
         }),
-      this.#rest,
+      this.#renderDelay,
     );
   }
 }

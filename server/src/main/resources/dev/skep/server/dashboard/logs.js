@@ -1,51 +1,54 @@
-import { follow, path, pause } from './api.js';
+import { follow, path, sleep } from './api.js';
 import { Component, html } from './preact.js';
-import { clock, short } from './words.js';
+import { formatTime, shortName } from './format.js';
 
-const FIRST = 200;
-const KEPT = 2000;
-const AGAIN = 2000;
-/** What programs write for the colours of terminals. */
-const ESCAPES = /\x1b\[[0-9;?]*[A-Za-z]/g;
+const INITIAL_LINES = 200;
+const MAX_LINES = 2000;
+const RETRY_DELAY_MS = 2000;
+/** Matches ANSI escape sequences, such as color codes. */
+const ANSI_ESCAPES = /\x1b\[[0-9;?]*[A-Za-z]/g;
 
-/** What tasks write, as it comes. Lines are written past the views, for there may be many. */
+/**
+ * Streams the logs of a task or service. For performance, lines are appended directly to the DOM, bypassing
+ * Preact.
+ */
 export class Logs extends Component {
-  #end;
-  #lines = [];
+  #unsubscribe;
+  #pending = [];
   #list;
-  #due = false;
-  #last = '';
-  /** What is older was there before the stream broke off. */
+  #flushScheduled = false;
+  #latestTime = '';
+  /** Lines up to this timestamp were already received before the stream reconnected. */
   #since = '';
 
   componentDidMount() {
     this.#follow();
   }
 
-  /** Goes on with what is newer than the last line, if it breaks off. */
+  /** Opens the log stream. After a disconnect, the stream resumes from the last received line. */
   #follow() {
-    const { kind, of } = this.props;
-    const from = () => {
-      this.#since = this.#last;
-      return `${path`/logs?${kind}=${of}&follow=true`}&${this.#since ? `since=${this.#since}&tail=${KEPT}` : `tail=${FIRST}`}`;
+    const { kind, objectId } = this.props;
+    const streamPath = () => {
+      this.#since = this.#latestTime;
+      return `${path`/logs?${kind}=${objectId}&follow=true`}&${this.#since ? `since=${this.#since}&tail=${MAX_LINES}` : `tail=${INITIAL_LINES}`}`;
     };
-    this.#end = follow(from, {
+    this.#unsubscribe = follow(streamPath, {
       line: (line) => {
         if (line.time <= this.#since) return;
-        this.#last = line.time > this.#last ? line.time : this.#last;
-        this.#add(line.text.replace(ESCAPES, ''), line);
+        this.#latestTime = line.time > this.#latestTime ? line.time : this.#latestTime;
+        this.#add(line.text.replace(ANSI_ESCAPES, ''), line);
       },
       missing: ({ message }) => this.#add(message),
       error: async () => {
-        await pause(AGAIN);
-        if (this.#end) this.#follow();
+        await sleep(RETRY_DELAY_MS);
+        if (this.#unsubscribe) this.#follow();
       },
     });
   }
 
   componentWillUnmount() {
-    this.#end();
-    this.#end = undefined;
+    this.#unsubscribe();
+    this.#unsubscribe = undefined;
   }
 
   shouldComponentUpdate() {
@@ -53,35 +56,35 @@ export class Logs extends Component {
   }
 
   #add(text, line) {
-    this.#lines.push({ text, line });
-    if (this.#lines.length > 2 * KEPT) this.#lines.splice(0, KEPT);
-    if (this.#due) return;
-    this.#due = true;
-    requestAnimationFrame(() => this.#write());
+    this.#pending.push({ text, line });
+    if (this.#pending.length > 2 * MAX_LINES) this.#pending.splice(0, MAX_LINES);
+    if (this.#flushScheduled) return;
+    this.#flushScheduled = true;
+    requestAnimationFrame(() => this.#flush());
   }
 
-  #write() {
-    this.#due = false;
+  #flush() {
+    this.#flushScheduled = false;
     const list = this.#list;
-    const atEnd = list.scrollHeight - list.scrollTop - list.clientHeight < 40;
-    list.append(...this.#lines.splice(0).slice(-KEPT).map((line) => this.#row(line)));
-    while (list.childElementCount > KEPT) list.firstElementChild.remove();
-    if (atEnd) list.scrollTop = list.scrollHeight;
+    const atBottom = list.scrollHeight - list.scrollTop - list.clientHeight < 40;
+    list.append(...this.#pending.splice(0).slice(-MAX_LINES).map((line) => this.#createRow(line)));
+    while (list.childElementCount > MAX_LINES) list.firstElementChild.remove();
+    if (atBottom) list.scrollTop = list.scrollHeight;
   }
 
-  #row({ text, line }) {
+  #createRow({ text, line }) {
     const row = document.createElement('p');
     if (!line) row.className = 'missing';
     else {
       if (line.stream === 'stderr') row.className = 'stderr';
-      const when = document.createElement('time');
-      when.textContent = clock(line.time);
-      when.title = `${line.time} on ${line.node}`;
-      row.append(when);
+      const timestamp = document.createElement('time');
+      timestamp.textContent = formatTime(line.time);
+      timestamp.title = `${line.time} on ${line.node}`;
+      row.append(timestamp);
       if (this.props.kind !== 'task') {
-        const who = document.createElement('b');
-        who.textContent = short(line.name, this.props.stack);
-        row.append(who);
+        const taskName = document.createElement('b');
+        taskName.textContent = shortName(line.name, this.props.stack);
+        row.append(taskName);
       }
     }
     row.append(text);
@@ -89,17 +92,17 @@ export class Logs extends Component {
     return row;
   }
 
-  #matches = (row) => !this.wanted || row.textContent.toLowerCase().includes(this.wanted);
+  #matches = (row) => !this.query || row.textContent.toLowerCase().includes(this.query);
 
   #filter = (event) => {
-    this.wanted = event.target.value.toLowerCase();
+    this.query = event.target.value.toLowerCase();
     for (const row of this.#list.children) row.hidden = !this.#matches(row);
   };
 
   render() {
-    return html`<section class="logs" aria-label="Log">
-      <header><h2>Log</h2><input type="search" placeholder="Only lines with…" aria-label="Only lines with" onInput=${this.#filter} /></header>
-      <div class="lines" role="log" tabindex="0" aria-label="Lines" aria-live="off" ref=${(list) => list && (this.#list = list)}></div>
+    return html`<section class="logs" aria-label="Logs">
+      <header><h2>Logs</h2><input type="search" placeholder="Filter logs" aria-label="Filter logs" onInput=${this.#filter} /></header>
+      <div class="lines" role="log" tabindex="0" aria-label="Log lines" aria-live="off" ref=${(list) => list && (this.#list = list)}></div>
     </section>`;
   }
 }

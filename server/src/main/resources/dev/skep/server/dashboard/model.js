@@ -1,49 +1,49 @@
 /**
- * What the page knows of the cluster, as the API shows it, and how the watch changes it. Objects
- * are replaced, never changed, so that whoever shows one sees by its identity whether it is new.
- * `touched` counts the changes of what belongs to a node or a service.
+ * Creates an empty client-side model of the cluster, which holds API objects and is updated from the watch.
+ * Objects are replaced rather than mutated, so components can detect changes by identity. `changeCounts` holds
+ * a counter per node and service that is incremented when the object or one of its tasks changes.
  */
-export const noCluster = () => ({
+export const emptyCluster = () => ({
   nodes: new Map(),
   services: new Map(),
   stacks: new Map(),
   tasks: new Map(),
-  onNode: new Map(),
-  ofService: new Map(),
-  touched: new Map(),
+  tasksByNode: new Map(),
+  tasksByService: new Map(),
+  changeCounts: new Map(),
   hues: new Map(),
 });
 
 const KINDS = { node: 'nodes', service: 'services', stack: 'stacks', task: 'tasks' };
 
-/** The cluster of some lists, by kind. */
-export function clusterOf(lists) {
-  const cluster = noCluster();
+/** Builds a cluster model from lists of API objects, keyed by kind. */
+export function buildCluster(lists) {
+  const cluster = emptyCluster();
   for (const [kind, objects] of Object.entries(lists)) {
     for (const object of objects) put(cluster, kind, object);
   }
   return cluster;
 }
 
-/** Applies a change as `event: objects` of the watch tells it. */
-export function apply(cluster, { op, kind, id, fields }) {
-  const known = cluster[KINDS[kind]].get(id);
+/** Applies one change from an `objects` event of the watch. */
+export function applyChange(cluster, { op, kind, id, fields }) {
+  const existing = cluster[KINDS[kind]].get(id);
   if (op === 'deleted') {
-    if (known) remove(cluster, kind, known);
+    if (existing) remove(cluster, kind, existing);
   } else if (op === 'created') {
     put(cluster, kind, fields);
-  } else if (known) {
-    put(cluster, kind, { ...known, ...fields });
+  } else if (existing) {
+    put(cluster, kind, { ...existing, ...fields });
   }
 }
 
 function put(cluster, kind, object) {
-  const known = cluster[KINDS[kind]].get(object.id);
-  if (known && kind === 'task' && known.nodeId !== object.nodeId) remove(cluster, kind, known);
+  const existing = cluster[KINDS[kind]].get(object.id);
+  if (existing && kind === 'task' && existing.nodeId !== object.nodeId) remove(cluster, kind, existing);
   cluster[KINDS[kind]].set(object.id, object);
   if (kind === 'task') {
-    within(cluster.onNode, object.nodeId).set(object.id, object);
-    within(cluster.ofService, object.serviceId).set(object.id, object);
+    indexEntry(cluster.tasksByNode, object.nodeId).set(object.id, object);
+    indexEntry(cluster.tasksByService, object.serviceId).set(object.id, object);
     touch(cluster, object);
   } else {
     if (kind === 'service' && !cluster.hues.has(object.id)) {
@@ -56,69 +56,69 @@ function put(cluster, kind, object) {
 function remove(cluster, kind, object) {
   cluster[KINDS[kind]].delete(object.id);
   if (kind === 'task') {
-    cluster.onNode.get(object.nodeId)?.delete(object.id);
-    cluster.ofService.get(object.serviceId)?.delete(object.id);
+    cluster.tasksByNode.get(object.nodeId)?.delete(object.id);
+    cluster.tasksByService.get(object.serviceId)?.delete(object.id);
     touch(cluster, object);
   }
 }
 
-function within(index, key) {
+function indexEntry(index, key) {
   let objects = index.get(key);
   if (!objects) index.set(key, (objects = new Map()));
   return objects;
 }
 
-function touch({ touched }, { nodeId, serviceId }) {
-  touched.set(nodeId, (touched.get(nodeId) ?? 0) + 1);
-  if (serviceId) touched.set(serviceId, (touched.get(serviceId) ?? 0) + 1);
+function touch({ changeCounts }, { nodeId, serviceId }) {
+  changeCounts.set(nodeId, (changeCounts.get(nodeId) ?? 0) + 1);
+  if (serviceId) changeCounts.set(serviceId, (changeCounts.get(serviceId) ?? 0) + 1);
 }
 
-/** Each as far as possible from those before it: the golden angle. */
+/** Returns the hue for the nth service. Stepping by the golden angle keeps the colors far apart. */
 const hue = (number) => Math.round(75 + number * 137.508) % 360;
 
-const ENDED = new Set(['complete', 'shutdown', 'failed', 'rejected', 'remove', 'orphaned']);
+const TERMINAL_STATES = new Set(['complete', 'shutdown', 'failed', 'rejected', 'remove', 'orphaned']);
 
-export const hasEnded = (task) => ENDED.has(task.state);
+export const isTerminated = (task) => TERMINAL_STATES.has(task.state);
 
-/** Whether a task is on its way out: it is there and shall not be. */
-export const isLeaving = (task) => !hasEnded(task) && !['running', 'ready', 'complete'].includes(task.desired);
+/** Returns whether a task has been asked to stop but has not terminated yet. */
+export const isStopping = (task) => !isTerminated(task) && !['running', 'ready', 'complete'].includes(task.desired);
 
-/** In one word, for colours: ok, soon, leaving, bad or over. */
-export function mood(task) {
-  if (task.state === 'failed' || task.state === 'rejected') return 'bad';
-  if (hasEnded(task)) return 'over';
-  if (isLeaving(task)) return 'leaving';
-  return task.state === 'running' ? 'ok' : 'soon';
+/** Returns the CSS class for a task's status: ok, pending, stopping, error, or terminated. */
+export function statusClass(task) {
+  if (task.state === 'failed' || task.state === 'rejected') return 'error';
+  if (isTerminated(task)) return 'terminated';
+  if (isStopping(task)) return 'stopping';
+  return task.state === 'running' ? 'ok' : 'pending';
 }
 
 const byName = (a, b) =>
   a.name.localeCompare(b.name, undefined, { numeric: true }) || a.createdAt.localeCompare(b.createdAt);
 
-/** The tasks of an index entry, in a steady order. */
-export function tasksOf(index, key, all) {
-  return [...(index.get(key)?.values() ?? [])].filter((task) => all || !hasEnded(task)).sort(byName);
+/** Returns the tasks under an index key, sorted by name and creation time. */
+export function tasksOf(index, key, includeTerminated) {
+  return [...(index.get(key)?.values() ?? [])].filter((task) => includeTerminated || !isTerminated(task)).sort(byName);
 }
 
-/** What the services of some tasks have reserved for them. */
-export function reservedFor(cluster, tasks) {
-  const sum = (amount) => tasks.reduce((all, task) => all + (cluster.services.get(task.serviceId)?.[amount] ?? 0), 0);
+/** Returns the total CPU and memory reservations of the given tasks. */
+export function totalReservations(cluster, tasks) {
+  const sum = (field) => tasks.reduce((total, task) => total + (cluster.services.get(task.serviceId)?.[field] ?? 0), 0);
   return { nanoCpus: sum('reservedNanoCpus'), memoryBytes: sum('reservedMemoryBytes') };
 }
 
-/** How many tasks of a service run, where its nodes are up, and how many shall. */
-export function countOf(cluster, service) {
+/** Returns a service's running and desired task counts. Tasks on nodes that are down do not count as running. */
+export function countTasks(cluster, service) {
   let running = 0;
-  let wanted = 0;
-  for (const task of cluster.ofService.get(service.id)?.values() ?? []) {
+  let desired = 0;
+  for (const task of cluster.tasksByService.get(service.id)?.values() ?? []) {
     if (task.desired !== 'running') continue;
-    wanted++;
+    desired++;
     if (task.state === 'running' && cluster.nodes.get(task.nodeId)?.state !== 'down') running++;
   }
-  return { running, wanted: service.mode === 'replicated' ? service.desired : wanted };
+  return { running, desired: service.mode === 'replicated' ? service.desired : desired };
 }
 
-/** The services by stack; those without one come last. */
-export function byStack(cluster) {
+/** Groups services by stack. Services that do not belong to a stack are listed last. */
+export function groupByStack(cluster) {
   const stacks = new Map();
   const services = [...cluster.services.values()].sort((a, b) => a.name.localeCompare(b.name));
   for (const service of services) {

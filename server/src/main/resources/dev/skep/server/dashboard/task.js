@@ -1,49 +1,52 @@
 import { command } from './actions.js';
 import { Timeline } from './events.js';
 import { Logs } from './logs.js';
-import { hasEnded } from './model.js';
-import { Ago, Facts, Image, Missing, Ports, reason, State } from './parts.js';
+import { isTerminated } from './model.js';
+import { Age, Image, NotFound, Ports, Properties, statusMessage, TaskState } from './components.js';
 import { html, useState } from './preact.js';
-import { History } from './usage.js';
-import { short } from './words.js';
+import { UsageCharts } from './usage.js';
+import { shortName } from './format.js';
 
-/** Its program comes when somebody wants a terminal. */
+/**
+ * Returns the terminal component, or undefined while it is closed, and a toggle. The module is loaded on first
+ * use.
+ */
 function useTerminal() {
-  const [Terminal, set] = useState();
+  const [Terminal, setTerminal] = useState();
   return [Terminal, async () => {
-    const program = Terminal ? undefined : (await import('./terminal.js')).Terminal;
-    set(() => program);
+    const component = Terminal ? undefined : (await import('./terminal.js')).Terminal;
+    setTerminal(() => component);
   }];
 }
 
 export function TaskView({ feed, cluster, name }) {
   const task = cluster.tasks.get(name);
   const [Terminal, toggle] = useTerminal();
-  if (!task) return html`<${Missing} what="such task" />`;
+  if (!task) return html`<${NotFound} resource="Task" />`;
   return html`
     <div class="title">
-      <h1>${short(task.name)} <${State} task=${task} /></h1>
+      <h1>${shortName(task.name)} <${TaskState} task=${task} /></h1>
       ${task.state === 'running' && html`<p class="buttons">
         <span class="command"><code>${command('exec', '-it', task.name, 'sh')}</code></span>
-        <button aria-expanded=${Boolean(Terminal)} onClick=${toggle}>${Terminal ? 'Close terminal' : 'Terminal'}</button>
+        <button aria-expanded=${Boolean(Terminal)} onClick=${toggle}>${Terminal ? 'Close terminal' : 'Open terminal'}</button>
       </p>`}
     </div>
-    ${Terminal && html`<${Terminal} task=${task.id} name=${short(task.name)} />`}
-    ${reason(task) && html`<p class=${task.waitingOn || task.error ? 'warning' : 'quiet'}>${reason(task)}</p>`}
-    <${Facts} of=${[
+    ${Terminal && html`<${Terminal} task=${task.id} name=${shortName(task.name)} />`}
+    ${statusMessage(task) && html`<p class=${task.waitingOn || task.error ? 'warning' : 'muted'}>${statusMessage(task)}</p>`}
+    <${Properties} entries=${[
       ['Service', html`<a href=${`#/service/${encodeURIComponent(task.service)}`}>${task.service}</a>`],
       ['Node', task.node && html`<a href=${`#/node/${task.nodeId}`}>${task.node}</a>`],
-      [task.state, html`for <${Ago} time=${task.since} />`],
-      ['Shall be', task.desired],
+      ['State', html`${task.state} for <${Age} time=${task.since} />`],
+      ['Desired state', task.desired],
       ['Image', html`<${Image} name=${task.image} />`],
-      ['Runs', task.upToDate ? 'what the service wants now' : 'an earlier revision'],
-      ['Exit code', hasEnded(task) && task.containerId && String(task.exitCode)],
-      ['Ports', task.ports.length > 0 && html`<${Ports} of=${task.ports} />`],
+      ['Revision', task.upToDate ? 'current' : 'outdated'],
+      ['Exit code', isTerminated(task) && task.containerId && String(task.exitCode)],
+      ['Ports', task.ports.length > 0 && html`<${Ports} ports=${task.ports} />`],
       ['Container', task.containerId && html`<code>${task.containerId.slice(0, 12)}</code>`],
-      ['Id', html`<code>${task.id}</code>`],
+      ['ID', html`<code>${task.id}</code>`],
     ]} />
-    <${History} task=${task.id} />
-    <${Logs} kind="task" of=${task.id} />
-    <${Timeline} feed=${feed} kind="task" of=${task.id} />
+    <${UsageCharts} task=${task.id} />
+    <${Logs} kind="task" objectId=${task.id} />
+    <${Timeline} feed=${feed} kind="task" objectRef=${task.id} />
   `;
 }

@@ -1,97 +1,101 @@
-import { get, path, post, PREFIX, pause } from './api.js';
+import { get, path, post, PREFIX, sleep } from './api.js';
 import { Component, html } from './preact.js';
-import { runs, Screen } from './screen.js';
+import { Screen, styleRuns } from './screen.js';
 
-const PAUSE = 200;
-/** The manager takes no longer messages. */
-const MAX_MESSAGE = 16_000;
+const DELAY_MS = 200;
+/** Maximum size of a WebSocket message. The manager rejects larger messages. */
+const MAX_MESSAGE_BYTES = 16_000;
 
-const LETTERS = { ArrowUp: 'A', ArrowDown: 'B', ArrowRight: 'C', ArrowLeft: 'D', Home: 'H', End: 'F' };
-const NUMBERS = { Insert: 2, Delete: 3, PageUp: 5, PageDown: 6, F5: 15, F6: 17, F7: 18, F8: 19, F9: 20, F10: 21, F11: 23, F12: 24 };
-const PLAIN = { Enter: '\r', Backspace: '\x7f', Tab: '\t', Escape: '\x1b', F1: '\x1bOP', F2: '\x1bOQ', F3: '\x1bOR', F4: '\x1bOS' };
+const CURSOR_KEYS = { ArrowUp: 'A', ArrowDown: 'B', ArrowRight: 'C', ArrowLeft: 'D', Home: 'H', End: 'F' };
+const TILDE_KEYS = { Insert: 2, Delete: 3, PageUp: 5, PageDown: 6, F5: 15, F6: 17, F7: 18, F8: 19, F9: 20, F10: 21, F11: 23, F12: 24 };
+const FIXED_KEYS = { Enter: '\r', Backspace: '\x7f', Tab: '\t', Escape: '\x1b', F1: '\x1bOP', F2: '\x1bOQ', F3: '\x1bOR', F4: '\x1bOS' };
 
-/** What a program gets for a key; nothing for those that write text, or belong to the browser. */
-export function keyed({ key, ctrlKey, altKey, metaKey, shiftKey }, application) {
+/**
+ * Returns the sequence to send for a key press. Returns undefined for text input, which is handled by the
+ * input event, and for browser shortcuts.
+ */
+export function encodeKey({ key, ctrlKey, altKey, metaKey, shiftKey }, applicationCursor) {
   if (metaKey || (key === 'Tab' && shiftKey)) return undefined;
-  const held = 1 + shiftKey + 2 * altKey + 4 * ctrlKey;
-  if (LETTERS[key]) return held > 1 ? `\x1b[1;${held}${LETTERS[key]}` : `\x1b${application ? 'O' : '['}${LETTERS[key]}`;
-  if (NUMBERS[key]) return `\x1b[${NUMBERS[key]}${held > 1 ? `;${held}` : ''}~`;
-  if (PLAIN[key]) return (altKey ? '\x1b' : '') + PLAIN[key];
+  const modifiers = 1 + shiftKey + 2 * altKey + 4 * ctrlKey;
+  if (CURSOR_KEYS[key]) return modifiers > 1 ? `\x1b[1;${modifiers}${CURSOR_KEYS[key]}` : `\x1b${applicationCursor ? 'O' : '['}${CURSOR_KEYS[key]}`;
+  if (TILDE_KEYS[key]) return `\x1b[${TILDE_KEYS[key]}${modifiers > 1 ? `;${modifiers}` : ''}~`;
+  if (FIXED_KEYS[key]) return (altKey ? '\x1b' : '') + FIXED_KEYS[key];
   if (ctrlKey && !altKey && !shiftKey && /^[a-z@[\\\]^_ ]$/.test(key)) return String.fromCharCode(key.toUpperCase().charCodeAt(0) & 31);
-  // With other characters Alt is how many keyboards write them: @, | and brackets.
+  // Many keyboard layouts use Alt to type characters such as @, |, and brackets, so it acts as Meta only for
+  // these keys.
   return altKey && !ctrlKey && /^[a-z0-9.]$/i.test(key) ? `\x1b${key}` : undefined;
 }
 
-/** A shell in the container of a task. */
+/** An interactive shell in a task's container. */
 export class Terminal extends Component {
   #socket;
-  #command;
-  #drawn = [];
-  #lost = 0;
-  #due = false;
-  #take = (name) => (element) => element && (this[name] = element);
+  #execPath;
+  #rendered = [];
+  #droppedRows = 0;
+  #renderScheduled = false;
+  #bindRef = (name) => (element) => element && (this[name] = element);
 
   componentDidMount() {
     const { columns, rows } = this.#size();
-    this.screen = new Screen(columns, rows, (words) => this.#say(words));
-    this.watcher = new ResizeObserver(() => this.#fit());
-    this.watcher.observe(this.frame);
+    this.screen = new Screen(columns, rows, (data) => this.#send(data));
+    this.resizeObserver = new ResizeObserver(() => this.#fit());
+    this.resizeObserver.observe(this.frame);
     this.input.focus();
-    this.#begin();
+    this.#connect();
   }
 
   componentWillUnmount() {
-    this.gone = true;
-    this.watcher.disconnect();
+    this.unmounted = true;
+    this.resizeObserver.disconnect();
     this.#socket?.close();
   }
 
   shouldComponentUpdate(_, next) {
-    return next.end !== this.state.end;
+    return next.exitMessage !== this.state.exitMessage;
   }
 
-  async #begin() {
-    const commands = path`/tasks/${this.props.task}/exec`;
+  async #connect() {
+    const basePath = path`/tasks/${this.props.task}/exec`;
     try {
-      const { id } = await post(commands, { command: ['sh'], input: true, terminal: true, user: '', directory: '', environment: [] });
-      this.#command = `${commands}/${id}`;
-    } catch (failure) {
-      return this.setState({ end: failure.message });
+      const { id } = await post(basePath, { command: ['sh'], input: true, terminal: true, user: '', directory: '', environment: [] });
+      this.#execPath = `${basePath}/${id}`;
+    } catch (error) {
+      return this.setState({ exitMessage: error.message });
     }
-    if (this.gone) return;
+    if (this.unmounted) return;
     const { columns, rows } = this.screen;
-    const socket = new WebSocket(`${PREFIX}${this.#command}/terminal?h=${rows.length}&w=${columns}`);
+    const socket = new WebSocket(`${PREFIX}${this.#execPath}/terminal?h=${rows.length}&w=${columns}`);
     const decoder = new TextDecoder();
     socket.binaryType = 'arraybuffer';
-    // Engines before version 23 do not take the size when a command starts.
-    socket.addEventListener('message', () => this.#tellSize(), { once: true });
+    // Docker Engine versions before 23 ignore the initial terminal size, so send it again.
+    socket.addEventListener('message', () => this.#sendSize(), { once: true });
     socket.onmessage = ({ data }) => {
       this.screen.write(decoder.decode(data, { stream: true }));
-      this.#draw();
+      this.#scheduleRender();
     };
-    socket.onclose = ({ reason }) => this.gone || this.#ended(reason);
+    socket.onclose = ({ reason }) => this.unmounted || this.#handleClose(reason);
     this.#socket = socket;
   }
 
-  /** The engine notes the end of a command a moment after that of its output. */
-  async #ended(reason) {
+  /** Shows why the session ended. Polls for the exit code, which the engine records shortly after the output ends. */
+  async #handleClose(reason) {
     try {
-      let command = await get(this.#command);
-      for (let tries = 0; command.running && tries < 25; tries++) {
-        await pause(PAUSE);
-        command = await get(this.#command);
+      let command = await get(this.#execPath);
+      for (let attempt = 0; command.running && attempt < 25; attempt++) {
+        await sleep(DELAY_MS);
+        command = await get(this.#execPath);
       }
-      const how = command.running ? 'The connection broke' : `The shell has ended with exit code ${command.exitCode}`;
-      this.setState({ end: reason || how });
-    } catch (failure) {
-      this.setState({ end: reason || failure.message });
+      const status = command.running ? 'Connection lost' : `Shell exited with code ${command.exitCode}`;
+      this.setState({ exitMessage: reason || status });
+    } catch (error) {
+      this.setState({ exitMessage: reason || error.message });
     }
   }
 
-  #say(words) {
+  #send(data) {
     if (this.#socket?.readyState !== WebSocket.OPEN) return;
-    const bytes = new TextEncoder().encode(words);
-    for (let at = 0; at < bytes.length; at += MAX_MESSAGE) this.#socket.send(bytes.subarray(at, at + MAX_MESSAGE));
+    const bytes = new TextEncoder().encode(data);
+    for (let offset = 0; offset < bytes.length; offset += MAX_MESSAGE_BYTES) this.#socket.send(bytes.subarray(offset, offset + MAX_MESSAGE_BYTES));
   }
 
   #size() {
@@ -106,102 +110,102 @@ export class Terminal extends Component {
     const { columns, rows } = this.#size();
     if (columns === this.screen.columns && rows === this.screen.rows.length) return;
     this.screen.resize(columns, rows);
-    this.#draw();
-    clearTimeout(this.settling);
-    this.settling = setTimeout(() => this.#tellSize(), PAUSE);
+    this.#scheduleRender();
+    clearTimeout(this.resizeTimer);
+    this.resizeTimer = setTimeout(() => this.#sendSize(), DELAY_MS);
   }
 
-  #tellSize() {
+  #sendSize() {
     if (this.#socket?.readyState !== WebSocket.OPEN) return;
     const { columns, rows } = this.screen;
-    post(`${this.#command}/resize?h=${rows.length}&w=${columns}`).catch(() => {}); // It may have ended just now.
+    post(`${this.#execPath}/resize?h=${rows.length}&w=${columns}`).catch(() => {}); // The shell may have just exited.
   }
 
-  #draw() {
-    if (this.#due) return;
-    this.#due = true;
+  #scheduleRender() {
+    if (this.#renderScheduled) return;
+    this.#renderScheduled = true;
     requestAnimationFrame(() => {
-      this.#due = false;
-      this.#write();
+      this.#renderScheduled = false;
+      this.#renderRows();
     });
   }
 
-  /** Rows are replaced when they change, so that screen readers say those and no others. */
-  #write() {
-    const { past, rows, row, column, modes, lost } = this.screen;
-    this.#drawn.splice(0, lost - this.#lost).forEach(({ line }) => line.remove());
-    this.#lost = lost;
-    const atEnd = this.frame.scrollHeight - this.frame.scrollTop - this.frame.clientHeight < 40;
-    const all = [...past, ...rows];
-    const at = past.length + row;
-    all.forEach((cells, i) => {
-      const cursor = i === at && modes.cursor ? column : -1;
-      const drawn = this.#drawn[i];
-      if (drawn?.cells === cells && drawn.cursor === cursor) return;
-      const line = lineOf(cells, cursor);
-      if (drawn) drawn.line.replaceWith(line);
+  /** Replaces only the rows that changed, so that screen readers announce only those rows. */
+  #renderRows() {
+    const { scrollback, rows, row, column, modes, droppedRows } = this.screen;
+    this.#rendered.splice(0, droppedRows - this.#droppedRows).forEach(({ line }) => line.remove());
+    this.#droppedRows = droppedRows;
+    const atBottom = this.frame.scrollHeight - this.frame.scrollTop - this.frame.clientHeight < 40;
+    const allRows = [...scrollback, ...rows];
+    const cursorRow = scrollback.length + row;
+    allRows.forEach((cells, i) => {
+      const cursor = i === cursorRow && modes.cursor ? column : -1;
+      const rendered = this.#rendered[i];
+      if (rendered?.cells === cells && rendered.cursor === cursor) return;
+      const line = renderLine(cells, cursor);
+      if (rendered) rendered.line.replaceWith(line);
       else this.lines.append(line);
-      this.#drawn[i] = { cells, cursor, line };
+      this.#rendered[i] = { cells, cursor, line };
     });
-    this.#drawn.splice(all.length).forEach(({ line }) => line.remove());
-    if (atEnd) this.frame.scrollTop = this.frame.scrollHeight;
+    this.#rendered.splice(allRows.length).forEach(({ line }) => line.remove());
+    if (atBottom) this.frame.scrollTop = this.frame.scrollHeight;
   }
 
-  #pressed = (event) => {
-    const copies = event.ctrlKey && event.key === 'c' && !getSelection().isCollapsed;
-    const pastes = event.ctrlKey && event.key === 'v';
-    // Safari tells the key that confirms a composed word after the end of composing, with this code.
-    const composes = event.isComposing || event.keyCode === 229;
-    const words = composes || copies || pastes ? undefined : keyed(event, this.screen.modes.application);
-    if (words === undefined) return;
+  #onKeyDown = (event) => {
+    const isCopy = event.ctrlKey && event.key === 'c' && !getSelection().isCollapsed;
+    const isPaste = event.ctrlKey && event.key === 'v';
+    // Safari fires the keydown that confirms IME input after compositionend, with key code 229.
+    const isComposing = event.isComposing || event.keyCode === 229;
+    const data = isComposing || isCopy || isPaste ? undefined : encodeKey(event, this.screen.modes.applicationCursor);
+    if (data === undefined) return;
     event.preventDefault();
-    this.#say(words);
+    this.#send(data);
   };
 
-  #typed = (event) => {
+  #onInput = (event) => {
     if (event.isComposing) return;
-    this.#say(event.target.value.replaceAll('\n', '\r'));
+    this.#send(event.target.value.replaceAll('\n', '\r'));
     event.target.value = '';
   };
 
-  /** Nothing that is pasted may act as a key, or end the pasting. */
-  #pasted = (event) => {
+  /** Strips control characters from pasted text, so that it cannot inject keystrokes or end a bracketed paste. */
+  #onPaste = (event) => {
     event.preventDefault();
     const text = event.clipboardData.getData('text').replace(/\r?\n/g, '\r').replace(/[^\t\r\P{Cc}]/gu, '');
-    this.#say(this.screen.modes.bracketed ? `\x1b[200~${text}\x1b[201~` : text);
+    this.#send(this.screen.modes.bracketedPaste ? `\x1b[200~${text}\x1b[201~` : text);
   };
 
-  render({ name }, { end }) {
+  render({ name }, { exitMessage }) {
     return html`<section class="terminal" aria-label=${`Terminal in ${name}`}>
-      <div class="screen" ref=${this.#take('frame')} onClick=${() => getSelection().isCollapsed && this.input.focus({ preventScroll: true })}>
-        <div role="log" aria-label="Screen" ref=${this.#take('lines')}></div>
-        <span class="probe" aria-hidden="true" ref=${this.#take('probe')}>mmmmmmmmmm</span>
-        <textarea class="unseen" aria-label="What to type; Shift and Tab lead out" autocapitalize="off" autocomplete="off" spellcheck=${false}
-          ref=${this.#take('input')} onKeyDown=${this.#pressed} onInput=${this.#typed} onCompositionEnd=${this.#typed} onPaste=${this.#pasted}></textarea>
+      <div class="screen" ref=${this.#bindRef('frame')} onClick=${() => getSelection().isCollapsed && this.input.focus({ preventScroll: true })}>
+        <div role="log" aria-label="Terminal output" ref=${this.#bindRef('lines')}></div>
+        <span class="probe" aria-hidden="true" ref=${this.#bindRef('probe')}>mmmmmmmmmm</span>
+        <textarea class="sr-only" aria-label="Terminal input. Press Shift+Tab to leave the terminal." autocapitalize="off" autocomplete="off" spellcheck=${false}
+          ref=${this.#bindRef('input')} onKeyDown=${this.#onKeyDown} onInput=${this.#onInput} onCompositionEnd=${this.#onInput} onPaste=${this.#onPaste}></textarea>
       </div>
-      <p role="status" class="quiet">${end ?? 'Shift+Tab leaves the terminal.'}</p>
+      <p role="status" class="muted">${exitMessage ?? 'Press Shift+Tab to leave the terminal.'}</p>
     </section>`;
   }
 }
 
-function lineOf(cells, cursor) {
+function renderLine(cells, cursor) {
   const line = document.createElement('p');
-  const shown = [...cells];
+  const visible = [...cells];
   if (cursor >= 0) {
-    while (shown.length <= cursor) shown.push({ text: ' ', style: {} });
-    shown[cursor] = { text: shown[cursor].text, style: { ...shown[cursor].style, cursor: true } };
+    while (visible.length <= cursor) visible.push({ text: ' ', style: {} });
+    visible[cursor] = { text: visible[cursor].text, style: { ...visible[cursor].style, cursor: true } };
   }
-  for (const [text, style] of runs(shown)) line.append(dressed(text, style));
+  for (const [text, style] of styleRuns(visible)) line.append(renderSpan(text, style));
   return line;
 }
 
-function dressed(text, { ink, ground, ...flags }) {
+function renderSpan(text, { foreground, background, ...flags }) {
   const span = document.createElement('span');
   span.textContent = text;
   span.className = Object.keys(flags).join(' ');
-  const named = (colour) => (typeof colour === 'number' ? `var(--c${colour})` : colour);
-  const [front, back] = flags.inverse ? [ground ?? 'var(--card)', ink ?? 'var(--ink)'] : [ink, ground];
-  if (front !== undefined) span.style.color = named(front);
-  if (back !== undefined) span.style.backgroundColor = named(back);
+  const toCss = (color) => (typeof color === 'number' ? `var(--c${color})` : color);
+  const [textColor, fillColor] = flags.inverse ? [background ?? 'var(--card)', foreground ?? 'var(--text)'] : [foreground, background];
+  if (textColor !== undefined) span.style.color = toCss(textColor);
+  if (fillColor !== undefined) span.style.backgroundColor = toCss(fillColor);
   return span;
 }

@@ -1,77 +1,77 @@
 import { get, path } from './api.js';
 import { html, useEffect, useState } from './preact.js';
-import { bytes } from './words.js';
+import { formatBytes } from './format.js';
 
-/** Nodes measure no more often. */
-const EVERY = 10_000;
+/** Polling interval, which matches the interval at which nodes sample their resource usage. */
+const POLL_INTERVAL_MS = 10_000;
 
-/** What a question answers now and from then on, while somebody looks; nothing if nobody measures. */
-function useMeasured(ask, first) {
-  const [answer, set] = useState(first);
+/** Polls `load` while the page is visible and returns the latest result. Stops if the API responds with 404. */
+function usePolling(load, initial) {
+  const [result, setResult] = useState(initial);
   useEffect(() => {
     let timer;
-    const look = async () => {
+    const poll = async () => {
       if (!document.hidden) {
         try {
-          set(await ask());
-        } catch (failure) {
-          if (failure.status === 404) return;
+          setResult(await load());
+        } catch (error) {
+          if (error.status === 404) return;
         }
       }
-      timer = setTimeout(look, EVERY);
+      timer = setTimeout(poll, POLL_INTERVAL_MS);
     };
-    look();
+    poll();
     return () => clearTimeout(timer);
   }, []);
-  return answer;
+  return result;
 }
 
-/** What each node uses, by its id. */
+/** Returns the current resource usage of each node, keyed by node ID. */
 export const useUsage = () =>
-  useMeasured(async () => new Map((await get('/usage?tasks=false')).nodes.map((node) => [node.node, node])), new Map());
+  usePolling(async () => new Map((await get('/usage?tasks=false')).nodes.map((node) => [node.node, node])), new Map());
 
-/** What a node uses and what its tasks have reserved, beside what it has. */
+/** Shows a node's CPU and memory usage and reservations relative to its capacity. */
 export function Meters({ node, usage, reserved }) {
   const { nanoCpus, memoryBytes } = node.host;
   if (!usage && !reserved.nanoCpus && !reserved.memoryBytes) return null;
   return html`<div class="meters">
-    <${Meter} name="CPU" used=${usage?.cpu} reserved=${reserved.nanoCpus / 1e9} of=${usage?.cores ?? nanoCpus / 1e9} words=${cores} />
-    <${Meter} name="Memory" used=${usage?.memoryBytes} reserved=${reserved.memoryBytes} of=${usage?.memoryTotalBytes ?? memoryBytes} words=${bytes} />
+    <${Meter} name="CPU" used=${usage?.cpu} reserved=${reserved.nanoCpus / 1e9} total=${usage?.cores ?? nanoCpus / 1e9} format=${formatCores} />
+    <${Meter} name="Memory" used=${usage?.memoryBytes} reserved=${reserved.memoryBytes} total=${usage?.memoryTotalBytes ?? memoryBytes} format=${formatBytes} />
   </div>`;
 }
 
-const cores = (count) => Number(count.toFixed(1)).toString();
+const formatCores = (count) => Number(count.toFixed(1)).toString();
 
-function Meter({ name, used, reserved, of, words }) {
-  const width = (amount) => ({ width: `${of > 0 ? Math.min(100, (100 * amount) / of) : 0}%` });
-  const said = [used !== undefined && `${words(used)} in use`, reserved > 0 && `${words(reserved)} reserved`].filter(Boolean).join(', ');
-  const all = `${name}: ${said || 'none'} of ${words(of)}`;
-  return html`<span class="meter" role="img" aria-label=${all} title=${all}>
+function Meter({ name, used, reserved, total, format }) {
+  const width = (amount) => ({ width: `${total > 0 ? Math.min(100, (100 * amount) / total) : 0}%` });
+  const summary = [used !== undefined && `${format(used)} in use`, reserved > 0 && `${format(reserved)} reserved`].filter(Boolean).join(', ');
+  const label = `${name}: ${summary || 'no data'} (${format(total)} total)`;
+  return html`<span class="meter" role="img" aria-label=${label} title=${label}>
     <span>${name}</span>
     ${reserved > 0 && html`<b style=${width(reserved)}></b>`}
-    <i class=${used > 0.9 * of ? 'full' : ''} style=${width(used ?? 0)}></i>
+    <i class=${used > 0.9 * total ? 'full' : ''} style=${width(used ?? 0)}></i>
   </span>`;
 }
 
-/** CPU and memory of a task over the last hour. */
-export function History({ task }) {
-  const usage = useMeasured(() => get(path`/tasks/${task}/usage`));
+/** Charts of a task's CPU, memory, and network usage over the last hour. */
+export function UsageCharts({ task }) {
+  const usage = usePolling(() => get(path`/tasks/${task}/usage`));
   if (!usage?.samples.length) return null;
   const last = usage.samples.at(-1);
   return html`<div class="charts">
-    <${Chart} name="CPU" now=${`${last.cpu.toFixed(2)} cores`} values=${usage.samples.map((each) => each.cpu)} />
-    <${Chart} name="Memory" now=${bytes(last.memoryBytes)} values=${usage.samples.map((each) => each.memoryBytes)} />
-    <${Chart} name="Received" now=${`${bytes(last.receivedPerSecond)}/s`} values=${usage.samples.map((each) => each.receivedPerSecond)} />
-    <${Chart} name="Sent" now=${`${bytes(last.sentPerSecond)}/s`} values=${usage.samples.map((each) => each.sentPerSecond)} />
+    <${Chart} name="CPU" current=${`${last.cpu.toFixed(2)} cores`} values=${usage.samples.map((each) => each.cpu)} />
+    <${Chart} name="Memory" current=${formatBytes(last.memoryBytes)} values=${usage.samples.map((each) => each.memoryBytes)} />
+    <${Chart} name="Received" current=${`${formatBytes(last.receivedPerSecond)}/s`} values=${usage.samples.map((each) => each.receivedPerSecond)} />
+    <${Chart} name="Sent" current=${`${formatBytes(last.sentPerSecond)}/s`} values=${usage.samples.map((each) => each.sentPerSecond)} />
   </div>`;
 }
 
-function Chart({ name, now, values }) {
-  const top = Math.max(...values) || 1;
+function Chart({ name, current, values }) {
+  const max = Math.max(...values) || 1;
   const step = 240 / Math.max(1, values.length - 1);
-  const line = values.map((value, i) => `${(i * step).toFixed(1)},${(46 - (44 * value) / top).toFixed(1)}`).join(' ');
+  const line = values.map((value, i) => `${(i * step).toFixed(1)},${(46 - (44 * value) / max).toFixed(1)}`).join(' ');
   return html`<figure>
-    <figcaption>${name} <b>${now}</b></figcaption>
+    <figcaption>${name} <b>${current}</b></figcaption>
     <svg viewBox="0 0 240 48" preserveAspectRatio="none" aria-hidden="true">
       <polygon points=${`0,48 ${line} 240,48`} /><polyline points=${line} />
     </svg>

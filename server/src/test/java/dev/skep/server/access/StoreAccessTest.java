@@ -3,13 +3,13 @@ package dev.skep.server.access;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.skep.admission.decision.Admitted;
-import dev.skep.admission.decision.Refusal;
-import dev.skep.admission.decision.RefusedException;
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
-import dev.skep.api.model.Meta;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -26,7 +26,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.RegistryLogin;
 import dev.skep.server.keys.ClusterKey;
-import dev.skep.server.keys.Envelope;
+import dev.skep.server.keys.EnvelopeCipher;
 import java.lang.reflect.Proxy;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -51,57 +51,64 @@ class StoreAccessTest {
   private final Store store = new InMemoryStore(NODE, InstantSource.system(), Runnable::run);
   private final StoreAccess access =
       new StoreAccess(
-          store, new Envelope(ClusterKey.generate(random), random), InstantSource.system(), random);
+          store,
+          new EnvelopeCipher(ClusterKey.generate(random), random),
+          InstantSource.system(),
+          random);
 
   StoreAccessTest() {
     store.commit(Transaction.of(Id.random(random), List.of(new Mutation.Put(Samples.node("n")))));
   }
 
-  private StoreAccess on(Store other) {
+  private StoreAccess accessTo(Store other) {
     return new StoreAccess(
-        other, new Envelope(ClusterKey.generate(random), random), InstantSource.system(), random);
+        other,
+        new EnvelopeCipher(ClusterKey.generate(random), random),
+        InstantSource.system(),
+        random);
   }
 
-  /** The store, but one of its methods answers something else. */
-  private Store storeBut(String name, Supplier<Object> answer) {
+  /** Returns a proxy for the store that overrides the result of one method. */
+  private Store storeOverriding(String name, Supplier<Object> response) {
     return (Store)
         Proxy.newProxyInstance(
             Store.class.getClassLoader(),
             new Class<?>[] {Store.class},
             (_, method, arguments) ->
-                method.getName().equals(name) ? answer.get() : method.invoke(store, arguments));
+                method.getName().equals(name) ? response.get() : method.invoke(store, arguments));
   }
 
   @Test
-  void whatIsDecidedIsCommitted() throws Exception {
-    Submitted done = await(access.submit("test", StoreAccessTest::drain));
+  void commitsAdmittedRequest() throws Exception {
+    SubmitResult result = await(access.submit("test", StoreAccessTest::drain));
 
-    assertThat(done.committed().changes()).isNotEmpty();
+    assertThat(result.committed().changes()).isNotEmpty();
     assertThat(store.state().node(NODE).orElseThrow().availability())
         .isEqualTo(Node.Availability.DRAIN);
   }
 
   @Test
-  void aLoginThatThisManagerCannotOpenIsNone() throws Exception {
+  void ignoresCredentialsThatCannotBeDecrypted() throws Exception {
     StoreAccess restored =
         new StoreAccess(
             store,
-            new Envelope(ClusterKey.generate(random), random),
+            new EnvelopeCipher(ClusterKey.generate(random), random),
             InstantSource.system(),
             random);
     PayloadVersion foreign = await(restored.stage("test", Bytes.utf8("login")));
-    make("web", "other");
-    Service web = store.state().serviceNamed("web").orElseThrow();
+    createService("web", "other");
+    Service web = store.state().serviceByName("web").orElseThrow();
     Service withLogin = web.withLogins(List.of(new RegistryLogin("reg:5000/app", foreign)));
     store.commit(Transaction.of(Id.random(random), List.of(new Mutation.Put(withLogin))));
     assertThat(store.state().service(web.id()).orElseThrow().logins()).hasSize(1);
 
-    assertThat(RequestLogins.none().orThoseOf(access).apply(ImageName.of("reg:5000/app:1")))
+    assertThat(
+            RequestLogins.empty().withClusterFallback(access).apply(ImageName.of("reg:5000/app:1")))
         .isEmpty();
   }
 
   @Test
-  void whatWasDecidedInATermThatIsOverIsDecidedAgain() throws Exception {
+  void repeatsAdmissionAfterTermChange() throws Exception {
     Leadership deposed =
         new Leadership() {
           @Override
@@ -111,13 +118,13 @@ class StoreAccessTest {
 
           @Override
           public AutoCloseable listen(Consumer<View> listener) {
-            throw new AssertionError("nobody has to");
+            throw new AssertionError("unexpected call to listen()");
           }
         };
     AtomicInteger decisions = new AtomicInteger();
 
     await(
-        on(storeBut("leadership", () -> deposed))
+        accessTo(storeOverriding("leadership", () -> deposed))
             .submit(
                 "test",
                 (state, request) -> {
@@ -131,7 +138,7 @@ class StoreAccessTest {
   }
 
   @Test
-  void aConflictIsDecidedAgainOnTheNewerState() throws Exception {
+  void repeatsAdmissionOnNewerStateAfterConflict() throws Exception {
     AtomicInteger decisions = new AtomicInteger();
 
     await(
@@ -139,7 +146,7 @@ class StoreAccessTest {
             "test",
             (state, request) -> {
               if (decisions.incrementAndGet() == 1) {
-                // Somebody else is quicker.
+                // A concurrent request commits first.
                 await(access.submit("other", StoreAccessTest::pause));
               }
               return drain(state, request);
@@ -151,31 +158,31 @@ class StoreAccessTest {
   }
 
   @Test
-  void whatTheStateRefusesIsDecidedAgainIfAnotherWriteCameBetween() {
+  void repeatsAdmissionWhenStoreRejectsAfterConcurrentWrite() {
     AtomicInteger decisions = new AtomicInteger();
 
-    CompletionStage<Submitted> late =
+    CompletionStage<SubmitResult> late =
         access.submit(
             "test",
             (state, request) -> {
-              if (state.serviceNamed("web").isPresent()) {
-                return new Refusal.AlreadyExists("web is there");
+              if (state.serviceByName("web").isPresent()) {
+                return new Rejection.AlreadyExists("web already exists");
               }
               decisions.incrementAndGet();
-              make("web", "other");
+              createService("web", "other");
               return web(request, "web");
             });
 
-    assertThatThrownBy(() -> await(late)).hasMessage("web is there");
+    assertThatThrownBy(() -> await(late)).hasMessage("web already exists");
     assertThat(decisions).hasValue(1);
   }
 
   @Test
-  void whatTheNewestStateRefusesIsRefusedAtOnce() {
-    make("web", "other");
+  void doesNotRetryWhenLatestStateRejectsTransaction() {
+    createService("web", "other");
     AtomicInteger decisions = new AtomicInteger();
 
-    CompletionStage<Submitted> refused =
+    CompletionStage<SubmitResult> rejected =
         access.submit(
             "test",
             (state, request) -> {
@@ -183,35 +190,38 @@ class StoreAccessTest {
               return web(request, "web");
             });
 
-    assertThatThrownBy(() -> await(refused)).hasMessageContaining("name conflicts");
+    assertThatThrownBy(() -> await(rejected)).hasMessageContaining("name conflicts");
     assertThat(decisions).hasValue(1);
   }
 
-  private void make(String name, String id) {
+  private void createService(String name, String id) {
     store.commit(Transaction.of(Id.random(random), service(name, id)));
   }
 
-  private static Admitted web(Request request, String id) {
-    return new Admitted(Transaction.of(request.transaction(), service("web", id)), List.of());
+  private static AdmittedRequest web(Request request, String id) {
+    return new AdmittedRequest(
+        Transaction.of(request.transaction(), service("web", id)), List.of());
   }
 
   private static List<Mutation> service(String name, String id) {
     ServiceRevision revision =
         ServiceRevision.of(Samples.id(id + "@1"), Samples.id(id), 1, Samples.spec(name, 1));
-    Service service = Service.created(Meta.of(Samples.id(id), name, Map.of()), revision.id());
+    Service service = Service.create(Metadata.of(Samples.id(id), name, Map.of()), revision.id());
     return List.of(new Mutation.Put(revision), new Mutation.Put(service));
   }
 
   @Test
-  void afterAnUnknownOutcomeNobodyIsToldThatNothingWasChanged() {
-    Queue<StoreException> answers =
+  void outcomeStaysUnknownWhenRetryFails() {
+    Queue<StoreException> responses =
         new ArrayDeque<>(
             List.of(
-                new StoreException.OutcomeUnknown("no answer"),
+                new StoreException.OutcomeUnknown("no response"),
                 new StoreException.NoQuorum("the disks are full")));
-    Store failing = storeBut("commit", () -> CompletableFuture.failedStage(answers.remove()));
+    Store failing =
+        storeOverriding("commit", () -> CompletableFuture.failedStage(responses.remove()));
 
-    CompletionStage<Submitted> submitted = on(failing).submit("test", StoreAccessTest::drain);
+    CompletionStage<SubmitResult> submitted =
+        accessTo(failing).submit("test", StoreAccessTest::drain);
 
     assertThatThrownBy(() -> await(submitted))
         .isInstanceOf(StoreException.OutcomeUnknown.class)
@@ -219,49 +229,50 @@ class StoreAccessTest {
   }
 
   @Test
-  void nothingToDoIsNoCommit() throws Exception {
+  void emptyTransactionIsNotCommitted() throws Exception {
     var before = store.state().revision();
 
-    Submitted done =
+    SubmitResult result =
         await(
             access.submit(
                 "test",
                 (state, request) ->
-                    new Admitted(Transaction.of(request.transaction(), List.of()), List.of())));
+                    new AdmittedRequest(
+                        Transaction.of(request.transaction(), List.of()), List.of())));
 
-    assertThat(done.committed().revision()).isEqualTo(before);
+    assertThat(result.committed().revision()).isEqualTo(before);
     assertThat(store.state().revision()).isEqualTo(before);
   }
 
   @Test
-  void aRefusalReachesTheCallerAsItIs() {
-    CompletionStage<Submitted> refused =
-        access.submit("test", (state, request) -> new Refusal.NotFound("no such thing"));
+  void propagatesRejectionUnchanged() {
+    CompletionStage<SubmitResult> rejected =
+        access.submit("test", (state, request) -> new Rejection.NotFound("object not found"));
 
-    assertThatThrownBy(() -> await(refused))
-        .isInstanceOf(RefusedException.class)
-        .hasMessage("no such thing");
+    assertThatThrownBy(() -> await(rejected))
+        .isInstanceOf(RejectedException.class)
+        .hasMessage("object not found");
   }
 
   @Test
-  void aFaultInADecisionReachesTheCallerToo() {
-    CompletionStage<Submitted> failed =
+  void propagatesExceptionFromAdmission() {
+    CompletionStage<SubmitResult> failed =
         access.submit(
             "test",
             (state, request) -> {
-              throw new IllegalStateException("a fault");
+              throw new IllegalStateException("simulated bug");
             });
 
-    assertThatThrownBy(() -> await(failed)).hasMessage("a fault");
+    assertThatThrownBy(() -> await(failed)).hasMessage("simulated bug");
   }
 
   @Test
-  void aStagedContentIsSealedInTheStoreAndCanBeRevealed() throws Exception {
+  void stagedContentIsStoredEncryptedAndCanBeDecrypted() throws Exception {
     Bytes content = Bytes.utf8("correct horse");
 
     PayloadVersion version = await(access.stage("test", content));
 
-    assertThat(access.reveal(version)).isEqualTo(content);
+    assertThat(access.decrypt(version)).isEqualTo(content);
     assertThat(version.digest()).isEqualTo(access.digest(content));
     assertThat(version.sizeBytes()).isEqualTo(content.length());
     assertThat(store.state().resource(Kind.BLOB, version.blob())).isPresent();
@@ -270,24 +281,24 @@ class StoreAccessTest {
   }
 
   @Test
-  void aContentThatIsGoneIsNamedByItsDigest() {
-    PayloadVersion gone = new PayloadVersion("d1", Samples.id("gone"), 1);
+  void errorForMissingContentIncludesDigest() {
+    PayloadVersion missing = new PayloadVersion("d1", Samples.id("gone"), 1);
 
-    assertThatThrownBy(() -> access.reveal(gone)).hasMessageContaining("d1");
+    assertThatThrownBy(() -> access.decrypt(missing)).hasMessageContaining("d1");
   }
 
-  private static Admitted drain(ClusterState state, Request request) {
-    return become(state, request, Node.Availability.DRAIN);
+  private static AdmittedRequest drain(ClusterState state, Request request) {
+    return setAvailability(state, request, Node.Availability.DRAIN);
   }
 
-  private static Admitted pause(ClusterState state, Request request) {
-    return become(state, request, Node.Availability.PAUSE);
+  private static AdmittedRequest pause(ClusterState state, Request request) {
+    return setAvailability(state, request, Node.Availability.PAUSE);
   }
 
-  private static Admitted become(
+  private static AdmittedRequest setAvailability(
       ClusterState state, Request request, Node.Availability availability) {
     Node node = state.node(NODE).orElseThrow();
-    return new Admitted(
+    return new AdmittedRequest(
         new Transaction(
             request.transaction(),
             List.of(Transaction.Precondition.unchanged(node)),

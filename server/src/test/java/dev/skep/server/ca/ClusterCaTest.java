@@ -30,7 +30,7 @@ class ClusterCaTest {
       new NodeIdentity(Id.random(random), Id.random(random), Node.Role.WORKER);
 
   @Test
-  void theRootIsValidForTwentyYears() throws CertificateException {
+  void rootIsValidForTwentyYears() throws CertificateException {
     X509Certificate root = ca.root();
 
     root.checkValidity(Date.from(Instant.parse("2046-05-31T00:00:00Z")));
@@ -39,11 +39,11 @@ class ClusterCaTest {
   }
 
   @Test
-  void aCertificateNamesTheNodeAsSwarmDoes() throws Exception {
+  void certificateIdentifiesNodeInSwarmFormat() throws Exception {
     KeyPair pair = EcKeys.generate();
     SigningRequest request = SigningRequest.parse(SigningRequest.pem(pair));
 
-    X509Certificate certificate = certify(request, worker);
+    X509Certificate certificate = issueCertificate(request, worker);
 
     certificate.verify(ca.root().getPublicKey());
     assertThat(NodeIdentity.of(certificate)).isEqualTo(worker);
@@ -63,7 +63,7 @@ class ClusterCaTest {
   }
 
   @Test
-  void aNodesIdFollowsFromItsKey() {
+  void nodeIdIsDerivedFromPublicKey() {
     KeyPair pair = EcKeys.generate();
 
     assertThat(SigningRequest.parse(SigningRequest.pem(pair)).nodeId())
@@ -72,7 +72,7 @@ class ClusterCaTest {
   }
 
   @Test
-  void aRequestWithoutProofIsRefused() {
+  void rejectsSigningRequestWithoutValidSignature() {
     String request = SigningRequest.pem(EcKeys.generate());
     KeyPair mixed = new KeyPair(EcKeys.generate().getPublic(), EcKeys.generate().getPrivate());
 
@@ -85,9 +85,9 @@ class ClusterCaTest {
   }
 
   @Test
-  void aCertificateOfAnotherRootMakesNoCredentials() {
+  void credentialsRejectCertificateFromAnotherRoot() {
     KeyPair pair = EcKeys.generate();
-    X509Certificate certificate = certify(new SigningRequest(pair.getPublic()), worker);
+    X509Certificate certificate = issueCertificate(new SigningRequest(pair.getPublic()), worker);
     X509Certificate otherRoot = ClusterCa.create(NOW, random).root();
 
     assertThatThrownBy(() -> Credentials.of(pair.getPrivate(), certificate, otherRoot))
@@ -95,7 +95,7 @@ class ClusterCaTest {
   }
 
   @Test
-  void credentialsOnDiskAreReadableByTheirOwnerAlone(@TempDir Path directory) throws Exception {
+  void credentialsFileIsReadableOnlyByOwner(@TempDir Path directory) throws Exception {
     Path file = directory.resolve("node.pem");
     Credentials credentials = credentials();
 
@@ -108,7 +108,7 @@ class ClusterCaTest {
   }
 
   @Test
-  void brokenCredentialsAreNamed(@TempDir Path directory) throws IOException {
+  void errorForCorruptCredentialsIncludesPath(@TempDir Path directory) throws IOException {
     Path file = Files.writeString(directory.resolve("node.pem"), "");
 
     assertThatThrownBy(() -> Credentials.load(file))
@@ -117,7 +117,7 @@ class ClusterCaTest {
   }
 
   @Test
-  void aCertificateIsRenewedBetweenHalfAndFourFifthsOfItsLife() throws Exception {
+  void renewsCertificateBetween50And80PercentOfLifetime() throws Exception {
     Credentials credentials = credentials();
 
     assertThat(credentials.renewAt(0))
@@ -128,12 +128,12 @@ class ClusterCaTest {
 
   private Credentials credentials() throws CertificateException {
     KeyPair pair = EcKeys.generate();
-    X509Certificate certificate = certify(new SigningRequest(pair.getPublic()), worker);
+    X509Certificate certificate = issueCertificate(new SigningRequest(pair.getPublic()), worker);
     return Credentials.of(pair.getPrivate(), certificate, ca.root());
   }
 
-  private X509Certificate certify(SigningRequest request, NodeIdentity identity) {
+  private X509Certificate issueCertificate(SigningRequest request, NodeIdentity identity) {
     List<String> addresses = List.of("10.0.0.7", "host-7.example", "fe80::1");
-    return ca.certify(request.publicKey(), identity, addresses, NOW, VALIDITY, random);
+    return ca.issueCertificate(request.publicKey(), identity, addresses, NOW, VALIDITY, random);
   }
 }

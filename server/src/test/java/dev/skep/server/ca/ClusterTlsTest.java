@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node.Role;
-import dev.skep.server.client.HttpReply;
+import dev.skep.server.client.BufferedResponse;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientAgent;
@@ -28,7 +28,7 @@ class ClusterTlsTest {
 
   private final Vertx vertx = Vertx.vertx();
   private final Set<String> suites = ConcurrentHashMap.newKeySet();
-  private final TestAuthority authority = new TestAuthority(CLUSTER);
+  private final TestCertificateAuthority authority = new TestCertificateAuthority(CLUSTER);
 
   @AfterEach
   void close() throws Exception {
@@ -36,64 +36,73 @@ class ClusterTlsTest {
   }
 
   @Test
-  void aMemberIsKnownByItsCertificate() throws Exception {
+  void identifiesMemberByCertificate() throws Exception {
     int port = serve(authority.tls(MANAGER, Role.MANAGER));
 
-    assertThat(ask(port, authority.tls(WORKER, Role.WORKER).client(options())))
+    assertThat(sendRequest(port, authority.tls(WORKER, Role.WORKER).configureClient(options())))
         .isEqualTo(WORKER + " WORKER");
   }
 
   @Test
-  void aNewNodeWithTheTokenComesWithoutACertificate() throws Exception {
+  void joiningNodeConnectsWithoutCertificate() throws Exception {
     int port = serve(authority.tls(MANAGER, Role.MANAGER));
 
-    assertThat(ask(port, ClusterTls.enrolling(options(), authority.token()))).isEqualTo("nobody");
+    assertThat(
+            sendRequest(port, ClusterTls.configureEnrollmentClient(options(), authority.token())))
+        .isEqualTo("anonymous");
   }
 
   @Test
-  void aNewNodeDoesNotTalkToAnotherClusterThanItsTokenNames() throws Exception {
+  void joiningNodeRejectsCaThatDoesNotMatchToken() throws Exception {
     int port = serve(authority.tls(MANAGER, Role.MANAGER));
-    SwarmJoinToken elsewhere = new TestAuthority(CLUSTER).token();
+    SwarmJoinToken otherClusterToken = new TestCertificateAuthority(CLUSTER).token();
 
-    assertThatThrownBy(() -> ask(port, ClusterTls.enrolling(options(), elsewhere)))
+    assertThatThrownBy(() ->
+            sendRequest(port, ClusterTls.configureEnrollmentClient(options(), otherClusterToken)))
         .hasStackTraceContaining("remote CA does not match fingerprint");
   }
 
   @Test
-  void aNewNodeDoesNotGiveItsTokenToAWorker() throws Exception {
+  void joiningNodeDoesNotSendTokenToWorker() throws Exception {
     int port = serve(authority.tls(WORKER, Role.WORKER));
 
-    assertThatThrownBy(() -> ask(port, ClusterTls.enrolling(options(), authority.token())))
+    assertThatThrownBy(() ->
+            sendRequest(port, ClusterTls.configureEnrollmentClient(options(), authority.token())))
         .hasStackTraceContaining("is not a manager");
   }
 
   @Test
-  void noWorkerCanPassForAManager() throws Exception {
+  void workerCannotImpersonateManager() throws Exception {
     int port = serve(authority.tls(WORKER, Role.WORKER));
 
-    assertThatThrownBy(() -> ask(port, authority.tls(MANAGER, Role.MANAGER).client(options())))
+    assertThatThrownBy(() ->
+            sendRequest(port, authority.tls(MANAGER, Role.MANAGER).configureClient(options())))
         .hasStackTraceContaining("is not a manager");
   }
 
   @Test
-  void aCertificateOfAnotherClusterIsRefused() throws Exception {
+  void rejectsCertificateFromAnotherCluster() throws Exception {
     int port = serve(authority.tls(MANAGER, Role.MANAGER));
-    Credentials foreign = new TestAuthority(CLUSTER).credentials(WORKER, Role.WORKER);
+    Credentials foreign = new TestCertificateAuthority(CLUSTER).credentials(WORKER, Role.WORKER);
     Credentials own = authority.credentials(WORKER, Role.WORKER);
-    // It trusts the cluster, and shows a certificate that another root has signed.
+    // The client trusts the cluster's root but presents a certificate signed by another root.
     Credentials mixed =
         new Credentials(foreign.key(), foreign.certificate(), own.root(), foreign.identity());
 
-    assertThatThrownBy(() -> ask(port, new ClusterTls(() -> mixed).client(options())))
+    assertThatThrownBy(
+            () -> sendRequest(port, new ClusterTls(() -> mixed).configureClient(options())))
         .isInstanceOf(ExecutionException.class);
   }
 
-  /** Whatever else both know: it is the only one that is fast without the optimizing compiler. */
+  /**
+   * ChaCha20 is preferred over all other cipher suites because it is the only one that is fast
+   * without the optimizing JIT compiler.
+   */
   @Test
-  void membersAgreeOnChaCha20() throws Exception {
+  void membersNegotiateChaCha20() throws Exception {
     int port = serve(authority.tls(MANAGER, Role.MANAGER));
 
-    ask(port, authority.tls(WORKER, Role.WORKER).client(options()));
+    sendRequest(port, authority.tls(WORKER, Role.WORKER).configureClient(options()));
 
     assertThat(suites).containsExactly("TLS_CHACHA20_POLY1305_SHA256");
   }
@@ -105,16 +114,16 @@ class ClusterTlsTest {
   private int serve(ClusterTls tls) throws Exception {
     HttpServer server =
         vertx
-            .createHttpServer(tls.server(new HttpServerOptions()))
+            .createHttpServer(tls.configureServer(new HttpServerOptions()))
             .requestHandler(request -> {
               SSLSession session = request.connection().sslSession();
               suites.add(session.getCipherSuite());
               request
                   .response()
                   .end(
-                      ClusterTls.peer(session)
+                      ClusterTls.peerIdentity(session)
                           .map(peer -> peer.node() + " " + peer.role())
-                          .orElse("nobody"));
+                          .orElse("anonymous"));
             });
     return server
         .listen(0, "127.0.0.1")
@@ -124,12 +133,13 @@ class ClusterTlsTest {
         .actualPort();
   }
 
-  private String ask(int port, HttpClientOptions options) throws Exception {
-    // A client that nobody holds is closed by the garbage collector.
+  private String sendRequest(int port, HttpClientOptions options) throws Exception {
+    // Keep a reference to the client, because an unreferenced client is closed on garbage
+    // collection.
     HttpClientAgent client = vertx.createHttpClient(options);
     try {
-      RequestOptions where = new RequestOptions().setHost("127.0.0.1").setPort(port).setURI("/");
-      return HttpReply.to(vertx, client, where, Buffer.buffer())
+      RequestOptions target = new RequestOptions().setHost("127.0.0.1").setPort(port).setURI("/");
+      return BufferedResponse.send(vertx, client, target, Buffer.buffer())
           .map(reply -> reply.body().toString())
           .toCompletionStage()
           .toCompletableFuture()

@@ -14,7 +14,7 @@ class SwarmJoinTokenTest {
   private final ClusterCa ca = ClusterCa.create(Instant.now(), random);
 
   @Test
-  void aTokenHasSwarmsForm() {
+  void tokenUsesSwarmFormat() {
     SwarmJoinToken token = SwarmJoinToken.of(ca.root(), SwarmJoinToken.newSecret(random));
 
     assertThat(token.text()).matches("SWMTKN-1-[0-9a-z]{50}-[0-9a-z]{25}");
@@ -22,7 +22,7 @@ class SwarmJoinTokenTest {
   }
 
   @Test
-  void tokensOfOneClusterDifferOnlyInTheLastPart() {
+  void tokensOfSameClusterDifferOnlyInSecret() {
     SwarmJoinToken worker = SwarmJoinToken.of(ca.root(), SwarmJoinToken.newSecret(random));
     SwarmJoinToken manager = SwarmJoinToken.of(ca.root(), SwarmJoinToken.newSecret(random));
 
@@ -33,23 +33,23 @@ class SwarmJoinTokenTest {
   }
 
   @Test
-  void aTokenNamesOneRoot() {
+  void tokenMatchesOnlyItsOwnRoot() {
     SwarmJoinToken token = SwarmJoinToken.of(ca.root(), SwarmJoinToken.newSecret(random));
 
-    assertThat(token.names(ca.root())).isTrue();
-    assertThat(token.names(ClusterCa.create(Instant.now(), random).root())).isFalse();
+    assertThat(token.matchesRoot(ca.root())).isTrue();
+    assertThat(token.matchesRoot(ClusterCa.create(Instant.now(), random).root())).isFalse();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "foo", "SWMTKN-1-bad-bad", "SWMTKN-2-x-y", "SWMTKN-1-x-y"})
-  void anythingElseIsRefusedInSwarmsWords(String text) {
+  void rejectsMalformedTokenWithSwarmMessage(String text) {
     assertThatThrownBy(() -> SwarmJoinToken.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("invalid join token");
   }
 
   @Test
-  void theTextFormDoesNotTellTheSecret() {
+  void toStringOmitsSecret() {
     SwarmJoinToken token = SwarmJoinToken.of(ca.root(), SwarmJoinToken.newSecret(random));
 
     assertThat(token.toString()).doesNotContain(token.secret());

@@ -1,7 +1,7 @@
 package dev.skep.server.cluster;
 
 import static dev.skep.server.cluster.RealCluster.containers;
-import static dev.skep.server.cluster.RealCluster.nodesIn;
+import static dev.skep.server.cluster.RealCluster.countNodes;
 import static dev.skep.server.cluster.RealCluster.skep;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -23,30 +23,34 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A singleton on three real engines, and hosts that nobody can reach: what runs there ends before
- * another one starts, although the daemon there does nothing. Chapters of one story.
+ * Tests singleton fencing on three hosts with real Docker Engines. When a host becomes unreachable,
+ * its singleton task must stop before the replacement starts, even if that host's daemon is hung or
+ * dead. The tests run in order on a shared cluster.
  */
 @TestMethodOrder(OrderAnnotation.class)
 class FencingIT {
-  /** Short where the lease runs out, so that the test is. */
+  /** A short lease, which keeps the lease expiry tests fast. */
   private static final Duration LEASE = Duration.ofSeconds(10);
 
-  /** However long a daemon takes to start on a loaded machine, this lease bears it. */
+  /** A lease that outlasts a daemon restart even on a heavily loaded machine. */
   private static final Duration LONG_LEASE = Duration.ofMinutes(5);
 
   private static final Duration STOP_AFTER = Duration.ofSeconds(5);
 
-  /** The lease, the time until the node is called down, the margin, and a loaded machine. */
-  private static final Duration REPLACED_WITHIN = Duration.ofSeconds(120);
+  /**
+   * Timeout for replacing the singleton. Covers the lease, the time to mark the node as down, the
+   * safety margin, and delays on a loaded machine.
+   */
+  private static final Duration REPLACEMENT_TIMEOUT = Duration.ofSeconds(120);
 
-  @RegisterExtension static final OwnCluster OWN = OwnCluster.of(3);
+  @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.of(3);
 
   @TempDir static Path files;
-  private static @Nullable Host leads;
+  private static @Nullable Host leaderHost;
 
   @BeforeAll
   static void start() throws IOException {
-    leads = cluster().leader(cluster().host(1));
+    leaderHost = cluster().leader(cluster().host(1));
     apply(LEASE);
   }
 
@@ -84,119 +88,125 @@ class FencingIT {
   }
 
   private static RealCluster cluster() {
-    return OWN.get();
+    return CLUSTER.get();
   }
 
   private static Host leader() {
-    return Objects.requireNonNull(leads);
+    return Objects.requireNonNull(leaderHost);
   }
 
-  /** The host that runs the singleton. */
-  private static Host holder() {
+  /** Returns the host that runs the singleton task. */
+  private static Host singletonHost() {
     Host one = cluster().otherThan(leader());
     return containers(one, "app_db").isEmpty() ? cluster().otherThan(leader(), one) : one;
   }
 
-  private static Instant time(Host host, String container, String which) {
+  private static Instant containerTimestamp(Host host, String container, String field) {
     String text =
-        host.docker("inspect", "--format", "{{.State." + which + "}}", container)
+        host.docker("inspect", "--format", "{{.State." + field + "}}", container)
             .orThrow()
             .stdout()
             .strip();
     return Instant.parse(text);
   }
 
-  /** Waits until it runs on the other host, and compares what the two engines say. */
-  private static void runsElsewhereOnlyAfterItsEnd(Host lost, String container) {
+  /**
+   * Waits until the singleton runs on the other host, and then checks with both engines that the
+   * old container stopped before the new one started.
+   */
+  private static void assertReplacedOnlyAfterStop(Host lost, String container) {
     Host other = cluster().otherThan(leader(), lost);
     cluster()
         .await(
             "the singleton on " + other.name(),
-            REPLACED_WITHIN,
+            REPLACEMENT_TIMEOUT,
             () -> !containers(other, "app_db").isEmpty());
-    assertThat(containers(lost, "app_db")).as("what runs on the lost host").isEmpty();
-    Instant ended = time(lost, container, "FinishedAt");
-    Instant begun = time(other, containers(other, "app_db").getFirst(), "StartedAt");
+    assertThat(containers(lost, "app_db")).as("containers on the lost host").isEmpty();
+    Instant stoppedAt = containerTimestamp(lost, container, "FinishedAt");
+    Instant startedAt =
+        containerTimestamp(other, containers(other, "app_db").getFirst(), "StartedAt");
     System.out.printf(
-        "ended %s, started elsewhere %s: %d ms later%n",
-        ended, begun, Duration.between(ended, begun).toMillis());
-    assertThat(ended).isBefore(begun);
+        "stopped at %s, replacement started at %s (%d ms later)%n",
+        stoppedAt, startedAt, Duration.between(stoppedAt, startedAt).toMillis());
+    assertThat(stoppedAt).isBefore(startedAt);
   }
 
-  private static void allReady() {
-    cluster().await("all to be ready", () -> nodesIn(leader(), "Ready") == 3);
+  private static void awaitAllNodesReady() {
+    cluster().await("all nodes to be ready", () -> countNodes(leader(), "Ready") == 3);
   }
 
   @Test
   @Order(1)
-  void singletonOfAHostThatHangsEndsBeforeAnotherStarts() {
-    Host lost = holder();
+  void singletonOnHungHostStopsBeforeReplacementStarts() {
+    Host lost = singletonHost();
     String container = containers(lost, "app_db").getFirst();
 
     cluster().daemon(lost).pause();
     lost.cutLink();
 
-    runsElsewhereOnlyAfterItsEnd(lost, container);
+    assertReplacedOnlyAfterStop(lost, container);
     lost.healLink();
     cluster().daemon(lost).resume();
-    allReady();
+    awaitAllNodesReady();
   }
 
   @Test
   @Order(2)
-  void guardOutlivesTheDaemonAndTheNextOneTakesItOver() {
-    Host lost = holder();
+  void watchdogSurvivesDaemonCrashAndIsAdoptedAfterRestart() {
+    Host lost = singletonHost();
     String container = containers(lost, "app_db").getFirst();
 
     cluster().daemon(lost).kill();
     lost.cutLink();
 
-    runsElsewhereOnlyAfterItsEnd(lost, container);
+    assertReplacedOnlyAfterStop(lost, container);
     lost.healLink();
     cluster().startDaemon(lost);
-    allReady();
-    cluster().await("stale containers to be gone", () -> containers(lost, "app_db").isEmpty());
+    awaitAllNodesReady();
+    cluster().await("stale containers to be removed", () -> containers(lost, "app_db").isEmpty());
   }
 
   @Test
   @Order(3)
-  void singletonGoesOnThroughTheDeathOfTheDaemon() throws IOException {
+  void singletonKeepsRunningAcrossDaemonRestart() throws IOException {
     apply(LONG_LEASE);
-    cluster().missedHeartbeats(RealCluster.MANY_HEARTBEATS);
-    Host host = holder();
+    cluster().setMissedHeartbeats(RealCluster.LENIENT_MISSED_HEARTBEATS);
+    Host host = singletonHost();
     List<String> before = containers(host, "app_db");
 
     cluster().daemon(host).kill();
     cluster().startDaemon(host);
-    // It is done when the daemon has replaced what runs beside the singleton.
+    // The update completes only after the restarted daemon has replaced the other task on the
+    // singleton's host.
     skep(leader(), "service", "update", "--env-add", "AGAIN=yes", "app_edge").orThrow();
 
     assertThat(containers(host, "app_db")).isEqualTo(before);
-    cluster().missedHeartbeats(RealCluster.FEW_HEARTBEATS);
+    cluster().setMissedHeartbeats(RealCluster.DEFAULT_MISSED_HEARTBEATS);
   }
 
   @Test
   @Order(4)
-  void tasksThatShallStopDoSoWithoutManagersAndSayWhy() {
-    Host lost = cluster().otherThan(leader(), holder());
-    cluster().await("a task here", () -> !containers(lost, "app_edge").isEmpty());
+  void disconnectedNodeStopsTaskAfterTimeoutAndReportsReason() {
+    Host lost = cluster().otherThan(leader(), singletonHost());
+    cluster().await("a task on the host", () -> !containers(lost, "app_edge").isEmpty());
     String container = containers(lost, "app_edge").getFirst();
-    Instant cut = Instant.now();
+    Instant disconnectedAt = Instant.now();
 
     lost.cutLink();
 
-    cluster().await("its end", () -> containers(lost, "app_edge").isEmpty());
-    Duration after = Duration.between(cut, time(lost, container, "FinishedAt"));
-    System.out.printf("stopped %d ms after the cut%n", after.toMillis());
-    assertThat(after).isGreaterThan(STOP_AFTER.minusSeconds(2));
+    cluster().await("the task to stop", () -> containers(lost, "app_edge").isEmpty());
+    Duration elapsed =
+        Duration.between(disconnectedAt, containerTimestamp(lost, container, "FinishedAt"));
+    System.out.printf("stopped %d ms after the host was disconnected%n", elapsed.toMillis());
+    assertThat(elapsed).isGreaterThan(STOP_AFTER.minusSeconds(2));
     lost.healLink();
-    allReady();
+    awaitAllNodesReady();
     cluster()
         .await(
-            "the reason",
+            "the stop reason to be reported",
             () ->
                 skep(leader(), "service", "ps", "app_edge", "--no-trunc")
                     .stdout()
-                    .contains("no manager answered for 5 s"));
+                    .contains("no manager responded for 5 s"));
   }
 }

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
-import dev.skep.testbed.Page;
 import dev.skep.testbed.TestBed;
+import dev.skep.testbed.WebPageClient;
 import dev.skep.testbed.process.Prerequisites;
 import dev.skep.testbed.process.Wait;
 import java.io.IOException;
@@ -24,14 +24,17 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code docs/from-swarm.md}, on a swarm of three engines that Docker itself made. */
+/**
+ * Follows the migration guide {@code docs/guides/migrate-from-swarm.md} on a real Docker Swarm
+ * cluster of three engines.
+ */
 class FromSwarmIT {
   private static final Path PACKAGES = Path.of("..", "target", "packages");
   private static final String SECRET = "nobody-else-knows";
 
   /**
-   * The shape of {@code examples/voting}, as swarm can have it on a kernel without IPVS, which its
-   * virtual addresses and its mesh need.
+   * A variant of {@code examples/voting} that Swarm can run on a kernel without IPVS. It avoids
+   * virtual IPs and the routing mesh, which both require IPVS.
    */
   private static final String STACK =
       """
@@ -72,11 +75,11 @@ class FromSwarmIT {
 
   @TempDir Path files;
 
-  private static void await(String what, BooleanSupplier condition) {
-    assertThat(Wait.until(RealCluster.PATIENCE, condition)).as(what).isTrue();
+  private static void await(String description, BooleanSupplier condition) {
+    assertThat(Wait.until(RealCluster.TIMEOUT, condition)).as(description).isTrue();
   }
 
-  private static void makeSwarm(TestBed bed) {
+  private static void createSwarm(TestBed bed) {
     Host first = bed.host(1);
     first.docker("swarm", "init", "--advertise-addr", first.address()).orThrow();
     String token = first.docker("swarm", "join-token", "-q", "manager").orThrow().text();
@@ -100,10 +103,13 @@ class FromSwarmIT {
     return images.getOrDefault("REDIS_IMAGE", "");
   }
 
-  /** What the guide waits for; what {@code docker stack rm} waits for may come too early. */
-  private static void awaitEnd(TestBed bed, Path socket) {
+  /**
+   * Waits for the stack's tasks to stop, using the method from the migration guide, because {@code
+   * docker stack rm} can return too early.
+   */
+  private static void awaitStackStopped(TestBed bed, Path socket) {
     await(
-        "the stack's tasks to end",
+        "the stack's tasks to stop",
         () ->
             bed.host(1).docker(socket, "stack", "ps", "voting").stderr().contains("nothing found"));
     assertThat(bed.hosts())
@@ -117,19 +123,19 @@ class FromSwarmIT {
 
   private static void vote(TestBed bed) {
     await(
-        "a vote to be taken",
+        "a vote to be accepted",
         () ->
             bed.hosts().stream()
-                .anyMatch(host -> Page.of(host, 5000, "/").send("vote=a").isPresent()));
+                .anyMatch(host -> WebPageClient.of(host, 5000, "/").post("vote=a").isPresent()));
   }
 
   private static void awaitResult(Host host, String result) {
-    Page page = Page.of(host, 5001, "/");
+    WebPageClient page = WebPageClient.of(host, 5001, "/");
     await(result, () -> page.read().filter(text -> text.contains(result)).isPresent());
   }
 
-  /** For how long no container of a service ran on any host. */
-  private static Duration away(TestBed bed, String service, Instant since) {
+  /** Returns how long the service had no running container on any host. */
+  private static Duration downtime(TestBed bed, String service, Instant since) {
     List<String[]> events =
         bed.hosts().stream()
             .flatMap(host ->
@@ -156,41 +162,42 @@ class FromSwarmIT {
   }
 
   @Test
-  void aStackMovesOverOnTheSameHostsWithItsData() throws IOException {
-    assumeTrue(Prerequisites.isRoot(), "a bed of hosts needs root on Linux");
+  void migratesStackWithItsDataOnSameHosts() throws IOException {
+    assumeTrue(Prerequisites.isRoot(), "a test bed requires root on Linux");
     try (TestBed bed =
         TestBed.builder(files.resolve("bed"))
             .hosts(3)
             .registry(true)
             .liveRestore(false)
-            .engines(Engines.chosenOr(Engines.NEWEST))
+            .engines(Engines.configuredOr(Engines.NEWEST))
             .start()) {
-      makeSwarm(bed);
-      String helper = deploy(bed);
+      createSwarm(bed);
+      String helperImage = deploy(bed);
       vote(bed);
       awaitResult(bed.host(3), "Cats 1, dogs 0");
 
       String page = RealCluster.on(bed).image("skep/web:1");
       skep(bed.host(1), "service", "create", "-d", "--publish", "5002:80", page).orThrow();
-      Path folder = files.resolve("imported");
-      String[] read = {
+      Path directory = files.resolve("imported");
+      String[] importCommand = {
         "import",
         "swarm",
         "--engine",
         bed.host(1).dockerSocket().toString(),
         "-o",
-        folder.toString(),
+        directory.toString(),
         "--with-secrets",
         "--helper-image",
-        helper
+        helperImage
       };
-      skep(bed.host(1), read).orThrow();
-      assertThat(skep(bed.host(1), read).orThrow().stdout()).contains("says all that already");
+      skep(bed.host(1), importCommand).orThrow();
+      assertThat(skep(bed.host(1), importCommand).orThrow().stdout())
+          .contains("is already up to date");
       assertThat(bed.host(1).docker("service", "ls").stdout()).doesNotContain("skep-import");
       await(
-          "the mesh beside that of the swarm",
-          () -> Page.of(bed.host(3), 5002, "/").read().isPresent());
-      move(bed, folder);
+          "skep's routing mesh to work alongside Swarm's",
+          () -> WebPageClient.of(bed.host(3), 5002, "/").read().isPresent());
+      migrate(bed, directory);
 
       awaitResult(bed.host(3), "Cats 1, dogs 0");
       vote(bed);
@@ -210,22 +217,22 @@ class FromSwarmIT {
       awaitResult(bed.host(2), "Cats 2, dogs 0");
 
       skep(bed.host(1), "stack", "rm", "voting").orThrow();
-      awaitEnd(bed, RealCluster.socket(bed.host(1)));
+      awaitStackStopped(bed, RealCluster.socket(bed.host(1)));
     }
   }
 
-  private static void move(TestBed bed, Path folder) {
+  private static void migrate(TestBed bed, Path directory) {
     Host host = bed.host(1);
-    skep(host, "apply", "-f", folder.resolve("nodes.yml").toString()).orThrow();
-    skep(host, "apply", "-f", folder.resolve("networks.yml").toString()).orThrow();
+    skep(host, "apply", "-f", directory.resolve("nodes.yml").toString()).orThrow();
+    skep(host, "apply", "-f", directory.resolve("networks.yml").toString()).orThrow();
     Instant begin = Instant.now();
     host.docker("stack", "rm", "voting").orThrow();
-    awaitEnd(bed, host.dockerSocket());
-    skep(host, "apply", "-f", folder.resolve("voting/stack.yml").toString(), "--wait").orThrow();
+    awaitStackStopped(bed, host.dockerSocket());
+    skep(host, "apply", "-f", directory.resolve("voting/stack.yml").toString(), "--wait").orThrow();
     for (String service : List.of("vote", "redis", "worker", "db", "result")) {
       System.out.printf(
-          "%s was away for %.1f s%n",
-          service, away(bed, "voting_" + service, begin).toMillis() / 1000.0);
+          "%s was down for %.1f s%n",
+          service, downtime(bed, "voting_" + service, begin).toMillis() / 1000.0);
     }
   }
 }

@@ -24,18 +24,21 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One host, its engine and a real registry, whose tags move; the tests are chapters of a story. */
+/**
+ * Tests image tag resolution on one host with a real engine and a real registry whose tags are
+ * overwritten. The tests run in order on a shared cluster.
+ */
 @TestMethodOrder(OrderAnnotation.class)
 class ImageTagsIT {
   private static final String APP = "team/app:latest";
   private static final String SERVICE = "s_web";
 
-  @RegisterExtension static final OwnCluster OWN = OwnCluster.of(1);
+  @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.of(1);
 
   @TempDir static Path files;
 
   private static RealCluster cluster() {
-    return OWN.get();
+    return CLUSTER.get();
   }
 
   private static Host host() {
@@ -46,8 +49,8 @@ class ImageTagsIT {
     cluster().bed().images().publish(List.of(image));
   }
 
-  private static Image app(String content) {
-    return Image.of(APP, "skep-pause").env("CONTENT", content);
+  private static Image app(String version) {
+    return Image.of(APP, "skep-pause").env("CONTENT", version);
   }
 
   private static ExecResult apply(String stack, String image) throws IOException {
@@ -64,8 +67,11 @@ class ImageTagsIT {
     return skep(host(), "apply", "-f", file.toString(), "-s", stack).orThrow();
   }
 
-  /** What the only running container of the service was made of. */
-  private static String content() {
+  /**
+   * Returns the environment variables of the service's only running container. They identify the
+   * image version.
+   */
+  private static String containerEnvironment() {
     List<String> running = containers(host(), SERVICE);
     return running.size() != 1
         ? ""
@@ -74,45 +80,48 @@ class ImageTagsIT {
             .stdout();
   }
 
-  private static void awaitContent(String content) {
-    cluster().await("content " + content, () -> content().contains("CONTENT=" + content + " "));
+  private static void awaitImageVersion(String version) {
+    cluster()
+        .await(
+            "image version " + version,
+            () -> containerEnvironment().contains("CONTENT=" + version + " "));
   }
 
   @Test
   @Order(1)
-  void aTagThatMovedRollsItsServiceAndARollbackBringsTheOldContentBack() throws IOException {
+  void updatesServiceWhenTagMovesAndRollsBackToOldDigest() throws IOException {
     push(app("old"));
     assertThat(apply("s", cluster().image(APP)).stderr()).isEmpty();
-    awaitContent("old");
+    awaitImageVersion("old");
 
     push(app("new"));
     apply("s", cluster().image(APP));
-    awaitContent("new");
+    awaitImageVersion("new");
 
     skep(host(), "service", "rollback", SERVICE).orThrow();
-    awaitContent("old");
+    awaitImageVersion("old");
   }
 
   @Test
   @Order(2)
-  void anImageForOtherMachinesWaitsForOne() throws IOException {
-    push(Image.of("team/alien:1", "skep-pause").builtFor("s390x"));
+  void taskStaysPendingWhenNoNodeSupportsImagePlatform() throws IOException {
+    push(Image.of("team/alien:1", "skep-pause").withArchitecture("s390x"));
 
     apply("alien", cluster().image("team/alien:1"));
 
     cluster()
         .await(
-            "the reason",
+            "the pending reason",
             () ->
                 skep(host(), "service", "ps", "--no-trunc", "alien_web")
                     .stdout()
                     .contains("unsupported platform on 1 node"));
   }
 
-  /** The engine never logged in, and neither did skepd. */
+  /** Neither the engine nor skepd has logged in to the registry. */
   @Test
   @Order(3)
-  void anImageBehindALoginStartsAndItsPasswordIsNowhere() throws IOException {
+  void privateImageStartsWithoutLeakingPassword() throws IOException {
     push(Image.of("team/private:1", "skep-pause").env("CONTENT", "1"));
     push(Image.of("team/private:2", "skep-pause").env("CONTENT", "2"));
     String image = cluster().bed().registry().orElseThrow().startPrivate() + "/team/private:";
@@ -121,20 +130,23 @@ class ImageTagsIT {
             files.resolve("private.yml"), "services: {web: {image: '" + image + "1'}}\n");
     Path login = RealCluster.login(host(), image.substring(0, image.indexOf('/')));
     docker("stack", "deploy", "--with-registry-auth", "-c", stack.toString(), "private");
-    cluster().await("the image", () -> containers(host(), "private_web").size() == 1);
+    cluster()
+        .await("the private image to run", () -> containers(host(), "private_web").size() == 1);
     Files.delete(login);
 
     HostProcess daemon = cluster().daemon(host());
     daemon.terminate();
-    daemon.waitFor(RealCluster.PATIENCE);
-    // From now on its disk is fuller than it may be.
+    daemon.waitFor(RealCluster.TIMEOUT);
+    // With this limit, disk usage always exceeds the image garbage collection threshold.
     cluster().startDaemon(host(), "--image-limit", "1");
     ExecResult update =
         skep(host(), "service", "update", "-d", "--image", image + "2", "private_web");
-    assertThat(update.orThrow().stderr()).as("the content of the tag is found out").isEmpty();
+    assertThat(update.orThrow().stderr())
+        .as("the tag is resolved to a digest without a warning")
+        .isEmpty();
     cluster()
         .await(
-            "another image with the same login",
+            "another image to be pulled with the same credentials",
             () ->
                 skep(host(), "service", "ps", "private_web")
                     .stdout()
@@ -143,18 +155,21 @@ class ImageTagsIT {
 
     assertThat(docker("service", "inspect", "private_web"))
         .doesNotContain(Registry.PASSWORD, RealCluster.encodedLogin());
-    for (Path place : List.of(host().directory().resolve("skep"), host().logs())) {
-      assertThat(filesWith(place, Registry.PASSWORD, RealCluster.encodedLogin(), sent())).isEmpty();
+    for (Path directory : List.of(host().directory().resolve("skep"), host().logs())) {
+      assertThat(
+              filesWith(
+                  directory, Registry.PASSWORD, RealCluster.encodedLogin(), registryAuthPrefix()))
+          .isEmpty();
     }
     skep(host(), "stack", "rm", "private").orThrow();
   }
 
   @Test
   @Order(4)
-  void imagesThatNothingNeedsGoWhenTheDiskIsTooFull() throws IOException {
+  void removesUnusedImagesWhenDiskUsageExceedsLimit() throws IOException {
     cluster()
         .await(
-            "all containers to be gone",
+            "all containers to be removed",
             () ->
                 host()
                     .docker("ps", "-aq", "--filter", "label=com.docker.stack.namespace=private")
@@ -166,31 +181,36 @@ class ImageTagsIT {
     push(Image.of("team/next:1", "skep-pause"));
     apply("next", cluster().image("team/next:1"));
 
-    cluster().await("the images to be gone", () -> !images().contains("team/private"));
-    assertThat(images()).as("services have them, or had").contains("team/next", "team/app");
+    cluster().await("the unused images to be removed", () -> !images().contains("team/private"));
+    assertThat(images())
+        .as("images that services use or have used")
+        .contains("team/next", "team/app");
   }
 
   private static String images() {
     return host().docker("images", "--digests").orThrow().stdout();
   }
 
-  /** What Docker's client sends; its first bytes are the same whatever follows. */
-  private static String sent() {
+  /**
+   * Returns the start of the encoded credentials that the docker CLI sends. This prefix does not
+   * depend on the fields that follow.
+   */
+  private static String registryAuthPrefix() {
     String json = "{\"username\":\"" + Registry.USER + "\",\"password\":\"" + Registry.PASSWORD;
     String all = Base64.getUrlEncoder().encodeToString(json.getBytes(StandardCharsets.UTF_8));
     return all.substring(0, json.length());
   }
 
-  private static String docker(String... words) {
-    return host().docker(RealCluster.socket(host()), words).orThrow().stdout();
+  private static String docker(String... arguments) {
+    return host().docker(RealCluster.socket(host()), arguments).orThrow().stdout();
   }
 
-  private static List<Path> filesWith(Path place, String... secrets) throws IOException {
+  private static List<Path> filesWith(Path directory, String... secrets) throws IOException {
     List<Path> found = new ArrayList<>();
-    try (Stream<Path> all = Files.walk(place)) {
+    try (Stream<Path> all = Files.walk(directory)) {
       for (Path file : all.filter(Files::isRegularFile).toList()) {
-        String content = Files.readString(file, StandardCharsets.ISO_8859_1);
-        if (Stream.of(secrets).anyMatch(content::contains)) {
+        String text = Files.readString(file, StandardCharsets.ISO_8859_1);
+        if (Stream.of(secrets).anyMatch(text::contains)) {
           found.add(file);
         }
       }
@@ -200,37 +220,37 @@ class ImageTagsIT {
 
   @Test
   @Order(5)
-  void withoutTheRegistryNothingChangesAndWhatIsHereStillStarts() throws IOException {
+  void keepsDigestAndStartsLocalImageWhenRegistryIsUnreachable() throws IOException {
     apply("s", cluster().image(APP));
-    awaitContent("new");
+    awaitImageVersion("new");
     List<String> before = containers(host(), SERVICE);
-    assertThat(timed("with a registry").stderr()).isEmpty();
+    assertThat(timedApply("with a registry").stderr()).isEmpty();
     cluster().bed().registry().orElseThrow().host().cutLink();
 
     for (int i = 1; i <= 2; i++) {
-      ExecResult again = timed("without a registry");
+      ExecResult again = timedApply("without a registry");
       assertThat(again.stdout()).doesNotContain("Updating");
-      assertThat(again.stderr()).contains("is not known (" + registry() + ": ");
+      assertThat(again.stderr()).contains(" to a digest (" + registry() + ": ");
     }
     assertThat(containers(host(), SERVICE)).isEqualTo(before);
 
     skep(host(), "service", "scale", SERVICE + "=2").orThrow();
     assertThat(containers(host(), SERVICE)).hasSize(2);
     assertThat(cluster().daemon(host()).logTail(1_000))
-        .as("an image that is here is not pulled")
-        .doesNotContain("pulling " + registry());
+        .as("a locally available image is not pulled")
+        .doesNotContain("failed to pull " + registry());
   }
 
-  private static ExecResult timed(String how) throws IOException {
+  private static ExecResult timedApply(String scenario) throws IOException {
     long begin = System.nanoTime();
     ExecResult applied = apply("s", cluster().image(APP));
-    System.out.printf("apply %s took %d ms%n", how, (System.nanoTime() - begin) / 1_000_000);
+    System.out.printf("apply %s took %d ms%n", scenario, (System.nanoTime() - begin) / 1_000_000);
     return applied;
   }
 
   @Test
   @Order(6)
-  void anImageThatOnlyThisHostHasNeedsNoRegistry() throws IOException {
+  void localOnlyImageStartsWithoutRegistry() throws IOException {
     host().docker("tag", cluster().bed().images().id(app("new")), "mine:1").orThrow();
 
     assertThat(apply("mine", "mine:1").stderr()).isEmpty();

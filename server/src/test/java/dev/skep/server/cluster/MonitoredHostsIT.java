@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
-import dev.skep.testbed.Page;
+import dev.skep.testbed.WebPageClient;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.file.Files;
@@ -23,18 +23,22 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * {@code examples/monitoring} as its text says, on three hosts with a real Prometheus in a
- * container that has no access to the managers. Takes minutes, so only {@code make soak} runs it.
+ * Deploys {@code examples/monitoring} as documented, on three hosts. A real Prometheus runs in a
+ * container that has no access to the managers. The test takes several minutes, so only {@code make
+ * soak} runs it.
  */
 @EnabledIfSystemProperty(named = "skep.soak", matches = "true")
 class MonitoredHostsIT {
   private static final Path EXAMPLE = Path.of("..", "examples", "monitoring").toAbsolutePath();
   private static final Path PACKAGES = Path.of("..", "target", "packages");
-  private static final int PROMETHEUS = 9090;
-  private static final int WEB = 8080;
+  private static final int PROMETHEUS_PORT = 9090;
+  private static final int WEB_PORT = 8080;
 
-  /** Debian's Prometheus is no image, so it has no entrypoint; Grafana cannot be had at all. */
-  private static final String HERE =
+  /**
+   * Overrides for the test environment. The Prometheus image is built from a Debian package and has
+   * no entrypoint, and Grafana is not available.
+   */
+  private static final String OVERRIDES =
       """
       services:
         prometheus:
@@ -43,24 +47,27 @@ class MonitoredHostsIT {
         grafana:
           healthcheck: {test: [NONE]}
       """
-          .formatted(PROMETHEUS, PROMETHEUS);
+          .formatted(PROMETHEUS_PORT, PROMETHEUS_PORT);
 
-  @RegisterExtension static final OwnCluster OWN = OwnCluster.of(3);
+  @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.of(3);
 
   private static RealCluster cluster() {
-    return OWN.get();
+    return CLUSTER.get();
   }
 
-  private static Host asked() {
+  private static Host managerHost() {
     return cluster().host(1);
   }
 
-  /** The series that answer a query now; none while Prometheus does not. */
+  /**
+   * Returns the time series that currently match a PromQL query. The result is empty if Prometheus
+   * is not responding yet.
+   */
   private static JsonNode series(String query) {
     String path = "/api/v1/query?query=" + URLEncoder.encode(query, UTF_8);
-    return Page.of(asked(), PROMETHEUS, path)
+    return WebPageClient.of(managerHost(), PROMETHEUS_PORT, path)
         .read()
-        .map(answer -> JsonMapper.shared().readTree(answer).at("/data/result"))
+        .map(response -> JsonMapper.shared().readTree(response).at("/data/result"))
         .orElseGet(() -> JsonMapper.shared().createArrayNode());
   }
 
@@ -75,56 +82,68 @@ class MonitoredHostsIT {
     return queries;
   }
 
-  private static Host place(String service) {
+  private static Host hostOf(String service) {
     return cluster().bed().hosts().stream()
         .filter(host -> !containers(host, service).isEmpty())
         .findFirst()
         .orElseThrow();
   }
 
-  private static void everybodyAsksTheWeb() {
-    cluster().bed().hosts().forEach(host -> assertThat(Page.of(host, WEB, "/").read()).isPresent());
+  private static void requestWebOnAllHosts() {
+    cluster()
+        .bed()
+        .hosts()
+        .forEach(host -> assertThat(WebPageClient.of(host, WEB_PORT, "/").read()).isPresent());
   }
 
   @Test
-  void everyQueryOfTheDashboardsHasAnAnswerAndALostNodeIsMissed(@TempDir Path files)
-      throws IOException {
+  void servesAllDashboardQueriesAndReportsFailedNodeAsDown(@TempDir Path files) throws IOException {
     for (Host host : cluster().bed().hosts()) {
       cluster().daemon(host).kill();
       cluster().startDaemon(host, "--metrics-addr", "0.0.0.0");
     }
     Map<String, String> images = ExampleImages.MONITORING.publish(cluster().bed(), PACKAGES);
-    String here = Files.writeString(files.resolve("here.yml"), HERE).toString();
+    String overrides = Files.writeString(files.resolve("here.yml"), OVERRIDES).toString();
     cluster()
         .await(
-            "a secret",
+            "the secret to be created",
             () ->
-                RealCluster.skepWith("secret", asked(), "secret", "create", "grafana_password", "-")
+                RealCluster.skepWithInput(
+                        "secret", managerHost(), "secret", "create", "grafana_password", "-")
                     .succeeded());
     String stack = EXAMPLE.resolve("stack.yml").toString();
-    skep(asked(), images, "apply", "-s", "monitoring", "-f", stack, "-f", here).orThrow();
+    skep(managerHost(), images, "apply", "-s", "monitoring", "-f", stack, "-f", overrides)
+        .orThrow();
     String web = cluster().image("skep/web:1");
-    skep(asked(), "service", "create", "--name=web", "--replicas=3", "-p", WEB + ":80", web)
+    skep(
+            managerHost(),
+            "service",
+            "create",
+            "--name=web",
+            "--replicas=3",
+            "-p",
+            WEB_PORT + ":80",
+            web)
         .orThrow();
 
-    cluster().await("all nodes", () -> series("up{job=\"skep\"} == 1").size() == 3);
+    cluster().await("all nodes to be scraped", () -> series("up{job=\"skep\"} == 1").size() == 3);
     for (String query : queries()) {
-      String now = query.replace("$__rate_interval", "1m");
+      String resolvedQuery = query.replace("$__rate_interval", "1m");
       cluster()
           .await(
               "data for " + query,
               () -> {
-                everybodyAsksTheWeb();
-                return !series(now).isEmpty();
+                requestWebOnAllHosts();
+                return !series(resolvedQuery).isEmpty();
               });
     }
     assertThat(series("sum(skep_network_connections_total{service=\"web\"}) >= 3")).hasSize(1);
 
-    Host lost = cluster().otherThan(asked(), place("monitoring_prometheus"));
+    Host lost = cluster().otherThan(managerHost(), hostOf("monitoring_prometheus"));
     lost.killHard();
     cluster()
         .await(
-            "the lost one to be missed",
+            "the lost node to be reported as down",
             () ->
                 series("up{job=\"skep\"} == 0")
                     .findValuesAsString("instance")

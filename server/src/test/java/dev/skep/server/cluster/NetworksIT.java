@@ -24,28 +24,32 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Services find each other and are found, on three hosts whose engines are not of one version, as
- * while a cluster is upgraded. The tests are chapters of one story.
+ * Tests service discovery and published ports on three hosts with different engine versions, as
+ * during a cluster upgrade. The tests run in order on a shared cluster.
  */
 @TestMethodOrder(OrderAnnotation.class)
 class NetworksIT {
   private static final int REPLICAS = 6;
-  private static final int MILLIS = 5_000;
+  private static final int HTTP_TIMEOUT_MILLIS = 5_000;
 
-  @RegisterExtension static final OwnCluster OWN = OwnCluster.of(3, Engines.MIXED);
+  @RegisterExtension
+  static final RealClusterExtension CLUSTER = RealClusterExtension.of(3, Engines.MIXED);
 
   @TempDir static Path files;
 
   private static RealCluster cluster() {
-    return OWN.get();
+    return CLUSTER.get();
   }
 
   private static Stream<Host> hosts() {
     return cluster().bed().hosts().stream();
   }
 
-  /** The page is on both networks, the database on one; the third host has no page. */
-  private static Path shop(String greeting) throws IOException {
+  /**
+   * Writes the stack file. The "page" service is attached to both networks, and the database to
+   * only one. No "page" task runs on the third host.
+   */
+  private static Path writeShopStack(String greeting) throws IOException {
     return Files.writeString(
         files.resolve("shop.yml"),
         """
@@ -79,15 +83,18 @@ class NetworksIT {
   }
 
   private static void apply(String greeting) throws IOException {
-    String file = shop(greeting).toString();
+    String file = writeShopStack(greeting).toString();
     skep(cluster().host(1), "apply", "-f", file, "--stack", "shop", "--wait").orThrow();
   }
 
-  /** The page names the container that made it. */
-  private static String ask(Host host) throws IOException {
+  /**
+   * Requests the page through the host's published port. The response identifies the container that
+   * served it.
+   */
+  private static String fetchPage(Host host) throws IOException {
     var connection = URI.create("http://" + host.address() + ":8080/").toURL().openConnection();
-    connection.setConnectTimeout(MILLIS);
-    connection.setReadTimeout(MILLIS);
+    connection.setConnectTimeout(HTTP_TIMEOUT_MILLIS);
+    connection.setReadTimeout(HTTP_TIMEOUT_MILLIS);
     connection.setRequestProperty("Connection", "close");
     try (var page = connection.getInputStream()) {
       return new String(page.readAllBytes(), java.nio.charset.StandardCharsets.UTF_8);
@@ -96,29 +103,33 @@ class NetworksIT {
 
   @Test
   @Order(1)
-  void everyHostAnswersOnAPublishedPortWithOneTaskAfterTheOther() throws IOException {
+  void everyHostLoadBalancesPublishedPortRoundRobin() throws IOException {
     apply("one");
     for (Host host : hosts().toList()) {
-      List<String> answers = new ArrayList<>();
+      List<String> responses = new ArrayList<>();
       for (int i = 0; i < 2 * REPLICAS; i++) {
-        answers.add(ask(host));
+        responses.add(fetchPage(host));
       }
-      assertThat(answers.subList(0, REPLICAS)).doesNotHaveDuplicates();
-      assertThat(answers.subList(REPLICAS, 2 * REPLICAS)).isEqualTo(answers.subList(0, REPLICAS));
+      assertThat(responses.subList(0, REPLICAS)).doesNotHaveDuplicates();
+      assertThat(responses.subList(REPLICAS, 2 * REPLICAS))
+          .isEqualTo(responses.subList(0, REPLICAS));
     }
   }
 
-  /** A program of the host itself, as far as ports are concerned. */
+  /**
+   * Runs a command in the host's network namespace, so that it sees the same ports as a host
+   * process.
+   */
   private static ExecResult onHost(Host host, String... command) {
-    List<String> words =
+    List<String> arguments =
         new ArrayList<>(List.of("run", "--rm", "--network", "host", cluster().image("skep/web:1")));
-    words.addAll(List.of(command));
-    return host.docker(words.toArray(String[]::new));
+    arguments.addAll(List.of(command));
+    return host.docker(arguments.toArray(String[]::new));
   }
 
   @Test
   @Order(2)
-  void localhostAnswersOverBothProtocolsAlsoWhereNoTaskRuns() {
+  void localhostRespondsOverIpv4AndIpv6OnHostWithoutTasks() {
     for (String url : List.of("http://127.0.0.1:8080/", "http://[::1]:8080/")) {
       assertThat(onHost(cluster().host(3), "wget", "-q", "-O", "-", url).orThrow().stdout())
           .as(url)
@@ -128,17 +139,21 @@ class NetworksIT {
 
   private static String lookUp(String service, String name) {
     Host host =
-        hosts().filter(any -> !containers(any, service).isEmpty()).findFirst().orElseThrow();
+        hosts()
+            .filter(candidate -> !containers(candidate, service).isEmpty())
+            .findFirst()
+            .orElseThrow();
     String container = containers(host, service).getFirst();
     return host.docker("exec", container, "nslookup", name).stdout();
   }
 
   @Test
   @Order(3)
-  void namesAreKnownOnCommonNetworksAndNowhereElse() {
+  void namesResolveOnlyOnSharedNetworks() {
     assertThat(lookUp("shop_page", "db")).containsPattern("Name:\\s+db\\s+Address: 10\\.");
     assertThat(lookUp("shop_page", "store")).contains("Name:\tstore");
-    // A host that is silent for seconds, as one on a busy machine may be, has no tasks to name.
+    // Retry, because DNS omits the tasks of a host that is unresponsive for a few seconds, which
+    // can happen on a busy machine.
     cluster()
         .await(
             "the addresses of all tasks",
@@ -151,9 +166,9 @@ class NetworksIT {
 
   @Test
   @Order(4)
-  void anUpdateUnderLoadLosesNoRequest() throws Exception {
-    AtomicBoolean over = new AtomicBoolean();
-    AtomicInteger asked = new AtomicInteger();
+  void updateUnderLoadDropsNoRequests() throws Exception {
+    AtomicBoolean finished = new AtomicBoolean();
+    AtomicInteger requestCount = new AtomicInteger();
     List<String> failures = java.util.Collections.synchronizedList(new ArrayList<>());
     List<Thread> clients =
         Stream.of(1, 3)
@@ -161,10 +176,10 @@ class NetworksIT {
             .map(host ->
                 Thread.ofVirtual()
                     .start(() -> {
-                      while (!over.get()) {
+                      while (!finished.get()) {
                         try {
-                          asked.incrementAndGet();
-                          ask(host);
+                          requestCount.incrementAndGet();
+                          fetchPage(host);
                         } catch (IOException e) {
                           failures.add(host.name() + ": " + e);
                         }
@@ -172,21 +187,21 @@ class NetworksIT {
                     }))
             .toList();
     apply("two");
-    over.set(true);
+    finished.set(true);
     for (Thread client : clients) {
       client.join();
     }
-    assertThat(asked.get()).isGreaterThan(REPLICAS);
+    assertThat(requestCount.get()).isGreaterThan(REPLICAS);
     assertThat(failures).isEmpty();
   }
 
-  private static String made(Host host, String container) {
+  private static String containerAddress(Host host, String container) {
     return host.docker("inspect", "-f", "{{.NetworkSettings.Networks.yard.IPAddress}}", container)
         .orThrow()
         .text();
   }
 
-  /** As newer engines do, which choose any. */
+  /** Changes the container's MAC address to simulate newer engines, which assign random ones. */
   private static void changeHardwareAddress(Host host, String container) {
     String process = host.docker("inspect", "-f", "{{.State.Pid}}", container).orThrow().text();
     String namespace = "--net=/proc/" + process + "/ns/net";
@@ -194,7 +209,7 @@ class NetworksIT {
         .orThrow();
   }
 
-  private static boolean answers(Host host, String container, String address) {
+  private static boolean responds(Host host, String container, String address) {
     return host.docker("exec", container, "wget", "-q", "-O", "-", "http://" + address)
         .stdout()
         .contains("web:1");
@@ -202,7 +217,7 @@ class NetworksIT {
 
   @Test
   @Order(5)
-  void aPortThatAnotherProgramHasStaysWithItAndTheServiceSaysSo() {
+  void serviceReportsPortConflictAndTakesOverPortOnceFree() {
     Host busy = cluster().host(2);
     String image = cluster().image("skep/web:1");
     busy.docker(
@@ -211,21 +226,21 @@ class NetworksIT {
     skep(cluster().host(1), "service", "update", "--publish-add", "8081:80", "shop_page").orThrow();
     cluster()
         .await(
-            "the service to say that its port is taken",
+            "the service to report the port conflict",
             () ->
                 skep(cluster().host(1), "service", "ls", "-o", "wide")
                     .stdout()
-                    .contains("port 8081/tcp does not answer on node-2"));
+                    .contains("port 8081/tcp is unavailable on node-2"));
     busy.docker("rm", "-f", "busy").orThrow();
     cluster()
         .await(
-            "the port to be the service's",
+            "the service to take over the port",
             () -> onHost(busy, "wget", "-q", "-O", "-", "http://127.0.0.1:8081/").succeeded());
   }
 
   @Test
   @Order(6)
-  void aPublishedNameServerDoesNotKeepContainersFromTheirOwn() {
+  void publishingPort53DoesNotBreakContainerDns() {
     skep(
             cluster().host(1),
             "service",
@@ -244,7 +259,7 @@ class NetworksIT {
 
   @Test
   @Order(7)
-  void aPlainContainerOnAnyHostAndTheServicesOfAnAttachableNetworkFindEachOther() {
+  void standaloneContainerAndServiceReachEachOtherOnAttachableNetwork() {
     Host first = cluster().host(1);
     Host third = cluster().host(3);
     String image = cluster().image("skep/web:1");
@@ -264,31 +279,31 @@ class NetworksIT {
     String[] run = {"run", "-d", "--name=plain", "--network=yard", "--dns=10.20.0.1", image};
     cluster()
         .await(
-            "the network to come to a host without a task",
+            "the network to be created on a host without tasks",
             () -> third.docker("network", "inspect", "yard").succeeded());
     third.docker(run).orThrow();
     changeHardwareAddress(third, "plain");
     cluster().await("a task", () -> !containers(first, "web").isEmpty());
     String names = third.docker("exec", "plain", "nslookup", "web").stdout();
     assertThat(names).containsPattern("Name:\\s+web\\s+Address: 10\\.20\\.");
-    String virtual = names.replaceAll("(?s).*Name:\\s+web\\s+Address: ([0-9.]+).*", "$1");
-    cluster().await("the service to answer", () -> answers(third, "plain", virtual));
+    String virtualIp = names.replaceAll("(?s).*Name:\\s+web\\s+Address: ([0-9.]+).*", "$1");
+    cluster().await("the service to respond", () -> responds(third, "plain", virtualIp));
 
     String task = containers(first, "web").getFirst();
-    assertThat(answers(third, "plain", made(first, task))).isTrue();
-    String address = made(third, "plain");
+    assertThat(responds(third, "plain", containerAddress(first, task))).isTrue();
+    String address = containerAddress(third, "plain");
     assertThat(address).startsWith("10.20.255.");
-    cluster().await("the container to answer", () -> answers(first, task, address));
+    cluster().await("the standalone container to respond", () -> responds(first, task, address));
 
     third.docker("rm", "-f", "plain").orThrow();
     skep(first, "service", "rm", "web").orThrow();
     cluster()
-        .await("the network to be free", () -> skep(first, "network", "rm", "yard").succeeded());
+        .await("the network to be unused", () -> skep(first, "network", "rm", "yard").succeeded());
   }
 
   @Test
   @Order(8)
-  void aHostThatLeavesTheClusterKeepsNoNetwork() {
+  void leavingClusterRemovesClusterNetworksFromHost() {
     Host leaving = cluster().host(3);
     assertThat(networks(leaving)).contains("ingress");
 
@@ -308,11 +323,11 @@ class NetworksIT {
 
   @Test
   @Order(9)
-  void whatIsRemovedLeavesNoNetworkBehind() {
+  void deletingStackRemovesItsNetworks() {
     skep(cluster().host(1), "delete", "stack", "shop").orThrow();
     cluster()
         .await(
-            "the stack's networks to go",
+            "the stack's networks to be removed",
             () ->
                 hosts()
                     .noneMatch(host ->

@@ -1,6 +1,6 @@
 package dev.skep.server.cluster;
 
-import dev.skep.server.CommandLine;
+import dev.skep.server.InProcessCli;
 import dev.skep.server.SkepdCommand;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
@@ -25,17 +25,23 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
-/** A cluster of managers on a bed, one on each host, and the command line to talk to it. */
+/**
+ * A cluster on a test bed with one manager per host, and helpers for running CLI commands against
+ * it.
+ */
 public final class RealCluster implements AutoCloseable {
-  /** Long enough for a loaded machine; a test that needs it all has failed. */
-  static final Duration PATIENCE = Duration.ofSeconds(120);
+  /**
+   * Default timeout for polling a condition. It is long enough for a heavily loaded machine, so a
+   * timeout indicates a real failure.
+   */
+  static final Duration TIMEOUT = Duration.ofSeconds(120);
 
   private static final int LOG_LINES = 60;
 
-  /** As clusters have it unless told otherwise. */
-  static final int FEW_HEARTBEATS = 3;
+  /** The default number of missed heartbeats after which a node is marked as down. */
+  static final int DEFAULT_MISSED_HEARTBEATS = 3;
 
-  static final int MANY_HEARTBEATS = 300;
+  static final int LENIENT_MISSED_HEARTBEATS = 300;
 
   private final TestBed bed;
 
@@ -43,7 +49,7 @@ public final class RealCluster implements AutoCloseable {
     this.bed = bed;
   }
 
-  /** Starts the hosts and a cluster on them in which every host is a ready manager. */
+  /** Starts the hosts and forms a cluster in which every host is a ready manager. */
   static RealCluster start(Path directory, int hosts, Engines engines) {
     RealCluster cluster =
         new RealCluster(
@@ -57,11 +63,16 @@ public final class RealCluster implements AutoCloseable {
     return cluster;
   }
 
-  /** Starts a cluster in which every host of a bed is a ready manager. */
+  /** Forms a cluster on an existing test bed, in which every host is a ready manager. */
   public static RealCluster on(TestBed bed) {
     RealCluster cluster = new RealCluster(bed);
     cluster.form();
     return cluster;
+  }
+
+  /** Wraps a test bed on which no daemon runs yet. Closing the result closes the test bed. */
+  static RealCluster uninitialized(TestBed bed) {
+    return new RealCluster(bed);
   }
 
   private void form() {
@@ -69,18 +80,23 @@ public final class RealCluster implements AutoCloseable {
     bed.hosts().forEach(this::awaitDaemon);
     Host first = bed.host(1);
     skep(first, "swarm", "init").orThrow();
-    String told = skep(first, "swarm", "join-token", "manager").orThrow().stdout();
-    String[] command = told.substring(told.indexOf("swarm join")).strip().split(" ");
+    String joinInstructions = skep(first, "swarm", "join-token", "manager").orThrow().stdout();
+    String[] command =
+        joinInstructions.substring(joinInstructions.indexOf("swarm join")).strip().split(" ");
     for (Host host : bed.hosts().subList(1, bed.hosts().size())) {
       join(host, command);
     }
-    // A manager that has not caught up refuses the question, and does not count for a quorum yet.
+    // A manager that has not caught up rejects the query and does not count toward the quorum yet.
     await(
-        "every manager to know that every host is ready",
-        () -> bed.hosts().stream().allMatch(host -> nodesIn(host, "Ready") == bed.hosts().size()));
+        "every manager to report every host as ready",
+        () ->
+            bed.hosts().stream().allMatch(host -> countNodes(host, "Ready") == bed.hosts().size()));
   }
 
-  /** On a busy machine it may go on after whoever asks has been told so. */
+  /**
+   * Joins a host to the cluster. On a busy machine, the command can time out while the join
+   * continues in the background.
+   */
   private static void join(Host host, String... command) {
     ExecResult joined = skep(host, command);
     if (!joined.stderr().contains("will continue in the background")) {
@@ -89,10 +105,11 @@ public final class RealCluster implements AutoCloseable {
   }
 
   /**
-   * After how many missed heartbeats a host is down; one is due each second. Many are for chapters
-   * in which no host shall seem lost, however busy the machine is.
+   * Sets the number of missed heartbeats after which a host is marked as down. Heartbeats are sent
+   * once per second. Use a high value in tests where no host may be marked as down, however busy
+   * the machine is.
    */
-  void missedHeartbeats(int number) throws IOException {
+  void setMissedHeartbeats(int number) throws IOException {
     Path manifest =
         Files.writeString(
             host(1).directory().resolve("cluster.yml"),
@@ -110,7 +127,7 @@ public final class RealCluster implements AutoCloseable {
     return bed.host(number);
   }
 
-  /** The hosts, and the registry that they share. */
+  /** Returns the test bed, which provides the hosts and their shared registry. */
   public TestBed bed() {
     return bed;
   }
@@ -124,7 +141,7 @@ public final class RealCluster implements AutoCloseable {
     awaitDaemon(host);
   }
 
-  /** Every daemon dies, and then all are started. */
+  /** Kills all daemons, and then starts them again. */
   void restartDaemons() {
     bed.hosts().forEach(host -> daemon(host).kill());
     bed.hosts().forEach(host -> launchDaemon(host));
@@ -132,7 +149,7 @@ public final class RealCluster implements AutoCloseable {
   }
 
   private static void launchDaemon(Host host, String... flags) {
-    List<String> command = new ArrayList<>(SkepdCommand.words());
+    List<String> command = new ArrayList<>(SkepdCommand.commandLine());
     command.addAll(
         List.of(
             "--data-dir",
@@ -151,13 +168,13 @@ public final class RealCluster implements AutoCloseable {
         "skepd on " + host.name(),
         () -> {
           if (!daemon.isAlive()) {
-            throw new AssertionError("skepd ended:\n" + daemon.logTail(LOG_LINES));
+            throw new AssertionError("skepd exited:\n" + daemon.logTail(LOG_LINES));
           }
-          return answers(host);
+          return isResponding(host);
         });
   }
 
-  private static boolean answers(Host host) {
+  private static boolean isResponding(Host host) {
     return Files.exists(socket(host)) && skep(host, "info").succeeded();
   }
 
@@ -166,9 +183,10 @@ public final class RealCluster implements AutoCloseable {
   }
 
   /**
-   * Makes the docker command of a host know a login; {@code docker login} wants TLS of a registry.
+   * Writes registry credentials to the docker CLI configuration of a host. {@code docker login}
+   * cannot be used, because it requires the registry to use TLS.
    *
-   * @return the file that has it
+   * @return the configuration file
    */
   static Path login(Host host, String registry) throws IOException {
     Path client = Files.createDirectories(host.directory().resolve("docker-cli"));
@@ -177,43 +195,45 @@ public final class RealCluster implements AutoCloseable {
         "{\"auths\": {\"%s\": {\"auth\": \"%s\"}}}".formatted(registry, encodedLogin()));
   }
 
-  /** The login of the bed's registry, as clients keep it. */
+  /**
+   * Returns the credentials of the test bed's registry, encoded as in the docker CLI configuration.
+   */
   static String encodedLogin() {
     String login = Registry.USER + ":" + Registry.PASSWORD;
     return Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Runs the command line against the daemon of a host. */
+  /** Runs the skep CLI against a host's daemon. */
   static ExecResult skep(Host host, String... arguments) {
     return skep(host, Map.of(), arguments);
   }
 
-  /** The same with environment variables, which manifests may refer to. */
+  /** Runs the skep CLI with additional environment variables, which manifests can refer to. */
   static ExecResult skep(Host host, Map<String, String> environment, String... arguments) {
     Map<String, String> variables = new HashMap<>(environment);
     variables.put("SKEP_SOCKET", socket(host).toString());
-    return new CommandLine(Path.of(""), variables).run(arguments);
+    return new InProcessCli(Path.of(""), variables).run(arguments);
   }
 
-  /** The same with something on standard input. */
-  static ExecResult skepWith(String input, Host host, String... arguments) {
-    return new CommandLine(Path.of(""), Map.of("SKEP_SOCKET", socket(host).toString()))
+  /** Runs the skep CLI with the given standard input. */
+  static ExecResult skepWithInput(String input, Host host, String... arguments) {
+    return new InProcessCli(Path.of(""), Map.of("SKEP_SOCKET", socket(host).toString()))
         .run(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)), arguments);
   }
 
   public static Path socket(Host host) {
-    return host.run().resolve("skep.sock");
+    return host.runDirectory().resolve("skep.sock");
   }
 
-  /** How many lines of `node ls` hold the word. */
-  public static long nodesIn(Host asked, String word) {
-    return skep(asked, "node", "ls").stdout().lines().filter(line -> line.contains(word)).count();
+  /** Returns the number of lines in the output of {@code node ls} that contain the given word. */
+  public static long countNodes(Host manager, String word) {
+    return skep(manager, "node", "ls").stdout().lines().filter(line -> line.contains(word)).count();
   }
 
-  /** The host that leads, as one of them sees it. */
-  Host leader(Host asked) {
+  /** Returns the leader, as reported by the given host. */
+  Host leader(Host manager) {
     String row =
-        skep(asked, "node", "ls")
+        skep(manager, "node", "ls")
             .orThrow()
             .stdout()
             .lines()
@@ -230,7 +250,7 @@ public final class RealCluster implements AutoCloseable {
         .orElseThrow();
   }
 
-  /** Ids of a service's running containers on a host, as its engine has them. */
+  /** Returns the IDs of a service's running containers on a host, as reported by its engine. */
   static List<String> containers(Host host, String service) {
     return host.docker(
             "ps",
@@ -246,13 +266,13 @@ public final class RealCluster implements AutoCloseable {
   }
 
   /**
-   * How many containers of a service ran on all hosts after each start and each death since then.
-   * The engines remember their last 256 events, so no moment is missed, as it would be by looking
-   * now and then.
+   * Returns the history of a service's cluster-wide running container count, with one value for
+   * each container start or exit since the given time. The counts are derived from engine events
+   * (each engine retains the last 256), so they include short-lived states that polling would miss.
    *
-   * @param before how many ran at the beginning
+   * @param initialCount the number of containers that were running at the start
    */
-  List<Integer> runningSince(Instant begin, String service, int before) {
+  List<Integer> runningCountsSince(Instant begin, String service, int initialCount) {
     String[] events = {
       "events",
       "--since=" + begin,
@@ -262,7 +282,7 @@ public final class RealCluster implements AutoCloseable {
       "--filter=event=die",
       "--format={{.TimeNano}} {{.Action}}"
     };
-    AtomicInteger running = new AtomicInteger(before);
+    AtomicInteger running = new AtomicInteger(initialCount);
     return bed.hosts().stream()
         .flatMap(host -> host.docker(events).orThrow().stdout().lines())
         .sorted()
@@ -270,12 +290,12 @@ public final class RealCluster implements AutoCloseable {
         .toList();
   }
 
-  public void await(String what, BooleanSupplier condition) {
-    await(what, PATIENCE, condition);
+  public void await(String description, BooleanSupplier condition) {
+    await(description, TIMEOUT, condition);
   }
 
-  void await(String what, Duration patience, BooleanSupplier condition) {
-    if (!Wait.until(patience, condition)) {
+  void await(String description, Duration timeout, BooleanSupplier condition) {
+    if (!Wait.until(timeout, condition)) {
       StringBuilder logs = new StringBuilder();
       for (Host host : bed.hosts()) {
         host.process("skepd")
@@ -285,7 +305,8 @@ public final class RealCluster implements AutoCloseable {
                     .append('\n')
                     .append(daemon.logTail(LOG_LINES)));
       }
-      throw new AssertionError("waited " + patience.toSeconds() + " s in vain for " + what + logs);
+      throw new AssertionError(
+          "timed out after " + timeout.toSeconds() + " s waiting for " + description + logs);
     }
   }
 

@@ -1,11 +1,11 @@
 package dev.skep.server.cluster;
 
 import static dev.skep.server.cluster.RealCluster.containers;
-import static dev.skep.server.cluster.RealCluster.nodesIn;
+import static dev.skep.server.cluster.RealCluster.countNodes;
 import static dev.skep.server.cluster.RealCluster.skep;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.server.dashboard.DashboardStory;
+import dev.skep.server.dashboard.DashboardScenario;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.Images;
 import dev.skep.testbed.image.Image;
@@ -25,17 +25,17 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The product's main job on three managers with three engines. The tests are chapters of one story:
- * starting three hosts for each would cost more than it tells.
+ * Tests the core features on three managers with three real engines. The tests run in order on a
+ * shared cluster, because starting three hosts for each test would be too slow.
  */
 @TestMethodOrder(OrderAnnotation.class)
 class ThreeHostsIT {
-  @RegisterExtension static final OwnCluster OWN = OwnCluster.of(3);
+  @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.of(3);
 
   @TempDir static Path files;
 
   private static RealCluster cluster() {
-    return OWN.get();
+    return CLUSTER.get();
   }
 
   private static Path stack(String name, String text) throws IOException {
@@ -66,11 +66,11 @@ class ThreeHostsIT {
             .formatted(cluster().image("skep/web:1"), replicas));
   }
 
-  private static ExecResult apply(Host host, Path file, String... more) {
-    String[] arguments = new String[5 + more.length];
+  private static ExecResult apply(Host host, Path file, String... extraArguments) {
+    String[] arguments = new String[5 + extraArguments.length];
     System.arraycopy(
         new String[] {"apply", "-f", file.toString(), "--stack", "app"}, 0, arguments, 0, 5);
-    System.arraycopy(more, 0, arguments, 5, more.length);
+    System.arraycopy(extraArguments, 0, arguments, 5, extraArguments.length);
     return skep(host, arguments);
   }
 
@@ -80,7 +80,7 @@ class ThreeHostsIT {
 
   @Test
   @Order(1)
-  void sixReplicasOnThreeEnginesAreTwoOnEach() throws IOException {
+  void spreadsSixReplicasEvenlyAcrossThreeEngines() throws IOException {
     Files.writeString(files.resolve("motd"), "welcome\n");
     Files.writeString(files.resolve("token"), "hunter2");
 
@@ -91,14 +91,14 @@ class ThreeHostsIT {
       assertThat(containers(cluster().host(i), "app_web")).hasSize(2);
     }
     assertThat(skep(cluster().host(2), "service", "ls").orThrow().stdout())
-        .as("any manager answers")
+        .as("any manager can serve the request")
         .contains("app_web")
         .contains("6/6");
   }
 
   @Test
   @Order(2)
-  void secretsAndConfigsReachTheContainerAndNothingElse() {
+  void mountsSecretsAndConfigsWithoutLeakingSecret() {
     Host host = cluster().host(1);
     String container = containers(host, "app_web").getFirst();
     assertThat(host.docker("exec", container, "cat", "/run/secrets/token").orThrow().stdout())
@@ -111,7 +111,7 @@ class ThreeHostsIT {
 
   @Test
   @Order(3)
-  void applyingTheSameAgainChangesNothing() throws IOException {
+  void reapplyingSameManifestChangesNothing() throws IOException {
     List<String> before = containers(cluster().host(1), "app_web");
     ExecResult again = apply(cluster().host(1), web(6)).orThrow();
     assertThat(again.stdout()).doesNotContain("Creating").doesNotContain("Updating");
@@ -120,20 +120,20 @@ class ThreeHostsIT {
 
   @Test
   @Order(4)
-  void containersOutliveTheDaemonsDeathUntouched() throws IOException {
+  void containersKeepRunningAcrossDaemonRestart() throws IOException {
     Host host = cluster().otherThan(cluster().leader(cluster().host(1)));
-    cluster().missedHeartbeats(RealCluster.MANY_HEARTBEATS);
+    cluster().setMissedHeartbeats(RealCluster.LENIENT_MISSED_HEARTBEATS);
     List<String> before = containers(host, "app_web");
     String startedAt = startTimes(host, before);
 
     cluster().daemon(host).kill();
     cluster().startDaemon(host);
-    cluster().await("all to be ready", () -> nodesIn(cluster().host(1), "Ready") == 3);
+    cluster().await("all nodes to be ready", () -> countNodes(cluster().host(1), "Ready") == 3);
 
     assertThat(skep(host, "service", "scale", "app_web=6").orThrow().exitCode()).isZero();
     assertThat(containers(host, "app_web")).isEqualTo(before);
     assertThat(startTimes(host, before)).isEqualTo(startedAt);
-    cluster().missedHeartbeats(RealCluster.FEW_HEARTBEATS);
+    cluster().setMissedHeartbeats(RealCluster.DEFAULT_MISSED_HEARTBEATS);
   }
 
   private static String startTimes(Host host, List<String> containers) {
@@ -149,7 +149,7 @@ class ThreeHostsIT {
 
   @Test
   @Order(5)
-  void deadHostIsDownAndItsReplicasRunElsewhere() {
+  void marksFailedHostDownAndReschedulesItsReplicas() {
     Host leader = cluster().leader(cluster().host(1));
     Host lost = cluster().otherThan(leader);
     Host third = cluster().otherThan(leader, lost);
@@ -158,38 +158,42 @@ class ThreeHostsIT {
     lost.cutLink();
 
     cluster().await("6 replicas on two hosts", () -> runningOn(leader) + runningOn(third) == 6);
-    cluster().await("the host to be down", () -> nodesIn(leader, "Down") == 1);
+    cluster().await("the host to be down", () -> countNodes(leader, "Down") == 1);
     lost.healLink();
     cluster().startDaemon(lost);
-    cluster().await("the lost host to be ready", () -> nodesIn(leader, "Ready") == 3);
-    cluster().await("its stale containers to be gone", () -> runningOn(lost) == 0);
+    cluster().await("the lost host to be ready", () -> countNodes(leader, "Ready") == 3);
+    cluster().await("its stale containers to be removed", () -> runningOn(lost) == 0);
     assertThat(runningOn(leader) + runningOn(third)).isEqualTo(6);
   }
 
   @Test
   @Order(6)
-  void haltedLeaderIsReplacedAndItsTasksRunOnTheOtherTwo() throws IOException {
+  void replacesFailedLeaderAndReschedulesItsTasks() throws IOException {
     Host leader = cluster().leader(cluster().host(1));
     Host survivor = cluster().otherThan(leader);
     Host third = cluster().otherThan(leader, survivor);
-    assertThat(runningOn(leader)).as("what there is to replace").isPositive();
+    assertThat(runningOn(leader))
+        .as("tasks on the leader that will need to be replaced")
+        .isPositive();
     Path sevenReplicas = web(7);
 
     leader.killHard();
-    Duration taken =
+    Duration failoverTime =
         time(() ->
-            cluster().await("an accepted apply", () -> apply(survivor, sevenReplicas).succeeded()));
-    Duration usual = time(() -> apply(survivor, sevenReplicas).orThrow());
+            cluster()
+                .await("an apply to succeed", () -> apply(survivor, sevenReplicas).succeeded()));
+    Duration normalTime = time(() -> apply(survivor, sevenReplicas).orThrow());
 
     System.out.printf(
-        "leader halted → apply accepted after %d ms; the same command takes %d ms anyway%n",
-        taken.toMillis(), usual.toMillis());
+        "apply succeeded %d ms after the leader was powered off; the same command normally takes %d"
+            + " ms%n",
+        failoverTime.toMillis(), normalTime.toMillis());
     cluster().await("7 replicas on two hosts", () -> runningOn(survivor) + runningOn(third) == 7);
 
     leader.boot();
     cluster().startDaemon(leader);
-    cluster().await("all to be ready", () -> nodesIn(survivor, "Ready") == 3);
-    cluster().await("no task to run twice", () -> runningOn(leader) == 0 && total() == 7);
+    cluster().await("all nodes to be ready", () -> countNodes(survivor, "Ready") == 3);
+    cluster().await("duplicate tasks to stop", () -> runningOn(leader) == 0 && total() == 7);
   }
 
   private static Duration time(Runnable step) {
@@ -200,7 +204,7 @@ class ThreeHostsIT {
 
   @Test
   @Order(7)
-  void withoutAQuorumTheClusterSaysSoAndRecoversByItself() throws IOException {
+  void rejectsChangesWithoutQuorumAndRecoversAutomatically() throws IOException {
     Host one =
         IntStream.rangeClosed(1, 3)
             .mapToObj(cluster()::host)
@@ -212,21 +216,21 @@ class ThreeHostsIT {
     cluster().daemon(third).kill();
     int runningHere = runningOn(one);
 
-    ExecResult refused = apply(one, web(2));
+    ExecResult rejected = apply(one, web(2));
 
-    assertThat(refused.exitCode()).isNotZero();
-    assertThat(refused.stderr()).doesNotContain("Exception");
+    assertThat(rejected.exitCode()).isNotZero();
+    assertThat(rejected.stderr()).doesNotContain("Exception");
     assertThat(runningOn(one)).as("containers keep running").isEqualTo(runningHere);
 
     cluster().startDaemon(second);
     cluster().startDaemon(third);
     Path threeReplicas = web(3);
-    cluster().await("an accepted apply", () -> apply(one, threeReplicas).succeeded());
+    cluster().await("an apply to succeed", () -> apply(one, threeReplicas).succeeded());
   }
 
   @Test
   @Order(8)
-  void invalidManifestNamesThePlaceAndChangesNothing() throws IOException {
+  void invalidManifestReportsPositionAndChangesNothing() throws IOException {
     Path bad =
         stack(
             "bad",
@@ -238,16 +242,16 @@ class ThreeHostsIT {
                 image: y
                 replicaz: 3
             """);
-    ExecResult refused = skep(cluster().host(1), "apply", "-f", bad.toString(), "--stack", "bad");
-    assertThat(refused.exitCode()).isEqualTo(1);
-    assertThat(refused.stderr()).contains("bad.yml:6:5").contains("replicaz");
+    ExecResult rejected = skep(cluster().host(1), "apply", "-f", bad.toString(), "--stack", "bad");
+    assertThat(rejected.exitCode()).isEqualTo(1);
+    assertThat(rejected.stderr()).contains("bad.yml:6:5").contains("replicaz");
     assertThat(skep(cluster().host(1), "stack", "ls").stdout()).doesNotContain("bad");
   }
 
   @Test
   @Order(9)
-  void whatCannotBePlacedSaysWhy() throws IOException {
-    Path nowhere =
+  void unschedulableTaskReportsReason() throws IOException {
+    Path unschedulable =
         stack(
             "nowhere",
             """
@@ -260,10 +264,10 @@ class ThreeHostsIT {
             """
                 .formatted(cluster().image("skep/pause:1")));
     Host host = cluster().host(1);
-    skep(host, "apply", "-f", nowhere.toString(), "--stack", "nowhere").orThrow();
+    skep(host, "apply", "-f", unschedulable.toString(), "--stack", "nowhere").orThrow();
     cluster()
         .await(
-            "the reason",
+            "the pending reason",
             () ->
                 skep(host, "service", "ps", "--no-trunc", "nowhere_db")
                     .stdout()
@@ -272,26 +276,25 @@ class ThreeHostsIT {
     skep(host, "node", "update", "--label-add", "disk=ssd", cluster().host(2).name()).orThrow();
     cluster()
         .await(
-            "the task on the labelled host",
+            "the task to run on the labeled host",
             () -> containers(cluster().host(2), "nowhere_db").size() == 1);
     skep(host, "stack", "rm", "nowhere").orThrow();
     cluster()
         .await(
-            "the container to be gone",
-            () -> containers(cluster().host(2), "nowhere_db").isEmpty());
+            "the container to stop", () -> containers(cluster().host(2), "nowhere_db").isEmpty());
   }
 
   @Test
   @Order(10)
-  void drainMovesEveryTaskOfTheNodeAndNothingElse() {
+  void drainMovesAllTasksOffNode() {
     Host drained = cluster().host(2);
-    Host asked = cluster().host(1);
+    Host manager = cluster().host(1);
     cluster().await("three replicas", () -> total() == 3);
-    skep(asked, "node", "update", "--availability", "drain", drained.name()).orThrow();
-    cluster().await("nothing on the drained host", () -> runningOn(drained) == 0 && total() == 3);
-    skep(asked, "node", "update", "--availability", "active", drained.name()).orThrow();
-    skep(asked, "stack", "rm", "app").orThrow();
-    cluster().await("nothing to be left", () -> total() == 0);
+    skep(manager, "node", "update", "--availability", "drain", drained.name()).orThrow();
+    cluster().await("the drained host to be empty", () -> runningOn(drained) == 0 && total() == 3);
+    skep(manager, "node", "update", "--availability", "active", drained.name()).orThrow();
+    skep(manager, "stack", "rm", "app").orThrow();
+    cluster().await("all containers to stop", () -> total() == 0);
   }
 
   private static Path rolling(String command) throws IOException {
@@ -312,7 +315,7 @@ class ThreeHostsIT {
 
   @Test
   @Order(11)
-  void anUpdateThatFailsGoesBackByItselfAndTheOneWhoWaitsIsTold() throws IOException {
+  void failedUpdateRollsBackAutomaticallyAndFailsWaitingClient() throws IOException {
     Host host = cluster().host(1);
     skep(host, "apply", "-f", rolling("[]").toString(), "--stack", "roll", "--wait").orThrow();
 
@@ -334,20 +337,26 @@ class ThreeHostsIT {
 
   @Test
   @Order(12)
-  void managerThatIsCutOffIsUnreachableAndSoonBack() {
+  void managerBecomesReachableSoonAfterPartitionHeals() {
     Host leader = cluster().leader(cluster().host(1));
-    Host cut = cluster().otherThan(leader);
-    cut.cutLink();
-    cluster().await("one lost manager", () -> nodesIn(leader, "Unreachable") == 1);
-    cut.healLink();
-    // Left to itself, a leader tries a lost follower once a minute.
-    cluster().await("its return", Duration.ofSeconds(40), () -> nodesIn(leader, "Reachable") == 2);
+    Host disconnected = cluster().otherThan(leader);
+    disconnected.cutLink();
+    cluster().await("one manager to be unreachable", () -> countNodes(leader, "Unreachable") == 1);
+    disconnected.healLink();
+    // By default, a leader retries an unreachable follower only once per minute.
+    cluster()
+        .await(
+            "the manager to be reachable again",
+            Duration.ofSeconds(40),
+            () -> countNodes(leader, "Reachable") == 2);
   }
 
-  /** No engine ever logged in: the login is the service's, and the cluster keeps it. */
+  /**
+   * No engine has logged in to the registry. The cluster stores the credentials with the service.
+   */
   @Test
   @Order(13)
-  void anImageBehindALoginStartsOnAllNodesAlsoAfterAllManagersWereRestarted() throws IOException {
+  void privateImageStartsOnAllNodesEvenAfterAllManagersRestart() throws IOException {
     Host host = cluster().host(1);
     Images images = cluster().bed().images();
     images.publish(
@@ -372,7 +381,7 @@ class ThreeHostsIT {
     String next = registry + "/team/shut:2";
     cluster()
         .await(
-            "an accepted update",
+            "an update to succeed",
             () -> skep(host, "service", "update", "-d", "--image", next, "shut_app").succeeded());
     awaitImageOnAll("shut_app", next);
     skep(host, "stack", "rm", "shut").orThrow();
@@ -392,17 +401,17 @@ class ThreeHostsIT {
 
   @Test
   @Order(14)
-  void theDashboardShowsItAllAndOutlivesItsManager() throws Exception {
+  void dashboardShowsClusterAndSurvivesManagerFailure() throws Exception {
     Host follower = cluster().otherThan(cluster().leader(cluster().host(1)));
-    try (DashboardStory story = new DashboardStory(cluster(), follower, files)) {
-      story.tell();
+    try (DashboardScenario scenario = new DashboardScenario(cluster(), follower, files)) {
+      scenario.run();
     }
-    skep(follower, "stack", "rm", DashboardStory.STACK).orThrow();
+    skep(follower, "stack", "rm", DashboardScenario.STACK).orThrow();
   }
 
   @Test
   @Order(15)
-  void copyOfAManagersMachineDoesNothingAndSaysWhatItIs() throws Exception {
+  void clonedManagerIsDetectedAndStaysInactive() throws Exception {
     Host leader = cluster().leader(cluster().host(1));
     Host original = cluster().otherThan(leader);
     Host copy = cluster().otherThan(leader, original);
@@ -414,11 +423,16 @@ class ThreeHostsIT {
 
     cluster().startDaemon(copy);
 
-    assertThat(skep(copy, "info").orThrow().stdout()).contains("this one is a copy of it");
-    cluster().await("the copied host's absence", () -> nodesIn(leader, "Unreachable") == 1);
-    assertThat(nodesIn(leader, "Reachable")).as("the original goes on").isEqualTo(1);
+    assertThat(skep(copy, "info").orThrow().stdout()).contains("so this host is a clone");
+    cluster()
+        .await(
+            "the overwritten manager to be unreachable",
+            () -> countNodes(leader, "Unreachable") == 1);
+    assertThat(countNodes(leader, "Reachable"))
+        .as("the original manager is still reachable")
+        .isEqualTo(1);
     skep(copy, "swarm", "leave", "--force").orThrow();
-    ExecResult refused =
+    ExecResult rejected =
         skep(
             copy,
             "swarm",
@@ -428,8 +442,8 @@ class ThreeHostsIT {
             "--advertise-addr",
             original.address(),
             leader.address());
-    assertThat(refused.stderr())
-        .startsWith("Error: " + original.address() + ":2377 is the address of manager");
+    assertThat(rejected.stderr())
+        .startsWith("Error: " + original.address() + ":2377 is already the address of manager");
   }
 
   private static int total() {

@@ -1,13 +1,13 @@
 package dev.skep.server.cluster;
 
 import static dev.skep.server.cluster.RealCluster.containers;
-import static dev.skep.server.cluster.RealCluster.nodesIn;
+import static dev.skep.server.cluster.RealCluster.countNodes;
 import static dev.skep.server.cluster.RealCluster.skep;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
-import dev.skep.testbed.Page;
+import dev.skep.testbed.WebPageClient;
 import dev.skep.testbed.process.ExecResult;
 import java.nio.file.Path;
 import java.util.Map;
@@ -19,41 +19,43 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * {@code examples/voting} as its users have it, with a real Redis and a real PostgreSQL, on three
- * hosts. The tests are chapters of one story.
+ * Runs the unmodified {@code examples/voting} stack on three hosts, with real Redis and PostgreSQL
+ * servers. The tests run in order on a shared cluster.
  */
 @TestMethodOrder(OrderAnnotation.class)
 class VotingIT {
   private static final Path EXAMPLES = Path.of("..", "examples");
   private static final Path PACKAGES = Path.of("..", "target", "packages");
 
-  @RegisterExtension static final OwnCluster OWN = OwnCluster.of(3);
+  @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.of(3);
 
   @TempDir static Path files;
 
   private static RealCluster cluster() {
-    return OWN.get();
+    return CLUSTER.get();
   }
 
-  /** The host that keeps the votes. */
+  /** Returns the host that stores the votes. */
   private static Host storage() {
     return cluster().host(2);
   }
 
-  /** Until a page takes it: its queue may be on the way to another host. */
+  /**
+   * Casts a vote and retries until it is accepted, because the queue may be moving to another host.
+   */
   private static void vote(Host host, String choice) {
-    Page page = Page.of(host, 5000, "/");
-    cluster().await("a vote to be taken", () -> page.send("vote=" + choice).isPresent());
+    WebPageClient page = WebPageClient.of(host, 5000, "/");
+    cluster().await("a vote to be accepted", () -> page.post("vote=" + choice).isPresent());
   }
 
   private static void awaitResult(Host host, String result) {
-    Page page = Page.of(host, 5001, "/");
+    WebPageClient page = WebPageClient.of(host, 5001, "/");
     cluster().await(result, () -> page.read().filter(text -> text.contains(result)).isPresent());
   }
 
   @Test
   @Order(1)
-  void aVoteGivenAtOneHostIsSeenInTheResultAtAnother() {
+  void showsVoteFromOneHostInResultsOnAnother() {
     Map<String, String> images = ExampleImages.VOTING.publish(cluster().bed(), PACKAGES);
     Host host = cluster().host(1);
     skep(host, "node", "update", "--label-add", "storage=yes", storage().name()).orThrow();
@@ -74,7 +76,7 @@ class VotingIT {
 
   @Test
   @Order(2)
-  void aWorkerKilledBetweenQueueAndDatabaseLosesNoVote() {
+  void killingWorkerLosesNoVotes() {
     for (int i = 0; i < 10; i++) {
       vote(cluster().host(1), "a");
     }
@@ -84,7 +86,10 @@ class VotingIT {
     awaitResult(cluster().host(3), "Cats 11, dogs 0");
   }
 
-  /** Asks the database's container itself, whether or not its name is known. */
+  /**
+   * Connects from a service's container to the database container by IP address, so that the result
+   * does not depend on DNS.
+   */
   private static ExecResult reachDatabase(String service) {
     String format = "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}";
     String database = containers(storage(), "voting_db").getFirst();
@@ -96,14 +101,14 @@ class VotingIT {
 
   @Test
   @Order(3)
-  void servicesWithoutACommonNetworkCannotReachEachOther() {
+  void servicesWithoutSharedNetworkCannotReachEachOther() {
     assertThat(reachDatabase("voting_result").stdout()).contains("accepting connections");
     assertThat(reachDatabase("voting_vote").stdout()).contains("no response");
   }
 
   @Test
   @Order(4)
-  void aLostHostTakesNoVoteWithIt() {
+  void hostFailureLosesNoVotes() {
     Host lost = cluster().host(3);
 
     lost.killHard();
@@ -112,17 +117,17 @@ class VotingIT {
     awaitResult(cluster().host(1), "Cats 11, dogs 1");
     lost.boot();
     cluster().startDaemon(lost);
-    cluster().await("all to be ready", () -> nodesIn(cluster().host(1), "Ready") == 3);
+    cluster().await("all nodes to be ready", () -> countNodes(cluster().host(1), "Ready") == 3);
   }
 
   @Test
   @Order(5)
-  void theDatabaseWaitsForItsHostAndHasAllVotesAfterwards() {
+  void databaseWaitsForItsHostAndKeepsAllVotes() {
     storage().killHard();
     vote(cluster().host(1), "b");
     cluster()
         .await(
-            "the database to wait",
+            "the database task to be pending",
             () ->
                 skep(cluster().host(1), "service", "ps", "--no-trunc", "voting_db")
                     .stdout()

@@ -5,7 +5,7 @@ import static dev.skep.server.cluster.RealCluster.skep;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.testbed.ExampleImages;
-import dev.skep.testbed.Page;
+import dev.skep.testbed.WebPageClient;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -14,8 +14,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * {@code examples/wordpress} as its users have it. Its images are large and are made first, so only
- * {@code make soak} runs it.
+ * Runs the unmodified {@code examples/wordpress} stack. Its images are large and must be built
+ * first, so only {@code make soak} runs this test.
  */
 @EnabledIfSystemProperty(named = "skep.soak", matches = "true")
 class WordpressIT {
@@ -25,7 +25,7 @@ class WordpressIT {
       "weblog_title=Bees&user_name=keeper&admin_password=honey&admin_password2=honey&pw_weak=on"
           + "&admin_email=keeper@example.org";
 
-  /** The interface for programs that write posts (XML-RPC). */
+  /** An XML-RPC request that publishes a post. */
   private static final String POST =
       """
       <?xml version="1.0"?>
@@ -40,19 +40,19 @@ class WordpressIT {
       </params></methodCall>
       """;
 
-  @RegisterExtension static final OwnCluster OWN = OwnCluster.of(3);
+  @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.of(3);
 
   @Test
-  void aPostWrittenAtOneHostIsReadAtAnotherAndSurvivesARedeploy() {
-    RealCluster cluster = OWN.get();
+  void postIsVisibleOnOtherHostAndSurvivesRedeploy() {
+    RealCluster cluster = CLUSTER.get();
     Map<String, String> images = ExampleImages.WORDPRESS.publish(cluster.bed(), PACKAGES);
     skep(cluster.host(1), "node", "update", "--label-add", "storage=yes", "node-2").orThrow();
     apply(cluster, images);
 
-    assertThat(page(cluster, 1, "/wp-admin/install.php?step=2").send(ACCOUNT))
-        .hasValueSatisfying(answer -> assertThat(answer).contains("Success!"));
-    assertThat(page(cluster, 1, "/xmlrpc.php").send(POST))
-        .hasValueSatisfying(answer -> assertThat(answer).doesNotContain("fault"));
+    assertThat(page(cluster, 1, "/wp-admin/install.php?step=2").post(ACCOUNT))
+        .hasValueSatisfying(response -> assertThat(response).contains("Success!"));
+    assertThat(page(cluster, 1, "/xmlrpc.php").post(POST))
+        .hasValueSatisfying(response -> assertThat(response).doesNotContain("fault"));
     awaitPost(cluster);
 
     List<String> before = containers(cluster.host(2), "wordpress_db");
@@ -67,12 +67,12 @@ class WordpressIT {
     skep(cluster.host(1), images, "apply", "-f", stack, "--wait").orThrow();
   }
 
-  private static Page page(RealCluster cluster, int host, String path) {
-    return Page.of(cluster.host(host), 8080, path);
+  private static WebPageClient page(RealCluster cluster, int host, String path) {
+    return WebPageClient.of(cluster.host(host), 8080, path);
   }
 
   private static void awaitPost(RealCluster cluster) {
-    Page home = page(cluster, 3, "/");
+    WebPageClient home = page(cluster, 3, "/");
     cluster.await(
         "the post", () -> home.read().filter(text -> text.contains("First swarm")).isPresent());
   }

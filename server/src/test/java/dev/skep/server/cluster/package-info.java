@@ -1,6 +1,6 @@
 /**
- * Whole clusters: real daemons on hosts of a test bed, each with a real Docker Engine, driven by
- * the real command line.
+ * End-to-end tests of whole clusters. Real daemons run on test bed hosts, each with a real Docker
+ * Engine, and are driven through the real CLI.
  */
 @NullMarked
 package dev.skep.server.cluster;

@@ -3,17 +3,17 @@ package dev.skep.server.containers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.skep.api.http.ErrorBody;
+import dev.skep.api.http.ErrorResponse;
 import dev.skep.api.http.ExecRequest;
-import dev.skep.api.tree.RecordBuilder;
+import dev.skep.api.tree.JsonObjectBuilder;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
-import dev.skep.server.client.HttpReply;
-import dev.skep.server.http.GuardedRoute;
+import dev.skep.server.client.BufferedResponse;
+import dev.skep.server.http.AuthorizedRoute;
+import dev.skep.server.http.InMemoryManager;
 import dev.skep.server.http.NativeApi;
-import dev.skep.server.http.OneManager;
 import dev.skep.server.http.UnixListener;
-import dev.skep.server.images.ImageSearch;
+import dev.skep.server.images.ImageLookup;
 import dev.skep.server.node.InitRequest;
 import dev.skep.server.tunnel.UnreachableException;
 import io.vertx.core.Vertx;
@@ -30,10 +30,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the routes say before any engine is asked; LoopsIT goes all the way. */
+/**
+ * Tests the errors that the container routes return before they contact an engine. The integration
+ * tests in {@code dev.skep.server.cluster} cover the complete path.
+ */
 class ContainerApiTest {
   private final Vertx vertx = Vertx.vertx();
-  private final OneManager manager = new OneManager();
+  private final InMemoryManager manager = new InMemoryManager();
   private final ContainerApi containers =
       new ContainerApi(
           vertx,
@@ -52,7 +55,7 @@ class ContainerApiTest {
   @BeforeEach
   void start() {
     Router router =
-        new NativeApi(vertx, manager, ImageSearch.none(), OneManager.noLogs(vertx)).router();
+        new NativeApi(vertx, manager, ImageLookup.none(), InMemoryManager.noLogs(vertx)).router();
     containers.addTo(router);
     UnixListener.listen(vertx, socket, router).await();
   }
@@ -64,12 +67,12 @@ class ContainerApiTest {
     manager.close();
   }
 
-  private static void refused(ThrowingCallable call, String code, String message) {
+  private static void assertRejected(ThrowingCallable call, String code, String message) {
     assertThatThrownBy(call)
         .isInstanceOfSatisfying(
             DaemonException.class,
             failure -> {
-              if (!failure.is(code)) {
+              if (!failure.hasCode(code)) {
                 throw new AssertionError(failure.error().code(), failure);
               }
             })
@@ -77,37 +80,39 @@ class ContainerApiTest {
   }
 
   @Test
-  void whatIsNotThereIsNamed() {
+  void rejectsRequestWhenNodeIsNotManagerOrTaskIsUnknown() {
     ExecRequest command = new ExecRequest(List.of("true"), false, false, "", "", List.of());
-    refused(() -> daemon.post("/tasks/x/exec", command), ErrorBody.NOT_MANAGER, "swarm");
+    assertRejected(() -> daemon.post("/tasks/x/exec", command), ErrorResponse.NOT_MANAGER, "swarm");
 
     manager.init(InitRequest.defaults()).toCompletableFuture().join();
 
-    refused(() -> daemon.post("/tasks/x/exec", command), ErrorBody.NOT_FOUND, "task x not found");
-    refused(() -> daemon.read("/tasks/x/archive?path=/"), ErrorBody.NOT_FOUND, "task x not found");
-    refused(
-        () -> daemon.converse("/tasks/x/forward?port=80", new RecordBuilder().build()),
-        ErrorBody.NOT_FOUND,
+    assertRejected(
+        () -> daemon.post("/tasks/x/exec", command), ErrorResponse.NOT_FOUND, "task x not found");
+    assertRejected(
+        () -> daemon.read("/tasks/x/archive?path=/"), ErrorResponse.NOT_FOUND, "task x not found");
+    assertRejected(
+        () -> daemon.hijack("/tasks/x/forward?port=80", new JsonObjectBuilder().build()),
+        ErrorResponse.NOT_FOUND,
         "task x not found");
   }
 
-  /** Whoever comes over the network without a manager's certificate is nobody. */
+  /** A network client without a manager certificate is treated as anonymous. */
   @Test
-  void onlyManagersReachContainersOverTheNetwork() {
+  void rejectsNetworkClientsWithoutManagerCertificate() {
     Router router = Router.router(vertx);
     containers.addTo(router);
     int port =
         vertx.createHttpServer().requestHandler(router).listen(0, "127.0.0.1").await().actualPort();
-    for (GuardedRoute<ContainerApi> route : ContainerApi.routes()) {
+    for (AuthorizedRoute<ContainerApi> route : ContainerApi.routes()) {
       RequestOptions request =
           new RequestOptions()
               .setHost("127.0.0.1")
               .setPort(port)
               .setMethod(route.method())
               .setURI(NativeApi.PREFIX + route.path().replaceAll("[{}]", ""));
-      HttpReply reply =
-          HttpReply.to(vertx, vertx.createHttpClient(), request, Buffer.buffer()).await();
-      assertThat(reply.status()).as(route.path()).isEqualTo(403);
+      BufferedResponse response =
+          BufferedResponse.send(vertx, vertx.createHttpClient(), request, Buffer.buffer()).await();
+      assertThat(response.status()).as(route.path()).isEqualTo(403);
     }
   }
 }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class DataDirectoryTest {
   @Test
-  void aDirectoryIsMadeForItsOwnerAlone(@TempDir Path parent) throws Exception {
+  void createsDirectoryAccessibleOnlyByOwner(@TempDir Path parent) throws Exception {
     Path path = parent.resolve("a/b");
 
     try (DataDirectory locked = DataDirectory.lock(path)) {
@@ -22,11 +22,11 @@ class DataDirectoryTest {
   }
 
   @Test
-  void twoDaemonsNeverShareADirectory(@TempDir Path path) throws Exception {
+  void secondDaemonCannotLockSameDirectory(@TempDir Path path) throws Exception {
     try (DataDirectory first = DataDirectory.lock(path)) {
       assertThat(first).isNotNull();
       assertThatThrownBy(() -> DataDirectory.lock(path))
-          .isInstanceOf(StartException.class)
+          .isInstanceOf(StartupException.class)
           .hasMessageContaining("another skepd (process " + ProcessHandle.current().pid() + ")")
           .hasMessageContaining(path.toString());
     }
@@ -36,11 +36,11 @@ class DataDirectoryTest {
   }
 
   @Test
-  void aDirectoryThatCannotBeWrittenIsNamed(@TempDir Path parent) throws Exception {
-    Path file = Files.writeString(parent.resolve("file"), "no directory");
+  void errorForUnwritableDirectoryIncludesPath(@TempDir Path parent) throws Exception {
+    Path file = Files.writeString(parent.resolve("file"), "not a directory");
 
     assertThatThrownBy(() -> DataDirectory.lock(file.resolve("data")))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageContaining("cannot write to the data directory " + file.resolve("data"));
   }
 }

@@ -16,15 +16,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The tarball that is released: assembled from this build, or the one that {@code -Dskep.tarball}
- * names; unpacked, copied about and run.
+ * Unpacks, copies and runs the release tarball. The tarball is assembled from the current build
+ * unless {@code -Dskep.tarball} specifies one.
  */
 class DistributionIT {
-  /** Assembling takes a minute, on a busy machine many. */
-  private static final int PATIENCE_SECONDS = 1200;
+  /**
+   * Timeout in seconds for commands and waits. It must cover assembling the tarball, which takes a
+   * minute, or several on a busy machine.
+   */
+  private static final int TIMEOUT_SECONDS = 1200;
 
-  private static final double NEARLY_ALL = 0.9;
-  private static final String API = "skep-api-0.1.0-SNAPSHOT.jar";
+  private static final double MIN_CACHE_HIT_RATIO = 0.9;
+  private static final String API_JAR = "skep-api-0.1.0-SNAPSHOT.jar";
 
   @TempDir private static Path files;
   private static Path unpacked;
@@ -39,89 +42,91 @@ class DistributionIT {
     }
     run(List.of("tar", "-xzf", tarball, "-C", files.toString()));
     unpacked = files.resolve("skep");
-    // For the user who is not root.
+    // One test runs the CLI as an unprivileged user.
     Files.setPosixFilePermissions(files, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 
   @Test
-  void bothProgramsFindTheirClassesReady() throws Exception {
-    assertThat(cachedByCommand(unpacked)).isGreaterThan(NEARLY_ALL);
-    assertThat(cachedByDaemon(unpacked)).isGreaterThan(NEARLY_ALL);
+  void cliAndDaemonLoadClassesFromCache() throws Exception {
+    assertThat(cliCacheHitRatio(unpacked)).isGreaterThan(MIN_CACHE_HIT_RATIO);
+    assertThat(daemonCacheHitRatio(unpacked)).isGreaterThan(MIN_CACHE_HIT_RATIO);
   }
 
   @Test
-  void aWorkerLoadsNothingOfTheStoreOrTheControllersAndAManagerFindsThemReady() throws Exception {
-    Path ofManager = files.resolve("manager.classes");
-    Path ofWorker = files.resolve("worker.classes");
-    try (SkepdProcess manager = launch(unpacked, ofManager);
-        SkepdProcess worker = launch(unpacked, ofWorker)) {
+  void cachesClassesForBothRolesAndSkipsManagerClassesOnWorker() throws Exception {
+    Path managerClassLog = files.resolve("manager.classes");
+    Path workerClassLog = files.resolve("worker.classes");
+    try (SkepdProcess manager = launch(unpacked, managerClassLog);
+        SkepdProcess worker = launch(unpacked, workerClassLog)) {
       await()
-          .atMost(PATIENCE_SECONDS, TimeUnit.SECONDS)
-          .until(() -> manager.serves() && worker.serves());
+          .atMost(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+          .until(() -> manager.isReady() && worker.isReady());
       manager.init();
       worker.join(manager, "worker");
       manager.apply("all", "services: {web: {image: web, deploy: {mode: global}}}");
-      await().atMost(PATIENCE_SECONDS, TimeUnit.SECONDS).until(() -> manager.running() == 2);
+      await().atMost(TIMEOUT_SECONDS, TimeUnit.SECONDS).until(() -> manager.runningTasks() == 2);
     }
-    assertThat(loaded(ofWorker, "io.atomix.")).isEmpty();
-    assertThat(loaded(ofWorker, "dev.skep.controllers.driver.")).isEmpty();
-    assertThat(loaded(ofManager, "com.fasterxml.jackson.core."))
-        .as("a second JSON library")
+    assertThat(loaded(workerClassLog, "io.atomix.")).isEmpty();
+    assertThat(loaded(workerClassLog, "dev.skep.controllers.driver.")).isEmpty();
+    assertThat(loaded(managerClassLog, "com.fasterxml.jackson.core."))
+        .as("classes of a second JSON library")
         .isEmpty();
-    assertThat(cached(ofWorker)).isGreaterThan(NEARLY_ALL);
-    assertThat(cached(ofManager)).isGreaterThan(NEARLY_ALL);
+    assertThat(cacheHitRatio(workerClassLog)).isGreaterThan(MIN_CACHE_HIT_RATIO);
+    assertThat(cacheHitRatio(managerClassLog)).isGreaterThan(MIN_CACHE_HIT_RATIO);
   }
 
   @Test
-  void theParserOfTheCommandLineIsReadyAlthoughItWasBuiltForJava5() throws Exception {
-    assertThat(loaded(classesOfCommand(unpacked), "picocli.CommandLine "))
+  void picocliIsCachedDespiteJava5Bytecode() throws Exception {
+    assertThat(loaded(cliClassLog(unpacked), "picocli.CommandLine "))
         .singleElement()
         .asString()
         .contains("shared objects file");
   }
 
   @Test
-  void aCopyThatLostTheTimesOfFilesFindsThemAgain() throws Exception {
-    Path copy = copyWithoutTimes("copy");
+  void usesClassCacheWhenCopiedWithoutTimestamps() throws Exception {
+    Path copy = copyWithoutTimestamps("copy");
 
-    assertThat(cachedByDaemon(copy)).isGreaterThan(NEARLY_ALL);
-    assertThat(cachedByCommand(copy)).isGreaterThan(NEARLY_ALL);
+    assertThat(daemonCacheHitRatio(copy)).isGreaterThan(MIN_CACHE_HIT_RATIO);
+    assertThat(cliCacheHitRatio(copy)).isGreaterThan(MIN_CACHE_HIT_RATIO);
   }
 
   @Test
-  void whoMayNotWriteThereIsToldWhatToDo() throws Exception {
-    Path copy = copyWithoutTimes("foreign");
-    List<String> nobody = List.of("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups");
+  void userWithoutWriteAccessGetsHintAboutTimestamps() throws Exception {
+    Path copy = copyWithoutTimestamps("foreign");
+    List<String> asNobody = List.of("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups");
 
-    String told = run(Stream.concat(nobody.stream(), version(copy).stream()).toList());
+    String output = run(Stream.concat(asNobody.stream(), version(copy).stream()).toList());
 
-    assertThat(told).contains("Starts slowly").contains("copy with times (cp -a)");
-    assertThat(run(version(copy))).doesNotContain("Starts slowly");
-    assertThat(run(Stream.concat(nobody.stream(), version(copy).stream()).toList()))
-        .doesNotContain("Starts slowly");
+    assertThat(output)
+        .contains("Startup is slow")
+        .contains("preserve timestamps when copying (cp -a)");
+    assertThat(run(version(copy))).doesNotContain("Startup is slow");
+    assertThat(run(Stream.concat(asNobody.stream(), version(copy).stream()).toList()))
+        .doesNotContain("Startup is slow");
   }
 
   @Test
-  void anotherJarNeverMeetsTheOldCacheEvenIfItIsAsLarge() throws Exception {
-    Path copy = copyWithoutTimes("patched");
-    Path jar = copy.resolve("lib").resolve(API);
+  void modifiedJarOfSameSizeDisablesCache() throws Exception {
+    Path copy = copyWithoutTimestamps("patched");
+    Path jar = copy.resolve("lib").resolve(API_JAR);
     byte[] content = Files.readAllBytes(jar);
-    // The time of the first entry, which says nothing about the classes.
+    // Change the timestamp of the first entry, which does not affect the classes.
     content[10] ^= 2;
     Files.write(jar, content);
 
-    assertThat(run(version(copy))).contains("Starts slowly").contains("install it anew");
-    assertThat(cachedByCommand(copy)).isZero();
-    assertThat(cachedByDaemon(copy)).isZero();
+    assertThat(run(version(copy))).contains("Startup is slow").contains("reinstall skep");
+    assertThat(cliCacheHitRatio(copy)).isZero();
+    assertThat(daemonCacheHitRatio(copy)).isZero();
   }
 
-  /** The command line as a process; other tests run it in their own. */
+  /** Runs the CLI as a separate process. Other tests run it in-process. */
   @Test
-  void theCommandFindsItsDaemonAndItsExitCodeSaysWhatBecameOfIt() throws Exception {
+  void cliConnectsToDaemonAndReportsResultInExitCode() throws Exception {
     List<String> program = List.of(unpacked.resolve("bin/skepd").toString());
     Path data = Files.createTempDirectory(files, "data");
     try (SkepdProcess daemon = SkepdProcess.launch(program, data)) {
-      await().atMost(PATIENCE_SECONDS, TimeUnit.SECONDS).until(daemon::serves);
+      await().atMost(TIMEOUT_SECONDS, TimeUnit.SECONDS).until(daemon::isReady);
       String skep = "SKEP_SOCKET=" + daemon.api.socket() + " " + unpacked.resolve("bin/skep");
       String script =
           "%1$s swarm init --advertise-addr 127.0.0.1 > first && ! %1$s swarm init 2> second"
@@ -134,7 +139,7 @@ class DistributionIT {
     }
   }
 
-  private static Path copyWithoutTimes(String name) throws Exception {
+  private static Path copyWithoutTimestamps(String name) throws Exception {
     Path copy = files.resolve(name);
     run(List.of("cp", "-r", unpacked.toString(), copy.toString()));
     return copy;
@@ -144,33 +149,37 @@ class DistributionIT {
     return List.of(home.resolve("bin/skep").toString(), "version", "--socket", "/nonexistent");
   }
 
-  /** Which part of the classes that {@code skep version} loads comes from its cache. */
-  private static double cachedByCommand(Path home) throws Exception {
-    return cached(classesOfCommand(home));
+  /** Returns the fraction of classes that {@code skep version} loads from the class cache. */
+  private static double cliCacheHitRatio(Path home) throws Exception {
+    return cacheHitRatio(cliClassLog(home));
   }
 
-  private static Path classesOfCommand(Path home) throws Exception {
+  private static Path cliClassLog(Path home) throws Exception {
     Path log = Files.createTempFile(files, "command", ".classes");
-    List<String> command = new ArrayList<>(List.of("env", "JAVA_TOOL_OPTIONS=" + logging(log)));
+    List<String> command =
+        new ArrayList<>(List.of("env", "JAVA_TOOL_OPTIONS=" + classLoggingOption(log)));
     command.addAll(version(home));
     run(command);
     return log;
   }
 
-  /** Which part of the classes that skepd loads until it serves comes from its cache. */
-  private static double cachedByDaemon(Path home) throws Exception {
+  /** Returns the fraction of classes that skepd loads from the class cache during startup. */
+  private static double daemonCacheHitRatio(Path home) throws Exception {
     Path log = Files.createTempFile(files, "daemon", ".classes");
     try (SkepdProcess daemon = launch(home, log)) {
-      await().atMost(PATIENCE_SECONDS, TimeUnit.SECONDS).until(daemon::serves);
+      await().atMost(TIMEOUT_SECONDS, TimeUnit.SECONDS).until(daemon::isReady);
       assertThat(daemon.log()).doesNotContain("ERROR").doesNotContain("[aot", "[cds");
     }
-    return cached(log);
+    return cacheHitRatio(log);
   }
 
-  /** A daemon that writes down which classes it loads. */
+  /** Starts a daemon that logs the classes it loads. */
   private static SkepdProcess launch(Path home, Path log) throws IOException {
     List<String> program =
-        List.of("env", "SKEPD_JAVA_OPTS=" + logging(log), home.resolve("bin/skepd").toString());
+        List.of(
+            "env",
+            "SKEPD_JAVA_OPTS=" + classLoggingOption(log),
+            home.resolve("bin/skepd").toString());
     return SkepdProcess.launch(program, Files.createTempDirectory(files, "data"));
   }
 
@@ -178,18 +187,18 @@ class DistributionIT {
     return Files.readAllLines(log).stream().filter(line -> line.contains("] " + prefix)).toList();
   }
 
-  private static String logging(Path log) {
+  private static String classLoggingOption(Path log) {
     return "-Xlog:class+load:file=" + log;
   }
 
-  private static double cached(Path log) throws IOException {
+  private static double cacheHitRatio(Path log) throws IOException {
     List<String> loaded =
         Files.readAllLines(log).stream().filter(line -> line.contains(" source: ")).toList();
     return (double) loaded.stream().filter(line -> line.contains("shared objects file")).count()
         / loaded.size();
   }
 
-  /** Returns what it printed. */
+  /** Runs a command, asserts that it succeeds, and returns its output. */
   private static String run(List<String> command) throws Exception {
     Path output = Files.createTempFile(files, "output", ".log");
     ProcessBuilder builder =
@@ -198,7 +207,7 @@ class DistributionIT {
     builder.environment().remove("JAVA_TOOL_OPTIONS");
     Process process = builder.start();
     try {
-      assertThat(process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
+      assertThat(process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
       assertThat(process.exitValue()).as("%s: %s", command, Files.readString(output)).isZero();
       return Files.readString(output);
     } finally {

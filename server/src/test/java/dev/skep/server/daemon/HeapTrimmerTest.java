@@ -12,7 +12,8 @@ class HeapTrimmerTest {
   private int period;
 
   /**
-   * The periods, from 0, at whose end there is a collection; all times are processor milliseconds.
+   * Returns the zero-based indexes of the periods after which the heap trimmer triggers a garbage
+   * collection. All arguments are CPU times in milliseconds.
    */
   private List<Integer> collections(int cost, int... periods) {
     List<Integer> collected = new ArrayList<>();
@@ -25,18 +26,18 @@ class HeapTrimmerTest {
             });
     for (period = 0; period < periods.length; period++) {
       millis += periods[period];
-      trimmer.look();
+      trimmer.trimIfIdle();
     }
     return collected;
   }
 
   @Test
-  void collectsOnceAfterEachSpellOfWorkAndNeverDuringIt() {
+  void collectsGarbageOnceAfterEachBusyPeriod() {
     assertThat(collections(50, 2000, 2000, 100, 100, 100, 900, 100, 100)).containsExactly(2, 6);
   }
 
   @Test
-  void aCostlyCollectionIsNoWorkAndIsNotRepeatedForALittle() {
+  void expensiveCollectionIsNotRepeatedAfterLightLoad() {
     assertThat(collections(800, 2000, 100, 100, 1000, 100, 8000, 100)).containsExactly(1, 6);
   }
 }

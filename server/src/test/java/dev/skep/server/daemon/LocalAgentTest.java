@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.agent.Agent;
 import dev.skep.agent.docker.DockerRuntime;
-import dev.skep.agent.guard.Leases;
+import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.SimulatedRuntime;
 import dev.skep.api.Id;
 import dev.skep.api.model.Network;
 import dev.skep.api.session.NetworkEdit;
-import dev.skep.api.session.NetworkLine;
+import dev.skep.api.session.NetworkStateLine;
 import dev.skep.api.session.NodeNetworks;
 import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.session.SessionMessage.Networks;
@@ -28,18 +28,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LocalAgentTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-  /** Takes its time, and does nothing more once it is closed. */
-  private static final class SlowKernel implements DataPlane {
-    private volatile NodeNetworks has = new NodeNetworks(0, 0, List.of());
+  /** A data plane that applies changes after a delay and ignores them once it is closed. */
+  private static final class SlowDataPlane implements DataPlane {
+    private volatile NodeNetworks applied = new NodeNetworks(0, 0, List.of());
     private volatile boolean closed;
 
     @Override
-    public CompletionStage<Drift> reconcile(NodeNetworks wanted) {
+    public CompletionStage<Drift> reconcile(NodeNetworks desired) {
       return CompletableFuture.supplyAsync(
           () -> {
-            has = closed ? has : wanted;
+            applied = closed ? applied : desired;
             return new Drift(0, 0, 0);
           },
           CompletableFuture.delayedExecutor(300, TimeUnit.MILLISECONDS));
@@ -67,26 +67,27 @@ class LocalAgentTest {
   }
 
   @Test
-  void whoHasLeftItsClusterHasNoneOfItsNetworks(@TempDir Path folder) {
-    SlowKernel kernel = new SlowKernel();
+  void leavingClusterRemovesAllNetworks(@TempDir Path directory) {
+    SlowDataPlane dataPlane = new SlowDataPlane();
     LocalAgent agent =
         new LocalAgent(
             Agent.Settings.defaults(),
             new SimulatedRuntime(SimulatedRuntime.host("host1", 1, 1, "test")),
             true,
-            folder.resolve("assignments"),
-            Leases.unguarded(() -> 0),
-            new HostNetwork(kernel, DockerRuntime::defaultMtu, List::of, true, any -> {}, List::of),
+            directory.resolve("assignments"),
+            LeaseManager.withoutWatchdog(() -> 0),
+            new HostNetwork(
+                dataPlane, DockerRuntime::defaultMtu, List::of, true, any -> {}, List::of),
             new DataPath("10.0.0.1", false),
             new AgentMetrics(new PrometheusRegistry()),
             () -> {});
-    List<NetworkLine> lines = NetworkLine.of(List.of(front()));
-    assertThat(agent.networks(new Networks(1, 7, 4789, List.of(new NetworkEdit(0, 0, lines)))))
+    List<NetworkStateLine> lines = NetworkStateLine.of(List.of(front()));
+    assertThat(agent.applyNetworks(new Networks(1, 7, 4789, List.of(new NetworkEdit(0, 0, lines)))))
         .isTrue();
 
-    assertThat(agent.drain(PATIENCE)).isTrue();
+    assertThat(agent.drain(TIMEOUT)).isTrue();
     agent.close();
 
-    assertThat(kernel.has).isEqualTo(new NodeNetworks(7, 4789, List.of()));
+    assertThat(dataPlane.applied).isEqualTo(new NodeNetworks(7, 4789, List.of()));
   }
 }

@@ -4,8 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.skep.cli.client.DaemonException;
-import dev.skep.server.SocketPage;
+import dev.skep.server.UnixSocketHttp;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.Prerequisites;
@@ -31,15 +30,15 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * {@code examples/monitoring} with a real Prometheus and three managers without containers, all on
- * loopback. The tests are chapters of one story.
+ * Tests {@code examples/monitoring} with a real Prometheus and three managers that use the
+ * simulated runtime, all on the loopback interface. The tests share state and run in order.
  */
 @TestMethodOrder(OrderAnnotation.class)
 class MonitoringIT {
   private static final Path EXAMPLE = Path.of("..", "examples", "monitoring");
   private static final Path CASES =
       Path.of("src", "test", "resources", "dev/skep/server/monitoring/alerts-test.yaml");
-  private static final Duration PATIENCE = Duration.ofSeconds(120);
+  private static final Duration TIMEOUT = Duration.ofSeconds(120);
   private static final String STACK =
       """
       services:
@@ -62,10 +61,13 @@ class MonitoringIT {
     launch();
     DAEMONS.getFirst().init();
     eventually().until(() -> DAEMONS.getFirst().apply("shop", STACK).revision() > 0);
-    eventually().until(() -> DAEMONS.getFirst().running() == 3);
+    eventually().until(() -> DAEMONS.getFirst().runningTasks() == 3);
   }
 
-  /** One after the other: each takes a whole processor when it starts. */
+  /**
+   * Starts a daemon and waits until it is ready. Daemons start one at a time because each uses a
+   * full CPU core during startup.
+   */
   private static SkepdProcess launch() throws IOException {
     int number = DAEMONS.size();
     try (ServerSocket free = new ServerSocket(0)) {
@@ -79,34 +81,29 @@ class MonitoringIT {
             "--metrics-addr",
             "127.0.0.1:" + PORTS.getLast());
     DAEMONS.add(daemon);
-    eventually().until(daemon::serves);
+    eventually().until(daemon::isReady);
     return daemon;
   }
 
-  /** On a busy machine it goes on after whoever asked has been told so. */
   private static void join(SkepdProcess daemon) {
-    try {
-      daemon.join(DAEMONS.getFirst(), "manager");
-    } catch (DaemonException e) {
-      assertThat(e).hasMessageContaining("will continue in the background");
-    }
+    daemon.join(DAEMONS.getFirst(), "manager");
   }
 
   @AfterAll
-  static void endAll() throws InterruptedException {
+  static void stopAll() throws InterruptedException {
     for (SkepdProcess daemon : DAEMONS) {
       daemon.close();
     }
   }
 
-  /** What the leader tells; empty while there is none. */
-  private static String page() throws IOException {
+  /** Returns the leader's metrics, or an empty string if there is no leader. */
+  private static String leaderMetrics() throws IOException {
     for (int port : PORTS) {
       URI address = URI.create("http://127.0.0.1:" + port + "/metrics");
       try (InputStream stream = address.toURL().openStream()) {
-        String page = new String(stream.readAllBytes(), UTF_8);
-        if (page.contains("\nskep_store_leads 1.0\n")) {
-          return page;
+        String body = new String(stream.readAllBytes(), UTF_8);
+        if (body.contains("\nskep_store_is_leader 1.0\n")) {
+          return body;
         }
       }
     }
@@ -114,41 +111,44 @@ class MonitoringIT {
   }
 
   private static ConditionFactory eventually() {
-    return await().ignoreExceptions().atMost(PATIENCE).pollInterval(Duration.ofMillis(200));
+    return await().ignoreExceptions().atMost(TIMEOUT).pollInterval(Duration.ofMillis(200));
   }
 
-  /** What it has to say; it fails if something is wrong. */
-  private static String promtool(String input, String... words) {
-    ExecResult told =
-        Command.of(List.of("promtool"), words).withInput(input).run(PATIENCE).orThrow();
-    return told.stdout() + told.stderr();
+  /** Runs promtool and returns its output. Throws if promtool fails. */
+  private static String promtool(String input, String... arguments) {
+    ExecResult result =
+        Command.of(List.of("promtool"), arguments).withInput(input).run(TIMEOUT).orThrow();
+    return result.stdout() + result.stderr();
   }
 
   @Test
   @Order(1)
-  void promtoolHasNothingAgainstTheMetricsOfALeader() throws IOException {
-    String page = page();
+  void leaderMetricsPassPromtoolCheck() throws IOException {
+    String metrics = leaderMetrics();
 
-    assertThat(page).contains("skep_service_replicas_running{");
-    assertThat(promtool(page, "check", "metrics")).isBlank();
-    assertThat(SocketPage.get(DAEMONS.getFirst().api.socket(), "/metrics"))
-        .as("the same is on the socket")
+    assertThat(metrics).contains("skep_service_replicas_running{");
+    assertThat(promtool(metrics, "check", "metrics")).isBlank();
+    assertThat(UnixSocketHttp.get(DAEMONS.getFirst().api.socket(), "/metrics"))
+        .as("metrics served on the Unix socket")
         .startsWith("HTTP/1.0 200")
         .contains("skep_store_has_leader 1");
   }
 
   @Test
   @Order(2)
-  void everyAlertSaysWhatItShallOfACourseOfFigures() throws IOException {
-    Path folder = Files.createDirectory(files.resolve("rules"));
-    Files.copy(EXAMPLE.resolve("alerts.yml"), folder.resolve("alerts.yml"));
-    Path cases = Files.copy(CASES, folder.resolve("cases.yaml"));
+  void alertRulesPassPromtoolUnitTests() throws IOException {
+    Path directory = Files.createDirectory(files.resolve("rules"));
+    Files.copy(EXAMPLE.resolve("alerts.yml"), directory.resolve("alerts.yml"));
+    Path cases = Files.copy(CASES, directory.resolve("cases.yaml"));
 
     assertThat(promtool("", "test", "rules", cases.toString())).contains("SUCCESS");
   }
 
-  /** The example's settings in less time, with nodes that differ by their ports. */
-  private static Path settings() throws IOException {
+  /**
+   * Writes the example's Prometheus configuration with shorter intervals and with nodes that are
+   * distinguished by port.
+   */
+  private static Path writePrometheusConfig() throws IOException {
     Path alerts = files.resolve("alerts.yml");
     String rules = Files.readString(EXAMPLE.resolve("alerts.yml"));
     Files.writeString(alerts, rules.replaceAll("for: \\d+m", "for: 1s"));
@@ -177,40 +177,43 @@ class MonitoringIT {
               .readTree(Files.readString(EXAMPLE.resolve(dashboard)))
               .findValuesAsString("expr"));
     }
-    // What does not run uses nothing, and nobody connects to it.
+    // Simulated tasks use no resources and receive no connections, so these queries return no data.
     queries.removeIf(
         query -> query.contains("skep_container_") || query.contains("skep_network_connections_"));
     return queries;
   }
 
-  /** Takes half a minute at least, so only {@code make soak} runs it. */
+  /** Takes at least 30 seconds, so it runs only in {@code make soak}. */
   @Test
   @Order(3)
   @EnabledIfSystemProperty(named = "skep.soak", matches = "true")
-  void prometheusFindsTheNodesAnswersEveryDashboardAndCallsForHelp() throws Exception {
+  void prometheusDiscoversNodesServesDashboardQueriesAndFiresAlerts() throws Exception {
     join(launch());
     join(launch());
-    eventually().until(() -> page().contains("\nskep_store_quorum_margin 1.0\n"));
+    eventually().until(() -> leaderMetrics().contains("\nskep_store_quorum_margin 1.0\n"));
 
-    try (PrometheusProcess prometheus = new PrometheusProcess(files, settings())) {
-      eventually().until(() -> prometheus.answers("up{job=\"skep\"} == 1") == 3);
+    try (PrometheusProcess prometheus = new PrometheusProcess(files, writePrometheusConfig())) {
+      eventually().until(() -> prometheus.countSeries("up{job=\"skep\"} == 1") == 3);
       assertThat(queries()).hasSizeGreaterThan(20);
       for (String query : queries()) {
         eventually()
             .alias("data for " + query)
-            .until(() -> prometheus.answers(query.replace("$__rate_interval", "10s")) > 0);
+            .until(() -> prometheus.countSeries(query.replace("$__rate_interval", "10s")) > 0);
       }
       eventually()
           .until(() ->
-              Set.copyOf(prometheus.firing()).equals(Set.of("BelowReplicas", "LongBelowReplicas")));
+              Set.copyOf(prometheus.firingAlerts())
+                  .equals(Set.of("BelowReplicas", "LongBelowReplicas")));
 
       DAEMONS.get(1).kill();
       eventually()
           .until(() ->
-              prometheus.firing().containsAll(List.of("QuorumMargin", "NodeDown", "NoFigures")));
+              prometheus
+                  .firingAlerts()
+                  .containsAll(List.of("QuorumMargin", "NodeDown", "MetricsMissing")));
 
       DAEMONS.get(2).kill();
-      eventually().until(() -> prometheus.firing().contains("NoQuorum"));
+      eventually().until(() -> prometheus.firingAlerts().contains("NoQuorum"));
     }
   }
 }

@@ -15,13 +15,13 @@ import java.util.stream.StreamSupport;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** A real Prometheus on loopback. */
+/** A real Prometheus server that listens on the loopback interface. */
 final class PrometheusProcess implements AutoCloseable {
   private final HttpClient client = HttpClient.newHttpClient();
   private final URI api;
   private final Process process;
 
-  /** Starts without waiting until it serves. */
+  /** Starts Prometheus without waiting for it to become ready. */
   PrometheusProcess(Path directory, Path config) throws IOException {
     int port;
     try (ServerSocket free = new ServerSocket(0)) {
@@ -42,21 +42,21 @@ final class PrometheusProcess implements AutoCloseable {
   private JsonNode data(String path) {
     try {
       HttpRequest request = HttpRequest.newBuilder(api.resolve(path)).build();
-      String answer = client.send(request, HttpResponse.BodyHandlers.ofString()).body();
-      return JsonMapper.shared().readTree(answer).path("data");
+      String response = client.send(request, HttpResponse.BodyHandlers.ofString()).body();
+      return JsonMapper.shared().readTree(response).path("data");
     } catch (IOException | InterruptedException e) {
-      throw new IllegalStateException("Prometheus does not answer", e);
+      throw new IllegalStateException("request to Prometheus failed", e);
     }
   }
 
-  /** How many series answer a query now. */
-  int answers(String query) {
+  /** Returns the number of series that currently match a query. */
+  int countSeries(String query) {
     String encoded = URLEncoder.encode(query, StandardCharsets.UTF_8);
     return data("query?query=" + encoded).path("result").size();
   }
 
-  /** The names of the alerts that fire now. */
-  List<String> firing() {
+  /** Returns the names of the alerts that are currently firing. */
+  List<String> firingAlerts() {
     return StreamSupport.stream(data("alerts").path("alerts").spliterator(), false)
         .filter(alert -> alert.path("state").asString().equals("firing"))
         .map(alert -> alert.path("labels").path("alertname").asString())

@@ -2,10 +2,10 @@ package dev.skep.server.daemon;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import dev.skep.api.http.SwarmInit;
-import dev.skep.api.http.SwarmJoin;
+import dev.skep.api.http.SwarmInitRequest;
+import dev.skep.api.http.SwarmJoinRequest;
 import dev.skep.cli.client.DaemonException;
-import dev.skep.server.CommandLine;
+import dev.skep.server.InProcessCli;
 import dev.skep.server.ca.SwarmJoinToken;
 import dev.skep.server.session.HostPort;
 import dev.skep.testbed.process.Command;
@@ -28,22 +28,27 @@ import java.util.stream.IntStream;
 import org.slf4j.LoggerFactory;
 
 /**
- * The whole control plane under load: three managers as processes, and nodes without engines that
- * speak the real protocol. Services of 1,000 tasks are created as users do it; it ends when the
- * managers have committed of every task that it runs. Nodes get 200 tasks each, so that figures of
- * different sizes can be compared.
+ * Load test for the whole control plane, with three manager processes and simulated nodes that use
+ * the real protocol. It creates services of 1,000 tasks through the CLI and ends when the managers
+ * have committed the running state of every task. Each node gets 200 tasks, so that results for
+ * different cluster sizes are comparable.
  */
 public final class ScaleBenchmark implements AutoCloseable {
-  private static final int TASKS_OF_NODE = 200;
-  private static final int TASKS_OF_SERVICE = 1_000;
-  private static final Duration PATIENCE = Duration.ofMinutes(30);
+  private static final int TASKS_PER_NODE = 200;
+  private static final int TASKS_PER_SERVICE = 1_000;
+  private static final Duration TIMEOUT = Duration.ofMinutes(30);
   private static final long PROBE_MILLIS = 250;
-  private static final Duration PROGRESS_EVERY = Duration.ofSeconds(20);
+  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(20);
 
-  /** Lines of the managers' logs that are shown; in a good run there are none. */
-  private static final int COMPLAINTS = 20;
+  /**
+   * Maximum number of warnings and errors to print from the managers' logs. A healthy run has none.
+   */
+  private static final int MAX_LOG_LINES = 20;
 
-  /** Swarm's period; the nodes share their processors with the managers here. */
+  /**
+   * Cluster settings for the benchmark. They use Swarm's heartbeat period, because the simulated
+   * nodes share their CPUs with the managers.
+   */
   private static final String SETTINGS =
       """
       apiVersion: skep.dev/v1
@@ -52,151 +57,157 @@ public final class ScaleBenchmark implements AutoCloseable {
       spec: {heartbeatPeriod: 5s}
       """;
 
-  private final Path folder;
+  private final Path directory;
   private final List<SkepdProcess> managers = new ArrayList<>();
-  private final Fleet nodes = new Fleet();
+  private final SimulatedFleet nodes = new SimulatedFleet();
   private final int tasks;
 
-  private ScaleBenchmark(Path folder, int tasks) {
-    this.folder = folder;
+  private ScaleBenchmark(Path directory, int tasks) {
+    this.directory = directory;
     this.tasks = tasks;
   }
 
   /**
-   * Prints a line for each size, and how the figures grow from one to the next.
+   * Prints one line of results for each size, followed by the growth factors between consecutive
+   * sizes.
    *
-   * @param arguments the program that starts a manager, then numbers of tasks, all of them
-   *     multiples of 1,000
+   * @param arguments the executable that starts a manager, followed by task counts, each a multiple
+   *     of 1,000
    */
   public static void main(String[] arguments) throws Exception {
-    // Or each node would say that it has a session.
+    // Otherwise, every node would log that its session was established.
     if (LoggerFactory.getLogger("dev.skep") instanceof Logger logger) {
       logger.setLevel(Level.WARN);
     }
-    Path all = Files.createTempDirectory("skep-scale");
-    // Also when somebody loses patience.
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> leaveNothing(all)));
-    System.out.println(ScaleFigures.HEAD);
-    List<ScaleFigures> found = new ArrayList<>();
+    Path root = Files.createTempDirectory("skep-scale");
+    // Clean up even if the user interrupts the run.
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> cleanUp(root)));
+    System.out.println(ScaleResult.HEADER);
+    List<ScaleResult> results = new ArrayList<>();
     for (String size : Arrays.asList(arguments).subList(1, arguments.length)) {
-      try (ScaleBenchmark run = new ScaleBenchmark(all.resolve(size), Integer.parseInt(size))) {
-        run.begin(List.of(arguments[0]));
-        found.add(run.measure());
-        System.out.println(found.getLast().line());
+      try (ScaleBenchmark run = new ScaleBenchmark(root.resolve(size), Integer.parseInt(size))) {
+        run.start(List.of(arguments[0]));
+        results.add(run.measure());
+        System.out.println(results.getLast().line());
       }
-      found.getLast().log();
+      results.getLast().log();
     }
-    for (int i = 1; i < found.size(); i++) {
-      System.out.println(found.get(i).growthFrom(found.get(i - 1)));
+    for (int i = 1; i < results.size(); i++) {
+      System.out.println(results.get(i).growthFrom(results.get(i - 1)));
     }
   }
 
-  private static void leaveNothing(Path folder) {
+  private static void cleanUp(Path directory) {
     List<ProcessHandle> children = ProcessHandle.current().children().toList();
     children.forEach(ProcessHandle::destroyForcibly);
-    // They write until they are gone.
+    // Wait for the processes to exit, because they may still be writing files.
     children.forEach(child -> child.onExit().join());
-    Command.of("rm", "-rf", folder.toString()).run();
+    Command.of("rm", "-rf", directory.toString()).run();
   }
 
-  private void begin(List<String> program) throws Exception {
+  private void start(List<String> program) throws Exception {
     for (int i = 1; i <= 3; i++) {
-      managers.add(SkepdProcess.launch(program, folder.resolve("m" + i)));
+      managers.add(SkepdProcess.launch(program, directory.resolve("m" + i)));
     }
     SkepdProcess first = managers.getFirst();
-    await("the managers serve", () -> managers.stream().allMatch(SkepdProcess::serves));
+    await("the managers are ready", () -> managers.stream().allMatch(SkepdProcess::isReady));
     first.api.post(
         "/swarm/init",
-        new SwarmInit(first.listen, "", "", false, "drain", "", 0, 0),
-        SwarmInit.Done.class);
+        new SwarmInitRequest(first.listen, "", "", false, "drain", "", 0, 0),
+        SwarmInitRequest.Response.class);
     for (SkepdProcess other : managers.subList(1, managers.size())) {
       join(other, first);
     }
-    Path settings = Files.writeString(folder.resolve("cluster.yml"), SETTINGS);
+    Path settings = Files.writeString(directory.resolve("cluster.yml"), SETTINGS);
     skep(first, "apply", "-f", settings.toString());
-    int count = Math.max(1, tasks / TASKS_OF_NODE);
-    long begin = System.nanoTime();
+    int count = Math.max(1, tasks / TASKS_PER_NODE);
+    long start = System.nanoTime();
     nodes.join(HostPort.parse(first.listen, 0), SwarmJoinToken.parse(first.token("worker")), count);
-    await("the nodes are ready", () -> first.nodesIn("ready") == count + managers.size());
-    System.err.printf(
-        "%,d nodes are ready after %.0f s%n", count, (System.nanoTime() - begin) / 1e9);
+    await("the nodes are ready", () -> first.countNodes("ready") == count + managers.size());
+    System.err.printf("%,d nodes ready after %.0f s%n", count, (System.nanoTime() - start) / 1e9);
   }
 
   private static void join(SkepdProcess other, SkepdProcess first) {
-    SwarmJoin request =
-        new SwarmJoin(List.of(first.listen), first.token("manager"), other.listen, "", "", "drain");
+    SwarmJoinRequest request =
+        new SwarmJoinRequest(
+            List.of(first.listen), first.token("manager"), other.listen, "", "", "drain");
     try {
-      other.api.post("/swarm/join", request, SwarmJoin.Done.class);
+      other.api.post("/swarm/join", request, SwarmJoinRequest.Response.class);
     } catch (DaemonException e) {
-      // On a busy machine it goes on after the answer.
-      await("a manager joins after " + e.getMessage(), () -> other.info().controlAvailable());
+      // On a busy machine, the request times out and the join continues in the background.
+      await(
+          "a manager has joined after this error: " + e.getMessage(),
+          () -> other.info().controlAvailable());
     }
   }
 
-  private void skep(SkepdProcess manager, String... words) {
-    new CommandLine(folder, Map.of("SKEP_SOCKET", manager.api.socket().toString()))
-        .run(words)
+  private void skep(SkepdProcess manager, String... arguments) {
+    new InProcessCli(directory, Map.of("SKEP_SOCKET", manager.api.socket().toString()))
+        .run(arguments)
         .orThrow();
   }
 
-  private ScaleFigures measure() throws Exception {
+  private ScaleResult measure() throws Exception {
     SkepdProcess leader =
         managers.stream().filter(manager -> manager.info().leader()).findFirst().orElseThrow();
-    List<ProcessFigures> before = figures(leader);
+    List<ProcessStats> before = processStats(leader);
     long revision = revision(leader);
-    long begin = System.nanoTime();
+    long startNanos = System.nanoTime();
     createServices(leader);
-    double[] small = changeUntilAllRun(leader);
-    double seconds = (System.nanoTime() - begin) / 1e9;
-    List<ProcessFigures> after = figures(leader);
-    long running = leader.running();
+    double[] latencies = measureChangeLatencies(leader);
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
+    List<ProcessStats> after = processStats(leader);
+    long running = leader.runningTasks();
     if (running != tasks) {
-      throw new IllegalStateException(running + " of " + tasks + " tasks run by the state");
+      throw new IllegalStateException(
+          running + " of " + tasks + " tasks are running according to the cluster state");
     }
     managers.stream()
         .flatMap(manager -> manager.log().lines())
         .filter(line ->
-            line.contains(" ERROR ") || line.contains(" WARN ") || line.contains("leads no longer"))
-        .limit(COMPLAINTS)
+            line.contains(" ERROR ")
+                || line.contains(" WARN ")
+                || line.contains("no longer the leader"))
+        .limit(MAX_LOG_LINES)
         .forEach(System.err::println);
-    List<ProcessFigures> used =
+    List<ProcessStats> used =
         IntStream.range(0, after.size()).mapToObj(i -> after.get(i).since(before.get(i))).toList();
-    return new ScaleFigures(
+    return new ScaleResult(
         tasks,
-        tasks / TASKS_OF_NODE,
+        tasks / TASKS_PER_NODE,
         seconds,
         revision(leader) - revision,
         used.getFirst(),
         used.get(1).cpuSeconds() + used.get(2).cpuSeconds(),
         used.getLast().cpuSeconds(),
-        small[small.length / 2],
-        small[small.length - 1]);
+        latencies[latencies.length / 2],
+        latencies[latencies.length - 1]);
   }
 
   private static long revision(SkepdProcess manager) {
     return Objects.requireNonNull(manager.info().cluster()).revision();
   }
 
-  /** Of the leader, the others, and this process. */
-  private List<ProcessFigures> figures(SkepdProcess leader) throws IOException {
-    List<ProcessFigures> found = new ArrayList<>();
-    found.add(ProcessFigures.of(leader.pid()));
+  /** Returns the resource usage of the leader, the followers and this process, in that order. */
+  private List<ProcessStats> processStats(SkepdProcess leader) throws IOException {
+    List<ProcessStats> results = new ArrayList<>();
+    results.add(ProcessStats.of(leader.pid()));
     for (SkepdProcess manager : managers) {
       if (manager != leader) {
-        found.add(ProcessFigures.of(manager.pid()));
+        results.add(ProcessStats.of(manager.pid()));
       }
     }
-    found.add(ProcessFigures.of(ProcessHandle.current().pid()));
-    return found;
+    results.add(ProcessStats.of(ProcessHandle.current().pid()));
+    return results;
   }
 
   private void createServices(SkepdProcess manager)
       throws InterruptedException, ExecutionException {
     try (ExecutorService users = Executors.newFixedThreadPool(4)) {
       List<Future<?>> created = new ArrayList<>();
-      for (int i = 0; i < tasks / TASKS_OF_SERVICE; i++) {
+      for (int i = 0; i < tasks / TASKS_PER_SERVICE; i++) {
         String name = "s" + i;
-        created.add(users.submit(() -> create(manager, name, TASKS_OF_SERVICE)));
+        created.add(users.submit(() -> create(manager, name, TASKS_PER_SERVICE)));
       }
       for (Future<?> service : created) {
         service.get();
@@ -209,30 +220,34 @@ public final class ScaleBenchmark implements AutoCloseable {
     skep(manager, "service", "create", "-d", "-q", "--name", name, "--replicas", count, "web:1");
   }
 
-  /** How long small changes take meanwhile, in milliseconds, the longest last. */
-  private double[] changeUntilAllRun(SkepdProcess manager) throws InterruptedException {
+  /**
+   * Makes small changes until all tasks are running, and returns their latencies in milliseconds,
+   * in ascending order.
+   */
+  private double[] measureChangeLatencies(SkepdProcess manager) throws InterruptedException {
     List<Double> millis = new ArrayList<>();
-    long end = System.nanoTime() + PATIENCE.toNanos();
-    long told = System.nanoTime();
+    long end = System.nanoTime() + TIMEOUT.toNanos();
+    long lastProgress = System.nanoTime();
     while (millis.isEmpty() || nodes.running() < tasks) {
       if (System.nanoTime() > end) {
-        throw new IllegalStateException(nodes.running() + " tasks run: " + manager.log());
+        throw new IllegalStateException(
+            "timed out with " + nodes.running() + " tasks running: " + manager.log());
       }
-      long begin = System.nanoTime();
+      long startNanos = System.nanoTime();
       create(manager, "small" + millis.size(), 0);
-      millis.add((System.nanoTime() - begin) / 1e6);
-      if (System.nanoTime() - told > PROGRESS_EVERY.toNanos()) {
-        told = System.nanoTime();
-        System.err.printf("%,d tasks run%n", nodes.running());
+      millis.add((System.nanoTime() - startNanos) / 1e6);
+      if (System.nanoTime() - lastProgress > PROGRESS_INTERVAL.toNanos()) {
+        lastProgress = System.nanoTime();
+        System.err.printf("%,d tasks running%n", nodes.running());
       }
       Thread.sleep(PROBE_MILLIS);
     }
     return millis.stream().mapToDouble(Double::doubleValue).sorted().toArray();
   }
 
-  private static void await(String what, BooleanSupplier condition) {
-    if (!Wait.until(PATIENCE, condition)) {
-      throw new IllegalStateException("it does not come about that " + what);
+  private static void await(String description, BooleanSupplier condition) {
+    if (!Wait.until(TIMEOUT, condition)) {
+      throw new IllegalStateException("timed out waiting until " + description);
     }
   }
 
@@ -242,6 +257,6 @@ public final class ScaleBenchmark implements AutoCloseable {
     for (SkepdProcess manager : managers) {
       manager.close();
     }
-    Command.of("rm", "-r", folder.toString()).run().orThrow();
+    Command.of("rm", "-r", directory.toString()).run().orThrow();
   }
 }

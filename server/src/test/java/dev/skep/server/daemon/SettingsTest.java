@@ -3,6 +3,7 @@ package dev.skep.server.daemon;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.skep.cli.command.base.CliVersion;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,7 +14,7 @@ class SettingsTest {
   private static final Path NO_FILE = Path.of("/nonexistent/skepd.yml");
 
   @Test
-  void nothingNeedsToBeSaid() throws Exception {
+  void usesDefaultsWithoutFlagsOrFile() throws Exception {
     Settings settings = Settings.read(List.of(), NO_FILE);
 
     assertThat(settings.dataDir()).isEqualTo(Path.of("/var/lib/skep"));
@@ -22,13 +23,13 @@ class SettingsTest {
     assertThat(settings.simulated()).isFalse();
     assertThat(settings.listen()).hasToString("0.0.0.0:2377");
     assertThat(settings.raftListen()).hasToString("0.0.0.0:2378");
-    assertThat(settings.metrics()).as("no port tells metrics").isEmpty();
+    assertThat(settings.metrics()).as("metrics port is disabled by default").isEmpty();
     assertThat(settings.imageLimit()).isEqualTo(80);
     assertThat(settings.logLevel()).isEqualTo("info");
   }
 
   @Test
-  void flagsWinOverTheFile(@TempDir Path directory) throws Exception {
+  void flagsOverrideConfigFile(@TempDir Path directory) throws Exception {
     Path file =
         Files.writeString(
             directory.resolve("skepd.yml"),
@@ -53,39 +54,50 @@ class SettingsTest {
   }
 
   @Test
-  void theDefaultFileIsReadIfItExists(@TempDir Path directory) throws Exception {
+  void readsDefaultFileIfItExists(@TempDir Path directory) throws Exception {
     Path file = Files.writeString(directory.resolve("skepd.yml"), "runtime: simulated\n");
 
     assertThat(Settings.read(List.of(), file).simulated()).isTrue();
   }
 
   @Test
-  void whatIsWrongIsNamed(@TempDir Path directory) throws Exception {
-    refused("unknown flag --dta-dir", "--dta-dir", "/x");
-    refused("flag --data-dir needs a value", "--data-dir");
-    refused("runtime must be docker or simulated, not podman", "--runtime", "podman");
-    refused("log-level must be one of", "--log-level", "loud");
-    refused("image-limit must be a percentage", "--image-limit", "100");
-    refused("listen-addr must be an address", "--listen-addr", "a:b:");
-    refused("cannot read /nonexistent", "--config", "/nonexistent");
+  void rejectsInvalidSettingsWithSpecificMessages(@TempDir Path directory) throws Exception {
+    assertRejected("unknown flag --dta-dir; did you mean '--data-dir'?", "--dta-dir", "/x");
+    assertRejected("unknown flag --quiet; see 'skepd --help'", "--quiet");
+    assertRejected("flag --data-dir requires a value", "--data-dir");
+    assertRejected("runtime must be docker or simulated, not podman", "--runtime", "podman");
+    assertRejected("log-level must be one of", "--log-level", "loud");
+    assertRejected("image-limit must be a percentage", "--image-limit", "100");
+    assertRejected("listen-addr must be HOST or HOST:PORT", "--listen-addr", "a:b:");
+    assertRejected("cannot read /nonexistent", "--config", "/nonexistent");
     Path file = Files.writeString(directory.resolve("skepd.yml"), "datadir: /x\n");
-    refused(file + ": unknown setting datadir; there are data-dir,", "--config", file.toString());
+    assertRejected(
+        file + ": unknown setting datadir; valid settings are data-dir,",
+        "--config",
+        file.toString());
     Files.writeString(file, "data-dir: [\n");
-    refused(file.toString(), "--config", file.toString());
+    assertRejected(file.toString(), "--config", file.toString());
   }
 
   @Test
-  void helpTellsEveryFlag() {
+  void helpListsEveryFlag() {
     for (Setting setting : Setting.values()) {
-      assertThat(Settings.help()).contains("--" + setting.key());
+      assertThat(Settings.help()).contains("--" + setting.key() + " " + setting.placeholder());
     }
+    assertThat(Settings.help()).contains("(default: 80)", "Show the version and exit");
+    assertThat(Settings.help().lines()).allMatch(line -> line.length() <= 100);
   }
 
-  private static void refused(String message, String... arguments) {
+  @Test
+  void daemonAndCliReportSameVersion() {
+    assertThat(Skepd.VERSION).isEqualTo(CliVersion.CURRENT);
+  }
+
+  private static void assertRejected(String message, String... arguments) {
     assertThatThrownBy(() -> Settings.read(List.of(arguments), NO_FILE))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(StartupException.class)
         .hasMessageContaining(message)
-        .extracting(failure -> ((StartException) failure).exitCode())
-        .isEqualTo(StartException.USAGE);
+        .extracting(failure -> ((StartupException) failure).exitCode())
+        .isEqualTo(StartupException.USAGE);
   }
 }

@@ -3,7 +3,7 @@ package dev.skep.server.daemon;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.skep.api.http.Changes;
+import dev.skep.api.http.ChangeReport;
 import dev.skep.api.http.DaemonInfo;
 import dev.skep.api.http.ServiceView;
 import java.io.IOException;
@@ -19,21 +19,24 @@ import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Real processes on loopback, without containers. */
+/** Tests real skepd processes with the simulated runtime on the loopback interface. */
 class SkepdIT {
-  private static final String SIX =
+  private static final String SIX_REPLICAS =
       """
       services:
         web:
           image: web:1
           deploy: {replicas: 6}
       """;
-  private static final int MANY = 2_000;
+  private static final int SERVICE_COUNT = 2_000;
 
-  /** Far more than a busy machine needs. */
-  private static final Duration NOT_FOR_EVER = Duration.ofSeconds(120);
+  /**
+   * Maximum duration of a timed operation. The limit is generous, so that the tests also pass on a
+   * busy machine.
+   */
+  private static final Duration MAX_DURATION = Duration.ofSeconds(120);
 
-  private static final int KILLED_BY_TERM = 128 + 15;
+  private static final int SIGTERM_EXIT_CODE = 128 + 15;
 
   private final Path files;
   private final List<SkepdProcess> daemons = new ArrayList<>();
@@ -42,9 +45,9 @@ class SkepdIT {
     this.files = files;
   }
 
-  /** What the daemons said, if it went wrong. */
+  /** Prints the daemon logs if a test fails. */
   @RegisterExtension
-  final AfterTestExecutionCallback told =
+  final AfterTestExecutionCallback printLogsOnFailure =
       context ->
           context
               .getExecutionException()
@@ -58,85 +61,88 @@ class SkepdIT {
   }
 
   @Test
-  void oneNodeFindsEverythingAgainAfterItWasKilled() throws Exception {
+  void singleNodeRecoversStateAfterKill() throws Exception {
     SkepdProcess daemon = launch("a");
-    eventually().until(daemon::serves);
+    eventually().until(daemon::isReady);
     assertThat(daemon.info().state()).isEqualTo("inactive");
     daemon.init();
-    daemon.apply("app", SIX);
-    eventually().until(() -> daemon.running() == 6);
+    daemon.apply("app", SIX_REPLICAS);
+    eventually().until(() -> daemon.runningTasks() == 6);
     String token = daemon.token("worker");
     DaemonInfo before = daemon.info();
-    String refused = daemon.secondOnTheSameFiles(daemon.data());
+    String directoryInUse = daemon.runSecondInstance(daemon.data());
     Path other = files.resolve("other");
-    String taken = daemon.secondOnTheSameFiles(other);
+    String socketInUse = daemon.runSecondInstance(other);
 
     daemon.kill();
     daemon.restart();
 
-    eventually().until(() -> daemon.serves() && daemon.info().leader());
+    eventually().until(() -> daemon.isReady() && daemon.info().leader());
     assertThat(daemon.info().nodeId()).isEqualTo(before.nodeId());
     assertThat(daemon.info().clusterId()).isEqualTo(before.clusterId());
     assertThat(daemon.token("worker")).isEqualTo(token);
-    eventually().until(() -> daemon.running() == 6);
-    assertThat(daemon.terminate()).isEqualTo(KILLED_BY_TERM);
+    eventually().until(() -> daemon.runningTasks() == 6);
+    assertThat(daemon.terminate()).isEqualTo(SIGTERM_EXIT_CODE);
     assertThat(daemon.log()).doesNotContain("ERROR").doesNotContain("Exception");
     Path record = daemon.data().resolve("member/node.json");
     Files.writeString(record, "{");
-    assertThat(daemon.secondOnTheSameFiles(daemon.data()))
-        .startsWith("1 skepd: the data directory is broken: " + record + " is broken");
-    assertThat(refused)
+    assertThat(daemon.runSecondInstance(daemon.data()))
+        .startsWith("1 skepd: the data directory is corrupt: " + record + " is corrupt");
+    assertThat(directoryInUse)
         .startsWith("1 skepd: another skepd (process ")
-        .contains("uses the data directory " + daemon.data());
-    assertThat(taken).startsWith("1 ").contains("another process serves " + daemon.api.socket());
+        .contains("is using the data directory " + daemon.data());
+    assertThat(socketInUse)
+        .startsWith("1 ")
+        .contains("another process is listening on " + daemon.api.socket());
   }
 
   @Test
-  void aHostWithoutAnEngineStartsAndSaysSo() throws Exception {
+  void startsWithoutEngineAndReportsError() throws Exception {
     SkepdProcess daemon =
         SkepdProcess.launch(
             files.resolve("a"), "--runtime", "docker", "--engine", "unix:///nonexistent/sock");
     daemons.add(daemon);
-    eventually().until(daemon::serves);
+    eventually().until(daemon::isReady);
 
     daemon.init();
 
     assertThat(daemon.info().engineError()).contains("/nonexistent/sock");
-    assertThat(daemon.log()).contains("no task can run here until it answers");
-    eventually().until(() -> daemon.nodesIn("ready") == 1);
+    assertThat(daemon.log())
+        .contains("tasks cannot run on this node until the engine is reachable");
+    eventually().until(() -> daemon.countNodes("ready") == 1);
   }
 
   @Test
-  void threeManagersGoOnWithoutTheirLeaderAndAfterAPowerCut() throws Exception {
+  void threeManagersSurviveLeaderLossAndFullOutage() throws Exception {
     SkepdProcess first = launch("a");
     SkepdProcess second = launch("b");
     SkepdProcess third = launch("c");
-    eventually().until(() -> first.serves() && second.serves() && third.serves());
+    eventually().until(() -> first.isReady() && second.isReady() && third.isReady());
     first.init();
     assertThat(second.join(first, "manager")).isEqualTo("manager");
     assertThat(third.join(first, "manager")).isEqualTo("manager");
-    second.apply("app", SIX);
-    eventually().until(() -> first.running() == 6);
-    eventually().until(() -> first.nodesIn("ready") == 3);
+    second.apply("app", SIX_REPLICAS);
+    eventually().until(() -> first.runningTasks() == 6);
+    eventually().until(() -> first.countNodes("ready") == 3);
 
     long killed = System.nanoTime();
     first.kill();
-    eventually().until(() -> accepts(second, "other"));
+    eventually().until(() -> acceptsWrite(second, "other"));
     System.out.printf(
         "leader killed → write accepted after %d ms%n", (System.nanoTime() - killed) / 1_000_000);
     first.restart();
-    eventually().until(() -> first.serves() && second.nodesIn("ready") == 3);
+    eventually().until(() -> first.isReady() && second.countNodes("ready") == 3);
 
     SkepdProcess leader = second.info().leader() ? second : third;
     SkepdProcess victim = leader == second ? third : second;
     long frozen = System.nanoTime();
     victim.freeze();
-    eventually().until(() -> leader.nodesIn("down") == 1);
+    eventually().until(() -> leader.countNodes("down") == 1);
     System.out.printf(
-        "host silent → node down after %d ms%n", (System.nanoTime() - frozen) / 1_000_000);
-    eventually().until(() -> leader.running() >= 6);
+        "host frozen → node down after %d ms%n", (System.nanoTime() - frozen) / 1_000_000);
+    eventually().until(() -> leader.runningTasks() >= 6);
     System.out.printf(
-        "host silent → replacements running after %d ms%n",
+        "host frozen → replacements running after %d ms%n",
         (System.nanoTime() - frozen) / 1_000_000);
 
     for (SkepdProcess daemon : daemons) {
@@ -146,12 +152,12 @@ class SkepdIT {
       daemon.restart();
     }
     eventually()
-        .until(
-            () -> daemons.stream().allMatch(SkepdProcess::serves) && third.nodesIn("ready") == 3);
-    eventually().until(() -> third.running() >= 6);
+        .until(() ->
+            daemons.stream().allMatch(SkepdProcess::isReady) && third.countNodes("ready") == 3);
+    eventually().until(() -> third.runningTasks() >= 6);
   }
 
-  private static String many(int services, int version) {
+  private static String largeStack(int services, int version) {
     StringBuilder text = new StringBuilder("services:\n");
     for (int i = 0; i < services; i++) {
       text.append(
@@ -164,42 +170,43 @@ class SkepdIT {
           """
               .formatted(i, version, i % 2));
     }
-    // Each has a virtual address, which an ordinary network has 253 of.
+    // Each service needs a virtual IP, and a default-sized network has only 253 addresses.
     return text.append("networks: {default: {ipam: {config: [{subnet: 10.64.0.0/16}]}}}\n")
         .toString();
   }
 
-  private static long counted(Changes changes, String action) {
+  private static long countServiceChanges(ChangeReport changes, String action) {
     return changes.changes().stream()
         .filter(change -> change.kind().equals("service") && change.action().equals(action))
         .count();
   }
 
   @Test
-  void thousandsOfServicesAreOneApply() throws Exception {
+  void appliesThousandsOfServicesInOneRequest() throws Exception {
     SkepdProcess daemon = launch("a");
-    eventually().until(daemon::serves);
+    eventually().until(daemon::isReady);
     daemon.init();
     long start = System.nanoTime();
 
-    Changes created = daemon.apply("app", many(MANY, 1));
-    assertThat(counted(created, "created")).isEqualTo(MANY);
-    Changes again = daemon.apply("app", many(MANY, 1));
-    assertThat(counted(again, "unchanged")).isEqualTo(MANY);
-    Changes updated = daemon.apply("app", many(MANY, 2));
-    assertThat(counted(updated, "updated")).isEqualTo(MANY);
+    ChangeReport created = daemon.apply("app", largeStack(SERVICE_COUNT, 1));
+    assertThat(countServiceChanges(created, "created")).isEqualTo(SERVICE_COUNT);
+    ChangeReport again = daemon.apply("app", largeStack(SERVICE_COUNT, 1));
+    assertThat(countServiceChanges(again, "unchanged")).isEqualTo(SERVICE_COUNT);
+    ChangeReport updated = daemon.apply("app", largeStack(SERVICE_COUNT, 2));
+    assertThat(countServiceChanges(updated, "updated")).isEqualTo(SERVICE_COUNT);
 
-    Duration taken = Duration.ofNanos(System.nanoTime() - start);
+    Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
     System.out.printf(
-        "%d services created, left alone and updated in %d ms%n", MANY, taken.toMillis());
-    assertThat(taken).isLessThan(NOT_FOR_EVER);
-    assertThat(daemon.api.list("/services", ServiceView.class)).hasSize(MANY);
-    eventually().until(() -> daemon.running() >= MANY / 2);
+        "%d services created, reapplied unchanged and updated in %d ms%n",
+        SERVICE_COUNT, elapsed.toMillis());
+    assertThat(elapsed).isLessThan(MAX_DURATION);
+    assertThat(daemon.api.list("/services", ServiceView.class)).hasSize(SERVICE_COUNT);
+    eventually().until(() -> daemon.runningTasks() >= SERVICE_COUNT / 2);
   }
 
-  private static boolean accepts(SkepdProcess daemon, String stack) {
+  private static boolean acceptsWrite(SkepdProcess daemon, String stack) {
     try {
-      daemon.apply(stack, SIX.replace("6", "1"));
+      daemon.apply(stack, SIX_REPLICAS.replace("6", "1"));
       return true;
     } catch (RuntimeException e) {
       return false;
@@ -213,7 +220,7 @@ class SkepdIT {
   }
 
   private static ConditionFactory eventually() {
-    // A daemon that has just been started may refuse what it answers a moment later.
+    // A daemon that has just started may briefly reject requests.
     return await()
         .ignoreExceptions()
         .atMost(Duration.ofSeconds(120))

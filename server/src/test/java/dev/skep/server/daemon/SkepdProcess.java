@@ -1,41 +1,49 @@
 package dev.skep.server.daemon;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import dev.skep.api.http.ApplyRequest;
-import dev.skep.api.http.Changes;
+import dev.skep.api.http.ChangeReport;
 import dev.skep.api.http.DaemonInfo;
 import dev.skep.api.http.NodeView;
 import dev.skep.api.http.ServiceView;
-import dev.skep.api.http.SwarmInit;
-import dev.skep.api.http.SwarmJoin;
+import dev.skep.api.http.SwarmInitRequest;
+import dev.skep.api.http.SwarmJoinRequest;
 import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.client.DaemonException;
 import dev.skep.server.SkepdCommand;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** A real skepd with the simulated runtime on loopback, and a client of its socket. */
+/**
+ * A real skepd process with the simulated runtime on the loopback interface, and a client for its
+ * socket.
+ */
 final class SkepdProcess implements AutoCloseable {
-  private static final int PATIENCE_SECONDS = 90;
+  private static final int TIMEOUT_SECONDS = 90;
 
   final DaemonClient api;
   final String listen;
-  private final List<String> program;
+  private final List<String> executable;
   private final Path directory;
   private final List<String> runtime;
   private final String raft;
   private Process process;
 
-  private SkepdProcess(List<String> program, Path directory, List<String> runtime)
+  private SkepdProcess(List<String> executable, Path directory, List<String> runtime)
       throws IOException {
-    this.program = program;
+    this.executable = executable;
     this.runtime = runtime;
     this.directory = Files.createDirectories(directory);
-    // Both at once, or they might be the same.
+    // Hold both sockets open together so that the ports differ.
     try (ServerSocket first = new ServerSocket(0);
         ServerSocket second = new ServerSocket(0)) {
       this.listen = "127.0.0.1:" + first.getLocalPort();
@@ -45,14 +53,14 @@ final class SkepdProcess implements AutoCloseable {
     this.process = launch();
   }
 
-  /** Starts without waiting until it serves. */
+  /** Starts skepd without waiting for it to become ready. */
   static SkepdProcess launch(Path directory, String... runtime) throws IOException {
-    return new SkepdProcess(SkepdCommand.words(), directory, List.of(runtime));
+    return new SkepdProcess(SkepdCommand.commandLine(), directory, List.of(runtime));
   }
 
-  /** Starts a program that takes skepd's flags, without waiting until it serves. */
-  static SkepdProcess launch(List<String> program, Path directory) throws IOException {
-    return new SkepdProcess(program, directory, List.of());
+  /** Starts a command that accepts skepd's flags, without waiting for it to become ready. */
+  static SkepdProcess launch(List<String> executable, Path directory) throws IOException {
+    return new SkepdProcess(executable, directory, List.of());
   }
 
   private Process launch() throws IOException {
@@ -60,7 +68,7 @@ final class SkepdProcess implements AutoCloseable {
   }
 
   private Process launch(Path data, Path log) throws IOException {
-    List<String> command = new ArrayList<>(program);
+    List<String> command = new ArrayList<>(executable);
     command.addAll(runtime.isEmpty() ? List.of("--runtime", "simulated") : runtime);
     command.addAll(
         List.of(
@@ -78,14 +86,17 @@ final class SkepdProcess implements AutoCloseable {
         .start();
   }
 
-  /** What another skepd on these files says before it ends. */
-  String secondOnTheSameFiles(Path data) throws IOException, InterruptedException {
+  /**
+   * Starts a second skepd with the same socket and the given data directory, waits for it to exit,
+   * and returns its exit code and output.
+   */
+  String runSecondInstance(Path data) throws IOException, InterruptedException {
     Path log = directory.resolve("second.log");
     Files.deleteIfExists(log);
     Process second = launch(data, log);
     try {
-      if (!second.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-        throw new AssertionError("it runs");
+      if (!second.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+        throw new AssertionError("the second skepd did not exit");
       }
       return second.exitValue() + " " + Files.readString(log);
     } finally {
@@ -97,13 +108,13 @@ final class SkepdProcess implements AutoCloseable {
     return directory.resolve("data");
   }
 
-  boolean serves() {
+  boolean isReady() {
     try {
       info();
       return true;
     } catch (RuntimeException e) {
       if (!process.isAlive()) {
-        throw new AssertionError("skepd ended: " + log());
+        throw new AssertionError("skepd exited: " + log());
       }
       return false;
     }
@@ -113,24 +124,40 @@ final class SkepdProcess implements AutoCloseable {
     return api.get("/info", DaemonInfo.class);
   }
 
-  SwarmInit.Done init() {
+  SwarmInitRequest.Response init() {
     return api.post(
-        "/swarm/init", new SwarmInit(listen, "", "", false, "", "", 0, 0), SwarmInit.Done.class);
+        "/swarm/init",
+        new SwarmInitRequest(listen, "", "", false, "", "", 0, 0),
+        SwarmInitRequest.Response.class);
   }
 
+  /**
+   * Joins a cluster and returns the node's role. On a busy machine, the request can time out while
+   * the join continues in the background, so this method then waits for the join to finish.
+   */
   String join(SkepdProcess manager, String role) {
-    return api.post(
-            "/swarm/join",
-            new SwarmJoin(List.of(manager.listen), manager.token(role), listen, "", "", ""),
-            SwarmJoin.Done.class)
-        .role();
+    try {
+      return api.post(
+              "/swarm/join",
+              new SwarmJoinRequest(
+                  List.of(manager.listen), manager.token(role), listen, "", "", ""),
+              SwarmJoinRequest.Response.class)
+          .role();
+    } catch (DaemonException e) {
+      assertThat(e).hasMessageContaining("will continue in the background");
+      await()
+          .atMost(Duration.ofMinutes(2))
+          .until(() ->
+              role.equals("manager") ? info().controlAvailable() : info().state().equals("active"));
+      return info().controlAvailable() ? "manager" : "worker";
+    }
   }
 
   String token(String role) {
     return api.get("/swarm/join-token?role=" + role, dev.skep.api.http.JoinToken.class).token();
   }
 
-  Changes apply(String stack, String text) {
+  ChangeReport apply(String stack, String text) {
     return api.post(
         "/stacks/" + stack,
         new ApplyRequest(
@@ -146,19 +173,19 @@ final class SkepdProcess implements AutoCloseable {
             List.of(),
             "",
             List.of()),
-        Changes.class);
+        ChangeReport.class);
   }
 
   List<NodeView> nodes() {
     return api.list("/nodes", NodeView.class);
   }
 
-  long nodesIn(String state) {
+  long countNodes(String state) {
     return nodes().stream().filter(node -> node.state().equals(state)).count();
   }
 
-  /** How many tasks of the only service run. */
-  long running() {
+  /** Returns the number of running tasks across all services. */
+  long runningTasks() {
     return api.list("/services", ServiceView.class).stream().mapToLong(ServiceView::running).sum();
   }
 
@@ -174,21 +201,24 @@ final class SkepdProcess implements AutoCloseable {
     return process.pid();
   }
 
-  /** kill -9. */
+  /** Sends SIGKILL and waits for the process to exit. */
   void kill() throws InterruptedException {
     process.destroyForcibly().waitFor();
   }
 
-  /** SIGTERM; returns the exit code. */
+  /** Sends SIGTERM and returns the exit code. */
   int terminate() throws InterruptedException {
     process.destroy();
-    if (!process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-      throw new AssertionError("skepd does not end: " + log());
+    if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+      throw new AssertionError("skepd did not exit: " + log());
     }
     return process.exitValue();
   }
 
-  /** SIGSTOP: from outside like a host that dies without a word. */
+  /**
+   * Sends SIGSTOP. To other nodes, this looks like a host that failed without closing its
+   * connections.
+   */
   void freeze() throws IOException, InterruptedException {
     signal("STOP");
   }

@@ -26,32 +26,38 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 
-/** A page in a real browser without a window, driven by the DevTools protocol. */
+/** A page in a headless Chromium browser, controlled through the DevTools protocol. */
 final class Chromium implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  /** Whatever a host does with its interfaces makes the browser give up what it is loading. */
-  private static final String DISTURBED = "ERR_NETWORK_CHANGED";
+  /**
+   * The error that the browser reports when it aborts a page load because the host's network
+   * interfaces have changed.
+   */
+  private static final String NETWORK_CHANGED_ERROR = "ERR_NETWORK_CHANGED";
 
-  /** It ends with this process, however that ends: then there is nobody left at its input. */
-  private static final String GUARDED =
+  /**
+   * A shell wrapper that kills the browser when its standard input is closed, so that the browser
+   * never outlives the test process.
+   */
+  private static final String KILL_ON_EXIT_WRAPPER =
       "\"$@\" < /dev/null & browser=$!; cat > /dev/null; kill $browser; wait $browser";
 
   private final Process process;
   private final HttpClient http = HttpClient.newHttpClient();
   private final WebSocket page;
   private final AtomicInteger calls = new AtomicInteger();
-  private final Map<Long, CompletableFuture<Tree>> answers = new ConcurrentHashMap<>();
+  private final Map<Long, CompletableFuture<Tree>> responses = new ConcurrentHashMap<>();
 
   private final List<String> console = new CopyOnWriteArrayList<>();
 
-  Chromium(Path folder) throws IOException, InterruptedException {
-    Path profile = folder.resolve("profile");
+  Chromium(Path directory) throws IOException, InterruptedException {
+    Path profile = directory.resolve("profile");
     ProcessBuilder browser =
         new ProcessBuilder(
                 "sh",
                 "-c",
-                GUARDED,
+                KILL_ON_EXIT_WRAPPER,
                 "sh",
                 "chromium",
                 "--headless=new",
@@ -64,9 +70,9 @@ final class Chromium implements AutoCloseable {
                 "--user-data-dir=" + profile,
                 "about:blank")
             .redirectErrorStream(true)
-            .redirectOutput(folder.resolve("chromium.log").toFile());
-    // It leaves something there.
-    browser.environment().put("TMPDIR", folder.toString());
+            .redirectOutput(directory.resolve("chromium.log").toFile());
+    // Chromium leaves files behind in its temporary directory.
+    browser.environment().put("TMPDIR", directory.toString());
     process = browser.start();
     try {
       page = connect(profile);
@@ -74,7 +80,7 @@ final class Chromium implements AutoCloseable {
         call(domain + ".enable", Map.of());
       }
     } catch (IOException | InterruptedException | RuntimeException | Error e) {
-      end();
+      stopBrowser();
       throw e;
     }
   }
@@ -82,7 +88,7 @@ final class Chromium implements AutoCloseable {
   private WebSocket connect(Path profile) throws IOException, InterruptedException {
     Path port = profile.resolve("DevToolsActivePort");
     Awaitility.await("the browser")
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() -> Files.exists(port) && !Files.readString(port).isBlank());
     URI targets = URI.create("http://127.0.0.1:" + Files.readAllLines(port).getFirst() + "/json");
     String pages =
@@ -105,14 +111,14 @@ final class Chromium implements AutoCloseable {
     public CompletionStage<?> onText(WebSocket socket, CharSequence part, boolean last) {
       message.append(part);
       if (last) {
-        heard(JsonReader.read(message.toString()));
+        onMessage(JsonReader.read(message.toString()));
         message.setLength(0);
       }
       return WebSocket.Listener.super.onText(socket, part, last);
     }
   }
 
-  private void heard(Tree message) {
+  private void onMessage(Tree message) {
     Tree parameters = message.at("params");
     switch (message.at("method").text()) {
       case "Runtime.consoleAPICalled" -> console.add(JsonWriter.compact(parameters.at("args")));
@@ -124,52 +130,52 @@ final class Chromium implements AutoCloseable {
                   + " "
                   + parameters.at("entry").at("url").text());
       case "" ->
-          Objects.requireNonNull(answers.remove(message.at("id").number())).complete(message);
+          Objects.requireNonNull(responses.remove(message.at("id").number())).complete(message);
       default -> {
-        // Of no interest.
+        // Other events are ignored.
       }
     }
   }
 
-  /** What had to be said is said. */
-  void forget(String what) {
-    console.removeIf(it -> it.contains(what));
+  /** Discards expected console messages that contain the given text. */
+  void discardConsoleMessages(String text) {
+    console.removeIf(it -> it.contains(text));
   }
 
   private Tree call(String method, Map<String, Tree> parameters) {
     long id = calls.incrementAndGet();
-    CompletableFuture<Tree> answer = new CompletableFuture<>();
-    answers.put(id, answer);
+    CompletableFuture<Tree> response = new CompletableFuture<>();
+    responses.put(id, response);
     Tree message =
         Tree.of(
             Map.of("id", Tree.of(id), "method", Tree.of(method), "params", Tree.of(parameters)));
     page.sendText(JsonWriter.compact(message), true).join();
-    Tree result = answer.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+    Tree result = response.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
     assertThat(result.at("error").isPresent()).as(JsonWriter.compact(result)).isFalse();
     return result.at("result");
   }
 
-  /** Opens the dashboard and waits until it has something to show. */
+  /** Opens the dashboard and waits until it has rendered a view. */
   void open(String address) {
     call("Page.navigate", Map.of("url", Tree.of(address)));
     Awaitility.await("the page")
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(100))
         .until(() -> {
-          if (console.removeIf(it -> it.contains(DISTURBED))) {
+          if (console.removeIf(it -> it.contains(NETWORK_CHANGED_ERROR))) {
             call("Page.reload", Map.of());
           }
-          return value("Boolean(document.querySelector('main h1'))").isTrue();
+          return evaluate("Boolean(document.querySelector('main h1'))").isTrue();
         });
   }
 
-  /** What was said on the console, except of the host's own network. */
-  List<String> complaints() {
-    return console.stream().filter(it -> !it.contains(DISTURBED)).toList();
+  /** Returns the console messages, except those caused by network changes on the host. */
+  List<String> consoleMessages() {
+    return console.stream().filter(it -> !it.contains(NETWORK_CHANGED_ERROR)).toList();
   }
 
-  /** What an expression comes to in the page; promises are waited for. */
-  Tree value(String expression) {
+  /** Evaluates a JavaScript expression in the page and returns its value. Promises are awaited. */
+  Tree evaluate(String expression) {
     Tree result =
         call(
             "Runtime.evaluate",
@@ -184,40 +190,42 @@ final class Chromium implements AutoCloseable {
     return result.at("result").at("value");
   }
 
-  /** Waits until a condition holds in the page. */
-  void await(String what, String condition) {
-    Awaitility.await(what)
-        .atMost(PATIENCE)
+  /** Waits until a JavaScript condition is true in the page. */
+  void await(String description, String condition) {
+    Awaitility.await(description)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(50))
-        .until(() -> value("Boolean(" + condition + ")").isTrue());
+        .until(() -> evaluate("Boolean(" + condition + ")").isTrue());
   }
 
-  /** Waits until a text can be read. */
+  /** Waits until the given text is visible. */
   void awaitText(String text) {
     await(text, "document.body.innerText.includes(" + quoted(text) + ")");
   }
 
-  /** Presses the button or follows the link in the page that has a text. */
-  void press(String text) {
+  /** Clicks the button or link with the given text. */
+  void click(String text) {
     String found =
         "[...document.querySelectorAll('main button, main a')].find(it =>"
             + " it.textContent.trim() === "
             + quoted(text)
             + ")";
     await(text, found);
-    value(found + ".click()");
+    evaluate(found + ".click()");
   }
 
-  /** Does what a dialog or a form is there for. */
+  /** Clicks the primary button of the current dialog or form. */
   void confirm() {
-    String button = "document.querySelector('main button.main:enabled')";
-    await("the way on", button);
-    value(button + ".click()");
+    String button = "document.querySelector('main button.primary:enabled')";
+    await("the primary button to be enabled", button);
+    evaluate(button + ".click()");
   }
 
-  /** Writes into the field that a selector finds, as a person would. */
-  void write(String field, String text) {
-    value(
+  /**
+   * Sets the value of the field that matches a selector, and fires an input event as typing would.
+   */
+  void fill(String field, String text) {
+    evaluate(
         "(() => { const field = document.querySelector(%s); field.value = %s;"
                 .formatted(quoted(field), quoted(text))
             + " field.dispatchEvent(new Event('input', {bubbles: true})) })()");
@@ -227,7 +235,7 @@ final class Chromium implements AutoCloseable {
     return JsonWriter.compact(Tree.of(text));
   }
 
-  /** Types as a person does, wherever the focus is. */
+  /** Sends keystrokes to the focused element. */
   void type(String text) {
     for (String key : text.split("")) {
       boolean enter = key.equals("\n");
@@ -243,7 +251,7 @@ final class Chromium implements AutoCloseable {
     }
   }
 
-  void size(int width, int height) {
+  void setViewport(int width, int height) {
     call(
         "Emulation.setDeviceMetricsOverride",
         Map.of(
@@ -253,18 +261,20 @@ final class Chromium implements AutoCloseable {
             "mobile", Tree.of(width < 600)));
   }
 
-  void colours(String scheme) {
-    Tree colours = feature("prefers-color-scheme", scheme);
-    Tree still = feature("prefers-reduced-motion", "reduce");
-    call("Emulation.setEmulatedMedia", Map.of("features", Tree.of(List.of(colours, still))));
+  void setColorScheme(String scheme) {
+    Tree colorScheme = feature("prefers-color-scheme", scheme);
+    Tree reducedMotion = feature("prefers-reduced-motion", "reduce");
+    call(
+        "Emulation.setEmulatedMedia",
+        Map.of("features", Tree.of(List.of(colorScheme, reducedMotion))));
   }
 
   private static Tree feature(String name, String value) {
     return Tree.of(Map.of("name", Tree.of(name), "value", Tree.of(value)));
   }
 
-  /** How many seconds of a processor the page's own thread has taken until now. */
-  double busySeconds() {
+  /** Returns the CPU time that the page's main thread has used so far, in seconds. */
+  double cpuSeconds() {
     call("Performance.enable", Map.of("timeDomain", Tree.of("threadTicks")));
     return call("Performance.getMetrics", Map.of()).at("metrics").items().stream()
         .filter(each -> each.at("name").text().equals("TaskDuration"))
@@ -272,7 +282,7 @@ final class Chromium implements AutoCloseable {
         .sum();
   }
 
-  void picture(Path file) throws IOException {
+  void saveScreenshot(Path file) throws IOException {
     Tree shot = call("Page.captureScreenshot", Map.of("format", Tree.of("png")));
     Files.write(file, Base64.getDecoder().decode(shot.at("data").text()));
   }
@@ -281,11 +291,11 @@ final class Chromium implements AutoCloseable {
   public void close() throws IOException {
     page.abort();
     http.close();
-    end();
+    stopBrowser();
   }
 
-  private void end() throws IOException {
+  private void stopBrowser() throws IOException {
     process.getOutputStream().close();
-    process.onExit().orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+    process.onExit().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
   }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Id;
 import dev.skep.api.tree.Tree;
 import dev.skep.api.value.TaskState;
-import dev.skep.server.http.OneManager;
+import dev.skep.server.http.InMemoryManager;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,11 +22,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The dashboard as people have it: behind {@code skep dashboard}, in a real browser. */
+/**
+ * Tests the dashboard in a real browser, served through {@code skep dashboard} as it is for users.
+ */
 class DashboardTest {
-  /** With {@code -Dskep.pictures=true} the pictures of the documentation are taken anew. */
-  private static final boolean PICTURES = Boolean.getBoolean("skep.pictures");
-
   private static final String SHOP =
       """
       services:
@@ -48,64 +47,58 @@ class DashboardTest {
       networks: {front: {}, back: {}}
       """;
 
-  /** What a shell shows to root, or to others. */
+  /** A JavaScript condition that is true when the terminal shows a root or user shell prompt. */
   private static final String PROMPT =
       "/^[#$]/m.test(document.querySelector('.screen')?.innerText)";
 
-  private static final String HOSTILE = "<img src=x onerror=console.log(1)>";
+  private static final String XSS_PAYLOAD = "<img src=x onerror=console.log(1)>";
 
-  private static DashboardBed bed;
+  private static DashboardFixture bed;
   private static Chromium browser;
   private static Id lost;
 
   @BeforeAll
-  static void start(@TempDir Path folder) throws IOException, InterruptedException {
+  static void start(@TempDir Path directory) throws IOException, InterruptedException {
     Prerequisites.ensureForBrowser();
-    bed = new DashboardBed(folder);
+    bed = new DashboardFixture(directory);
     lost = bed.manager().join("node-3");
     bed.manager().join("node-4");
     bed.apply("shop", SHOP);
-    browser = new Chromium(folder);
-    browser.size(1280, 800);
-    browser.colours("light");
+    browser = new Chromium(directory);
+    browser.setViewport(1280, 800);
+    browser.setColorScheme("light");
     browser.open(bed.link());
   }
 
   @AfterAll
   static void stop() throws IOException {
-    try (DashboardBed _ = bed;
+    try (DashboardFixture _ = bed;
         Chromium _ = browser) {
-      // Either is there alone if the other did not begin.
+      // Either resource can be null if startup failed, which try-with-resources tolerates.
     }
   }
 
   @AfterEach
-  void theConsoleStaysEmpty() {
-    assertThat(browser.complaints()).isEmpty();
-  }
-
-  private static void picture(String name) throws IOException {
-    if (PICTURES) {
-      browser.picture(Path.of("../docs/pictures", name + ".png"));
-    }
+  void assertConsoleIsEmpty() {
+    assertThat(browser.consoleMessages()).isEmpty();
   }
 
   private static void show(String view) {
-    browser.value("location.hash = '#/" + view + "'");
+    browser.evaluate("location.hash = '#/" + view + "'");
   }
 
-  private static void await(String what, Callable<Boolean> condition) {
-    Awaitility.await(what).atMost(Duration.ofSeconds(60)).until(condition);
+  private static void await(String description, Callable<Boolean> condition) {
+    Awaitility.await(description).atMost(Duration.ofSeconds(60)).until(condition);
   }
 
-  /** One that stays where it is, whatever the other tests do. */
+  /** Returns the ID of a running task that the other tests do not move. */
   private static String runningTask() {
     return bed.manager()
         .store()
         .state()
         .tasks()
         .filter(task -> task.slot() == 1 && task.state() == TaskState.RUNNING)
-        .filter(task -> OneManager.SELF.equals(task.node()))
+        .filter(task -> InMemoryManager.SELF.equals(task.node()))
         .findFirst()
         .orElseThrow()
         .id()
@@ -117,74 +110,71 @@ class DashboardTest {
   }
 
   @Test
-  void aNodeThatGoesDownIsSeenToGoDownAndItsTasksGoElsewhere() throws IOException {
+  void showsNodeFailureAndRescheduledTasks() {
     show("");
     browser.await("tasks", runningOn("node-3") + " > 0");
-    picture("cluster");
-    bed.manager().lose(lost);
+    bed.manager().failNode(lost);
     browser.awaitText("1 down");
-    browser.await("the tasks leave", runningOn("node-3") + " === 0");
+    browser.await("the node's tasks to disappear", runningOn("node-3") + " === 0");
     browser.await(
-        "all run again",
+        "all replicas to run again",
         "[...document.querySelectorAll('.services li')]"
             + ".some(it => it.innerText.replaceAll(/\\s/g, '') === 'web6/6')");
-    picture("node-down");
   }
 
   @Test
-  void anUpdateIsFollowedSlotBySlotAndRolledBack() throws IOException {
+  void showsUpdateProgressPerSlotAndRollsBack() {
     show("service/shop_web");
-    browser.press("Update image");
-    browser.write("dialog input", "shop/web:5");
+    browser.click("Update image");
+    browser.fill("dialog input", "shop/web:5");
     browser.awaitText("skep service update --image shop/web:5 shop_web");
     browser.confirm();
     browser.awaitText("Last update");
     browser.await("old and new tasks", "document.querySelectorAll('.lane .old').length >= 6");
-    picture("rollout");
-    browser.press("Roll back");
+    browser.click("Roll back");
     browser.awaitText("skep service rollback shop_web");
     browser.confirm();
     browser.awaitText("Last rollback");
     browser.await(
-        "the image before", "document.querySelector('.image').innerText === 'shop/web:4.2'");
+        "the previous image", "document.querySelector('.image').innerText === 'shop/web:4.2'");
   }
 
   @Test
-  void aFileIsShownAsADifferenceBeforeItIsAppliedAndAStackGoesBackToARevision() throws IOException {
+  void showsDiffBeforeApplyAndRollsStackBackToRevision() {
     show("apply/shop");
     browser.await("the manifest", "document.querySelector('textarea')?.value.includes('cart')");
-    String manifest = browser.value("document.querySelector('textarea').value").text();
-    browser.write("textarea", manifest.replace("replicas: 4", "replicas: 5"));
+    String manifest = browser.evaluate("document.querySelector('textarea').value").text();
+    browser.fill("textarea", manifest.replace("replicas: 4", "replicas: 5"));
     browser.confirm();
     browser.awaitText("deploy.replicas");
     browser.confirm();
-    browser.awaitText("revision 2");
-    browser.await("networks", "document.querySelectorAll('.joint').length >= 5");
-    picture("stack");
-    browser.press("Roll back");
+    browser.awaitText("Revision 2");
+    browser.await("networks", "document.querySelectorAll('.attachment').length >= 5");
+    browser.click("Roll back");
     browser.awaitText("skep rollback stack shop --to 1");
     browser.awaitText("deploy.replicas");
     browser.confirm();
-    browser.awaitText("revision 3");
+    browser.awaitText("Revision 3");
   }
 
   @Test
-  void whatTasksWriteIsFollowedAndNeverRuns() {
+  void followsTaskLogsAndEscapesHtml() {
     String container = runningTask();
-    bed.containers().write(container, 1, 1, "hello " + HOSTILE);
+    bed.containers().write(container, 1, 1, "hello " + XSS_PAYLOAD);
     show("task/" + container);
-    browser.awaitText("hello " + HOSTILE);
+    browser.awaitText("hello " + XSS_PAYLOAD);
     bed.containers().write(container, 1, 2, "\u001b[31mone more\u001b[0m");
     browser.awaitText("one more");
-    assertThat(browser.value("document.querySelectorAll('main img').length")).isEqualTo(Tree.of(0));
+    assertThat(browser.evaluate("document.querySelectorAll('main img').length"))
+        .isEqualTo(Tree.of(0));
   }
 
-  /** Browsers open six connections to a host for answers, for all of its windows together. */
+  /** Browsers open at most six HTTP connections per host, shared by all windows. */
   @Test
-  void manyOpenLogsLeaveRoomForQuestions() {
+  void manyOpenLogStreamsDoNotBlockApiRequests() {
     String container = runningTask();
     bed.containers().write(container, 1, 1, "seen everywhere");
-    browser.value(
+    browser.evaluate(
         """
         import('/dashboard/api.js').then(({ follow }) => {
           globalThis.lines = 0;
@@ -193,118 +183,121 @@ class DashboardTest {
         })
         """
             .formatted(container));
-    browser.await("a line in each", "lines >= 9");
-    assertThat(browser.value("fetch('/skep/v1/info').then(answer => answer.ok)").isTrue()).isTrue();
-    browser.value("logs.forEach(end => end())");
+    browser.await("a line in each log stream", "lines >= 9");
+    assertThat(browser.evaluate("fetch('/skep/v1/info').then(response => response.ok)").isTrue())
+        .isTrue();
+    browser.evaluate("logs.forEach(stop => stop())");
   }
 
   @Test
-  void aTerminalOpensAShellInTheTask() throws IOException {
+  void terminalOpensShellInTask() throws IOException {
     show("task/" + runningTask());
-    browser.press("Terminal");
+    browser.click("Open terminal");
     browser.await("a prompt", PROMPT);
     browser.type("stty size; printf '\\033[31m%s\\033[0m\\n' $((6*7))done\n");
     browser.awaitText("42done");
     String size = "document.querySelector('.screen').innerText.match(/^(\\d+) (\\d+)$/m)";
-    assertThat(browser.value("Number(" + size + "[2])").number()).isGreaterThan(80);
-    picture("terminal");
-    assertThat(Accessibility.complaints(browser)).isEmpty();
-    browser.value("document.querySelector('.screen').style.height = '200px'");
-    await("the new size", () -> bed.shells().told.stream().anyMatch(it -> it.contains("?h=10&")));
+    assertThat(browser.evaluate("Number(" + size + "[2])").number()).isGreaterThan(80);
+    assertThat(AccessibilityChecker.violations(browser)).isEmpty();
+    browser.evaluate("document.querySelector('.screen').style.height = '200px'");
+    await(
+        "the new size", () -> bed.shells().requests.stream().anyMatch(it -> it.contains("?h=10&")));
     browser.type("seq 200\n");
     browser.awaitText("\n200\n");
     browser.type("echo $((6*7))more\n");
     browser.awaitText("42more");
     browser.await(
-        "what is typed stays in sight",
+        "the input line to stay visible",
         "(it => it.scrollTop > 1000 && it.scrollHeight - it.scrollTop - it.clientHeight < 40)"
             + "(document.querySelector('.screen'))");
     browser.type("exit 3\n");
-    browser.awaitText("exit code 3");
+    browser.awaitText("Shell exited with code 3");
 
-    browser.press("Close terminal");
-    browser.press("Terminal");
-    await("another shell", () -> bed.shells().isShellThere());
+    browser.click("Close terminal");
+    browser.click("Open terminal");
+    await("a new shell", () -> bed.shells().isShellRunning());
     browser.await("a prompt", PROMPT);
     browser.type("sleep 500\n");
     browser.awaitText("sleep 500");
     show("");
-    await("no shell is left behind", () -> !bed.shells().isShellThere());
+    await("the shell to exit", () -> !bed.shells().isShellRunning());
   }
 
-  /** Browsers let every page open a WebSocket to anywhere. */
+  /**
+   * Browsers allow any page to open a WebSocket to any host, so the server must check the origin.
+   */
   @Test
-  void terminalsAndStreamsAreForPagesOfTheSameHostAlone() throws IOException {
+  void rejectsCrossOriginTerminalsAndStreams() throws IOException {
     String terminal = "/skep/v1/tasks/" + runningTask() + "/exec/e1/terminal?h=24&w=80";
     for (String path : List.of(terminal, "/skep/v1/watch", "/skep/v1/logs?service=shop_web")) {
-      onlyPagesOfTheSameHostReach(path);
+      assertSameOriginOnly(path);
     }
   }
 
-  private static void onlyPagesOfTheSameHostReach(String path) throws IOException {
+  private static void assertSameOriginOnly(String path) throws IOException {
     assertThat(bed.upgrade(path, "https://skep.example")).startsWith("HTTP/1.1 101 ");
     assertThat(bed.upgrade(path, "https://evil.example")).startsWith("HTTP/1.1 4");
     assertThat(bed.upgrade(path, "null")).startsWith("HTTP/1.1 4");
   }
 
   @Test
-  void aServiceIsScaledAndANodeIsDrained() {
+  void scalesServiceAndDrainsNode() {
     show("service/shop_db");
-    browser.press("Scale");
-    browser.write("dialog input", "2");
+    browser.click("Scale");
+    browser.fill("dialog input", "2");
     browser.awaitText("skep service scale shop_db=2");
     browser.confirm();
-    browser.awaitText("2 of 2 run");
-    browser.value("document.querySelector('[aria-haspopup=dialog]').focus()");
-    browser.press("Scale");
-    browser.write("dialog input", "7");
+    browser.awaitText("2/2 running");
+    browser.evaluate("document.querySelector('[aria-haspopup=dialog]').focus()");
+    browser.click("Scale");
+    browser.fill("dialog input", "7");
     browser.awaitText("shop_db=7");
-    browser.press("Cancel");
-    browser.await("the focus is back", "document.activeElement.textContent === 'Scale'");
-    browser.press("Scale");
+    browser.click("Cancel");
+    browser.await("the focus to be restored", "document.activeElement.textContent === 'Scale'");
+    browser.click("Scale");
     browser.awaitText("shop_db=2");
-    browser.press("Cancel");
+    browser.click("Cancel");
     show("node/node-2");
-    browser.press("Drain");
+    browser.click("Drain");
     browser.awaitText("skep node update --availability drain node-2");
     browser.confirm();
     browser.awaitText("No tasks.");
-    browser.press("Take tasks again");
+    browser.click("Activate");
     browser.confirm();
-    browser.await("it is active", "!document.querySelector('dialog')");
+    browser.await("the dialog to close", "!document.querySelector('dialog')");
   }
 
   @Test
-  void addressesThatNobodyCanMeanLeadToTheCluster() {
+  void invalidRouteFallsBackToClusterView() {
     show("constructor/%");
     browser.await("the cluster", "document.querySelector('.cluster')");
   }
 
   @Test
-  void whenTheManagerDiesThePageSaysSoAndGoesOn() {
+  void showsManagerOutageAndReconnects() {
     show("");
     bed.stopServing();
-    browser.awaitText("As it was");
-    bed.serveAgain();
-    browser.awaitText("Live again");
-    browser.forget("Failed to load resource");
+    browser.awaitText("Disconnected");
+    bed.resumeServing();
+    browser.awaitText("Reconnected");
+    browser.discardConsoleMessages("Failed to load resource");
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {"", "service/shop_web", "stack/shop", "node/node-1", "events", "apply/shop"})
-  void everybodyCanReadIt(String view) throws IOException {
+  void viewHasNoAccessibilityViolations(String view) throws IOException {
     show(view);
     browser.await("the view", "document.querySelector('main h1')");
-    assertThat(Accessibility.complaints(browser)).isEmpty();
-    browser.colours("dark");
-    assertThat(Accessibility.hardToRead(browser)).as("in the dark").isEmpty();
-    browser.colours("light");
+    assertThat(AccessibilityChecker.violations(browser)).isEmpty();
+    browser.setColorScheme("dark");
+    assertThat(AccessibilityChecker.contrastViolations(browser)).as("in dark mode").isEmpty();
+    browser.setColorScheme("light");
   }
 
   @Test
-  void thePureModulesDoWhatTheyPromise() throws IOException {
+  void javaScriptUnitTestsPass() throws IOException {
     String cases = Files.readString(Path.of("src/test/javascript/dashboard.js"));
-    assertThat(browser.value("(async () => {" + cases + "})()").texts()).isEmpty();
+    assertThat(browser.evaluate("(async () => {" + cases + "})()").strings()).isEmpty();
   }
 }

@@ -12,17 +12,19 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.random.RandomGenerator;
 import org.awaitility.Awaitility;
 
-/** 5,000 tasks on 100 nodes that change 200 times a second. */
-record LargeCluster(DashboardBed bed, List<Task> tasks) {
+/**
+ * A simulated cluster of 5,000 tasks on 100 nodes, which can generate 200 task changes per second.
+ */
+record LargeCluster(DashboardFixture bed, List<Task> tasks) {
   static final int TASKS = 5_000;
   private static final int NODES = 100;
   private static final int SERVICES = 50;
-  private static final int CHANGES_A_SECOND = 200;
+  private static final int CHANGES_PER_SECOND = 200;
 
   private static final RandomGenerator RANDOM = RandomGenerator.getDefault();
 
-  /** Begins with all tasks running. */
-  static LargeCluster on(DashboardBed bed) {
+  /** Creates the cluster and waits until all tasks are running. */
+  static LargeCluster on(DashboardFixture bed) {
     for (int node = 3; node <= NODES; node++) {
       bed.manager().join("node-" + node);
     }
@@ -49,10 +51,13 @@ record LargeCluster(DashboardBed bed, List<Task> tasks) {
     return text + "networks: {default: {ipam: {config: [{subnet: 10.64.0.0/16}]}}}\n";
   }
 
-  /** Changes tasks for some time; says how many a second it were. */
-  double change(Duration time) {
-    Instant begun = Instant.now();
-    long changes = time.toSeconds() * CHANGES_A_SECOND;
+  /**
+   * Generates task changes for the given duration, and returns the achieved number of changes per
+   * second.
+   */
+  double generateChanges(Duration duration) {
+    Instant startedAt = Instant.now();
+    long changes = duration.toSeconds() * CHANGES_PER_SECOND;
     for (int i = 0; i < changes; i++) {
       Task task = tasks.get(RANDOM.nextInt(tasks.size()));
       TaskState state = i % 2 == 0 ? TaskState.STARTING : TaskState.RUNNING;
@@ -71,10 +76,10 @@ record LargeCluster(DashboardBed bed, List<Task> tasks) {
       Duration ahead =
           Duration.ofSeconds(1)
               .multipliedBy(i + 1)
-              .dividedBy(CHANGES_A_SECOND)
-              .minus(Duration.between(begun, Instant.now()));
+              .dividedBy(CHANGES_PER_SECOND)
+              .minus(Duration.between(startedAt, Instant.now()));
       LockSupport.parkNanos(Math.max(0, ahead.toNanos()));
     }
-    return 1000.0 * changes / Duration.between(begun, Instant.now()).toMillis();
+    return 1000.0 * changes / Duration.between(startedAt, Instant.now()).toMillis();
   }
 }

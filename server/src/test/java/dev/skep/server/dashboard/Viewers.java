@@ -13,33 +13,36 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Pages that look at the cluster, as far as the manager sees them: each follows what happens and
- * asks every ten seconds what the nodes use.
+ * Simulates the load that open dashboard pages put on a manager. Each viewer follows the watch
+ * stream and polls node usage every ten seconds.
  */
 final class Viewers {
-  private static final Duration EVERY = Duration.ofSeconds(10);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
   private static final int BUFFER_BYTES = 16 * 1024;
 
   private final Path socket;
   private final AtomicLong bytes = new AtomicLong();
-  private final CountDownLatch begun;
+  private final CountDownLatch connected;
 
   private Viewers(Path socket, int count) {
     this.socket = socket;
-    this.begun = new CountDownLatch(count);
+    this.connected = new CountDownLatch(count);
   }
 
-  /** Says how many bytes came, for each line that it is told. */
+  /**
+   * Starts the viewers. Each time a line is read from standard input, prints the total number of
+   * bytes received so far.
+   */
   public static void main(String[] arguments) throws IOException, InterruptedException {
     int count = Integer.parseInt(arguments[1]);
     Viewers viewers = new Viewers(Path.of(arguments[0]), count);
     for (int i = 0; i < count; i++) {
-      Duration first = EVERY.multipliedBy(i).dividedBy(count);
+      Duration initialDelay = POLL_INTERVAL.multipliedBy(i).dividedBy(count);
       Thread.startVirtualThread(viewers::follow);
-      Thread.startVirtualThread(() -> viewers.ask(first));
+      Thread.startVirtualThread(() -> viewers.pollUsage(initialDelay));
     }
-    viewers.begun.await();
-    System.out.println("all are there");
+    viewers.connected.await();
+    System.out.println("all viewers are connected");
     while (System.in.read() >= 0) {
       System.out.println(viewers.bytes.get());
     }
@@ -55,22 +58,22 @@ final class Viewers {
         Sec-WebSocket-Version: 13
         Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==
         """,
-        begun::countDown);
+        connected::countDown);
   }
 
-  private void ask(Duration first) {
+  private void pollUsage(Duration initialDelay) {
     try {
-      Thread.sleep(first);
+      Thread.sleep(initialDelay);
       while (true) {
         get("/usage?tasks=false", "Connection: close\n", () -> {});
-        Thread.sleep(EVERY);
+        Thread.sleep(POLL_INTERVAL);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private void get(String path, String headers, Runnable heard) {
+  private void get(String path, String headers, Runnable onData) {
     String head = "GET /skep/v1%s HTTP/1.1\nHost: localhost\n%s\n".formatted(path, headers);
     try (SocketChannel manager = SocketChannel.open(StandardProtocolFamily.UNIX)) {
       manager.connect(UnixDomainSocketAddress.of(socket));
@@ -79,7 +82,7 @@ final class Viewers {
       ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
       for (int read = manager.read(buffer); read >= 0; read = manager.read(buffer.clear())) {
         bytes.addAndGet(read);
-        heard.run();
+        onData.run();
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

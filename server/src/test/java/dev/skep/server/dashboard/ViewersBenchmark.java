@@ -1,7 +1,7 @@
 package dev.skep.server.dashboard;
 
 import com.sun.management.OperatingSystemMXBean;
-import dev.skep.testbed.figures.FigureLog;
+import dev.skep.testbed.measurement.MeasurementLog;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -14,13 +14,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What those who look at the dashboard cost: how many bytes each gets, and how much processor time
- * of the manager 200 of them take more than one does. The viewers are a process of their own.
+ * Measures the cost of dashboard viewers: the number of bytes that each one receives, and the
+ * additional CPU time that the manager uses for 200 viewers compared with one. The viewers run in a
+ * separate process.
  */
 public final class ViewersBenchmark {
-  private static final int MANY = 200;
+  private static final int VIEWER_COUNT = 200;
   private static final int ROUNDS = 3;
-  private static final Duration TIME = Duration.ofSeconds(20);
+  private static final Duration MEASUREMENT_DURATION = Duration.ofSeconds(20);
   private static final double MEGABYTE = 1e6;
 
   private static final OperatingSystemMXBean PROCESS =
@@ -28,36 +29,46 @@ public final class ViewersBenchmark {
 
   private ViewersBenchmark() {}
 
-  /** What a time with some viewers came to: cores of the manager, bytes a minute for each. */
-  private record Measured(double changes, double cores, double bytes) {}
+  /**
+   * The result of one run: changes per second, CPU cores used by the manager, and bytes per minute
+   * for each viewer.
+   */
+  private record RunResult(double changes, double cores, double bytes) {}
 
-  /** Prints both figures for each round; one viewer and many by turns. */
+  /**
+   * Prints the traffic and CPU usage of each round. Rounds alternate between one viewer and many
+   * viewers.
+   */
   public static void main(String[] arguments) throws IOException, InterruptedException {
-    Path folder = Files.createTempDirectory("skep-bench");
-    try (DashboardBed bed = new DashboardBed(folder)) {
+    Path directory = Files.createTempDirectory("skep-bench");
+    try (DashboardFixture bed = new DashboardFixture(directory)) {
       LargeCluster cluster = LargeCluster.on(bed);
-      measure(bed, cluster, MANY); // Until everything has been compiled.
-      List<Double> more = new ArrayList<>();
+      measure(bed, cluster, VIEWER_COUNT); // Warms up the JIT compiler.
+      List<Double> extraCores = new ArrayList<>();
       for (int round = 0; round < ROUNDS; round++) {
-        Measured one = measure(bed, cluster, 1);
-        Measured many = measure(bed, cluster, MANY);
-        FigureLog.cost(
-            "dashboard: processor time with " + MANY + " viewers / with one",
+        RunResult one = measure(bed, cluster, 1);
+        RunResult many = measure(bed, cluster, VIEWER_COUNT);
+        MeasurementLog.cost(
+            "dashboard: CPU time with " + VIEWER_COUNT + " viewers / with one",
             many.cores() / one.cores());
-        more.add(many.cores() - one.cores());
+        extraCores.add(many.cores() - one.cores());
         System.out.printf(
-            "%.0f changes a second: a viewer gets %.1f MB a minute; the manager takes %.1f %% of a"
-                + " core with 1 viewer, %.1f %% with %d%n",
-            many.changes(), many.bytes() / MEGABYTE, 100 * one.cores(), 100 * many.cores(), MANY);
+            "%.0f changes per second: each viewer receives %.1f MB per minute; the manager uses"
+                + " %.1f %% of a core with 1 viewer and %.1f %% with %d%n",
+            many.changes(),
+            many.bytes() / MEGABYTE,
+            100 * one.cores(),
+            100 * many.cores(),
+            VIEWER_COUNT);
       }
       System.out.printf(
-          "%d viewers cost %.1f %% of a core more than one%n",
-          MANY, 100 * more.stream().sorted().toList().get(ROUNDS / 2));
+          "%d viewers use %.1f %% of a core more than one viewer%n",
+          VIEWER_COUNT, 100 * extraCores.stream().sorted().toList().get(ROUNDS / 2));
     }
     System.exit(0);
   }
 
-  private static Measured measure(DashboardBed bed, LargeCluster cluster, int count)
+  private static RunResult measure(DashboardFixture bed, LargeCluster cluster, int count)
       throws IOException {
     Process viewers =
         new ProcessBuilder(
@@ -71,26 +82,26 @@ public final class ViewersBenchmark {
                 String.valueOf(count))
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
-    try (BufferedReader told =
+    try (BufferedReader output =
         new BufferedReader(
             new InputStreamReader(viewers.getInputStream(), StandardCharsets.UTF_8))) {
-      told.readLine(); // All of them are there.
-      long before = bytes(viewers, told);
-      long busy = PROCESS.getProcessCpuTime();
-      long begun = System.nanoTime();
-      double changes = cluster.change(TIME);
-      double nanos = System.nanoTime() - begun;
-      double cores = (PROCESS.getProcessCpuTime() - busy) / nanos;
+      output.readLine(); // Waits until all viewers are connected.
+      long before = bytes(viewers, output);
+      long cpuTimeBefore = PROCESS.getProcessCpuTime();
+      long startedAt = System.nanoTime();
+      double changes = cluster.generateChanges(MEASUREMENT_DURATION);
+      double nanos = System.nanoTime() - startedAt;
+      double cores = (PROCESS.getProcessCpuTime() - cpuTimeBefore) / nanos;
       double minutes = nanos / Duration.ofMinutes(1).toNanos();
-      return new Measured(changes, cores, (bytes(viewers, told) - before) / minutes / count);
+      return new RunResult(changes, cores, (bytes(viewers, output) - before) / minutes / count);
     } finally {
       viewers.destroy();
     }
   }
 
-  private static long bytes(Process viewers, BufferedReader told) throws IOException {
+  private static long bytes(Process viewers, BufferedReader output) throws IOException {
     viewers.getOutputStream().write('\n');
     viewers.getOutputStream().flush();
-    return Long.parseLong(told.readLine());
+    return Long.parseLong(output.readLine());
   }
 }

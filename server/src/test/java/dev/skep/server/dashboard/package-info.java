@@ -1,4 +1,4 @@
-/** Tests of the dashboard, in a browser. */
+/** Browser tests of the dashboard. */
 @NullMarked
 package dev.skep.server.dashboard;
 

@@ -3,11 +3,11 @@ package dev.skep.server.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.skep.server.cluster.OwnCluster;
 import dev.skep.server.cluster.RealCluster;
+import dev.skep.server.cluster.RealClusterExtension;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
-import dev.skep.testbed.NewestClient;
+import dev.skep.testbed.LatestDockerCli;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.Prerequisites;
@@ -25,28 +25,30 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Clients that others wrote, as they come from Debian and npm, each with a script that uses what it
- * has for swarm. They are installed first, so only {@code make soak} runs this.
+ * Tests third-party Docker clients from Debian and npm, each with a script that exercises its Swarm
+ * features. The clients must be installed first, so only {@code make soak} runs this test.
  */
 @EnabledIfSystemProperty(named = "skep.soak", matches = "true")
 class ClientsIT {
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final Path MODULES = Path.of("..", "target", "npm").toAbsolutePath().normalize();
 
-  @RegisterExtension static final OwnCluster OWN = OwnCluster.of(1, Engines.NEWEST);
+  @RegisterExtension
+  static final RealClusterExtension CLUSTER = RealClusterExtension.of(1, Engines.NEWEST);
 
   @BeforeAll
   static void install() {
-    assumeTrue(Engines.chosenOr(Engines.NEWEST) == Engines.NEWEST, "with the newest engine alone");
+    assumeTrue(
+        Engines.configuredOr(Engines.NEWEST) == Engines.NEWEST, "runs only with the newest engine");
     Prerequisites.ensureForClients();
   }
 
   private static Host host() {
-    return OWN.get().host(1);
+    return CLUSTER.get().host(1);
   }
 
   private static String image() {
-    return OWN.get().image("skep/web:1");
+    return CLUSTER.get().image("skep/web:1");
   }
 
   private static String file(String name) {
@@ -58,39 +60,42 @@ class ClientsIT {
     }
   }
 
-  /** Runs a client of this machine; its script ends with an error if anything is not as it was. */
-  private static ExecResult run(Map<String, String> more, String... command) {
-    Map<String, String> environment = new HashMap<>(more);
+  /**
+   * Runs a client on the local machine. The client's script exits with an error if any of its
+   * checks fails.
+   */
+  private static ExecResult run(Map<String, String> extraEnvironment, String... command) {
+    Map<String, String> environment = new HashMap<>(extraEnvironment);
     environment.put("DOCKER_HOST", "unix://" + RealCluster.socket(host()));
     environment.put("IMAGE", image());
-    return Command.of(command).withEnvironment(environment).run(PATIENCE).orThrow();
+    return Command.of(command).withEnvironment(environment).run(TIMEOUT).orThrow();
   }
 
   @Test
-  void dockerPy() {
+  void dockerPyManagesSwarmObjects() {
     run(Map.of(), "/usr/bin/python3", file("docker_py.py"));
   }
 
   @Test
-  void dockerode() {
+  void dockerodeManagesSwarmObjects() {
     String[] install = {"npm", "install", "--omit=optional", "--ignore-scripts", "--no-audit"};
     Command.of(List.of(install), "--prefix", MODULES.toString(), "dockerode@5")
-        .run(PATIENCE)
+        .run(TIMEOUT)
         .orThrow();
     String modules = MODULES.resolve("node_modules").toString();
     run(Map.of("NODE_PATH", modules), "node", file("dockerode.js"));
   }
 
   @Test
-  void ansibleChangesNothingTheSecondTime() {
-    Map<String, String> plain = Map.of("LC_ALL", "C.UTF-8", "ANSIBLE_NOCOLOR", "1");
+  void ansiblePlaybookIsIdempotent() {
+    Map<String, String> environment = Map.of("LC_ALL", "C.UTF-8", "ANSIBLE_NOCOLOR", "1");
     String[] play = {"ansible-playbook", "-i", "localhost,", file("playbook.yml")};
-    assertThat(run(plain, play).stdout()).contains("changed=7");
-    assertThat(run(plain, play).stdout()).contains("ok=8", "changed=0");
+    assertThat(run(environment, play).stdout()).contains("changed=7");
+    assertThat(run(environment, play).stdout()).contains("ok=8", "changed=0");
   }
 
   @Test
-  void composeBuildsStartsAndEndsAnApplication() {
+  void composeBuildsStartsAndStopsApplication() {
     assertThat(docker("compose", "up", "--detach", "--build")).contains("Started");
     assertThat(docker("compose", "exec", "-T", "web", "cat", "/www/built")).isEqualTo("built\n");
     assertThat(docker("compose", "logs")).contains("made by compose");
@@ -99,7 +104,7 @@ class ClientsIT {
   }
 
   @Test
-  void buildxBuildsAnImage() {
+  void buildxBuildsImage() {
     docker("build", "--build-arg", "IMAGE", "--tag", "built:1", file("app"));
     assertThat(docker("run", "--rm", "built:1", "cat", "/www/built")).isEqualTo("built\n");
   }
@@ -114,10 +119,10 @@ class ClientsIT {
             "BUILDKIT_PROGRESS",
             "plain");
     ExecResult result =
-        NewestClient.on(host(), OWN.get().bed())
+        LatestDockerCli.forHost(host(), CLUSTER.get().bed())
             .run(RealCluster.socket(host()), environment, arguments)
             .orThrow();
-    // What happens is told on standard error.
+    // Compose writes its progress to standard error.
     return arguments[1].equals("up") ? result.stderr() : result.stdout();
   }
 }

@@ -8,8 +8,8 @@ import dev.skep.api.tree.Scalar;
 import dev.skep.api.tree.Tree;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.RegistryLogin;
-import dev.skep.server.docker.DockerClient.Answer;
-import dev.skep.server.http.OneManager;
+import dev.skep.server.docker.DockerClient.Response;
+import dev.skep.server.http.InMemoryManager;
 import dev.skep.server.node.InitRequest;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -23,7 +23,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The API as clients see it; texts and statuses are those of Docker's engine 28.5. */
+/**
+ * Tests the Docker-compatible API from a client's point of view. The expected messages and status
+ * codes are those of Docker Engine 28.5.
+ */
 class DockerApiTest {
   private static final String BUSYBOX =
       """
@@ -34,8 +37,8 @@ class DockerApiTest {
   private static DockerClient docker;
 
   @BeforeAll
-  static void start(@TempDir Path folder) {
-    docker = new DockerClient(folder);
+  static void start(@TempDir Path directory) {
+    docker = new DockerClient(directory);
     docker.manager().init(InitRequest.defaults()).toCompletableFuture().join();
   }
 
@@ -44,7 +47,7 @@ class DockerApiTest {
     docker.close();
   }
 
-  private static String idOf(Answer created) {
+  private static String idOf(Response created) {
     assertThat(created.status()).as(created.message()).isEqualTo(201);
     return created.body().at("ID").text();
   }
@@ -68,10 +71,10 @@ class DockerApiTest {
         "/tasks/nosuch | 404 | task nosuch not found",
         "/secrets/nosuch | 404 | secret nosuch not found",
       })
-  void refusalsHaveTheEnginesWords(String path, int status, String message) {
-    Answer answer = docker.get(path);
-    assertThat(answer.status()).isEqualTo(status);
-    assertThat(answer.message()).isEqualTo(message);
+  void errorMessagesMatchDockerEngine(String path, int status, String message) {
+    Response response = docker.get(path);
+    assertThat(response.status()).isEqualTo(status);
+    assertThat(response.message()).isEqualTo(message);
   }
 
   @ParameterizedTest
@@ -85,21 +88,21 @@ class DockerApiTest {
         "{\"TaskTemplate\":{\"ContainerSpec\":{}}} | 400 | rpc error: code = InvalidArgument desc ="
             + " ContainerSpec: image reference must be provided",
       })
-  void aBodyThatIsNoServiceIsRefused(String body, int status, String message) {
-    Answer answer = docker.post("/services/create", body);
-    assertThat(answer.status()).isEqualTo(status);
-    assertThat(answer.message()).matches(message);
+  void rejectsBodyThatIsNotValidServiceSpec(String body, int status, String message) {
+    Response response = docker.post("/services/create", body);
+    assertThat(response.status()).isEqualTo(status);
+    assertThat(response.message()).matches(message);
   }
 
   @Test
-  void aBodyBeyondAllBoundsIsRefusedUnread() {
-    Answer answer = docker.post("/configs/create", "x".repeat(5 << 20));
-    assertThat(answer.status()).isEqualTo(413);
-    assertThat(answer.message()).isEqualTo("the body is larger than any object may be");
+  void rejectsOversizedBodyWithoutParsingIt() {
+    Response response = docker.post("/configs/create", "x".repeat(5 << 20));
+    assertThat(response.status()).isEqualTo(413);
+    assertThat(response.message()).isEqualTo("request body is too large");
   }
 
   @Test
-  void bothFormsOfFiltersMeanTheSame() {
+  void acceptsFiltersAsListOrMap() {
     docker.post("/services/create", BUSYBOX.formatted("filtered", ""));
     for (String filters : new String[] {"{\"name\":[\"filt\"]}", "{\"name\":{\"filt\":true}}"}) {
       String encoded = java.net.URLEncoder.encode(filters, java.nio.charset.StandardCharsets.UTF_8);
@@ -108,30 +111,30 @@ class DockerApiTest {
   }
 
   @Test
-  void aServiceIsMadeReadChangedAndTakenBack() {
+  void createsInspectsUpdatesAndRollsBackService() {
     String id = idOf(docker.post("/v1.50/services/create", BUSYBOX.formatted("web", "")));
     String path = "/services/" + id;
     long version = version(path);
     String changed = BUSYBOX.formatted("web", ",\"Env\":[\"A=1\"]");
 
-    Answer stale = docker.post(path + "/update?version=1", changed);
+    Response stale = docker.post(path + "/update?version=1", changed);
     assertThat(stale.status()).isEqualTo(500);
     assertThat(stale.message())
         .isEqualTo("rpc error: code = Unknown desc = update out of sequence");
     assertThat(docker.post(path + "/update?version=" + version, changed).status()).isEqualTo(200);
     Tree spec = docker.get("/services/web").body();
-    assertThat(spec.at("Spec").at("TaskTemplate").at("ContainerSpec").at("Env").texts())
+    assertThat(spec.at("Spec").at("TaskTemplate").at("ContainerSpec").at("Env").strings())
         .containsExactly("A=1");
 
-    String back = path + "/update?rollback=previous&version=" + version(path);
-    assertThat(docker.post(back, "{}").status()).isEqualTo(200);
+    String rollback = path + "/update?rollback=previous&version=" + version(path);
+    assertThat(docker.post(rollback, "{}").status()).isEqualTo(200);
     assertThat(JsonWriter.compact(docker.get(path).body().at("Spec"))).doesNotContain("A=1");
     assertThat(docker.delete("/services/web").status()).isEqualTo(200);
   }
 
-  /** As docker-py does it, and with it Ansible. */
+  /** Both docker-py and Ansible, which is built on it, send the mode in lower case. */
   @Test
-  void aModeIsUnderstoodInLowerCase() {
+  void acceptsLowerCaseServiceMode() {
     String spec = BUSYBOX.formatted("lower", "").replace("Replicated\":", "replicated\":");
     idOf(docker.post("/services/create", spec.replace("\"Replicas\":1", "\"Replicas\":3")));
     Tree mode = docker.get("/services/lower").body().at("Spec").at("Mode");
@@ -139,7 +142,7 @@ class DockerApiTest {
   }
 
   @Test
-  void whatClientsOfSwarmHaveNoWordForStaysWhenTheyChangeAService() {
+  void updateBySwarmClientPreservesEngineOptions() {
     String options = ",\"Engine\":{\"tuning\":{\"cpuShares\":512}}";
     String id = idOf(docker.post("/services/create", BUSYBOX.formatted("own", options)));
     String path = "/services/" + id;
@@ -153,30 +156,33 @@ class DockerApiTest {
   }
 
   @Test
-  void aLoginIsKeptWithTheServiceAndShownToNobody() {
+  void storesRegistryCredentialsWithServiceAndNeverReturnsThem() {
     String image = BUSYBOX.replace("busybox:1", "reg:5000/team/app:1");
     String login = encoded("{\"username\":\"ann\",\"password\":\"s3cret\"}");
     String id = idOf(docker.post("/services/create", login, image.formatted("private", "")));
-    PayloadVersion kept = loginOf("private");
+    PayloadVersion stored = loginOf("private");
     String path = "/services/" + id;
     assertThat(JsonWriter.compact(docker.get(path).body()))
         .doesNotContain(login, "s3cret", "login");
-    assertThat(docker.manager().cluster().reveal(kept)).isEqualTo(Bytes.utf8(login));
+    assertThat(docker.manager().cluster().decrypt(stored)).isEqualTo(Bytes.utf8(login));
 
     String changed = image.formatted("private", ",\"Env\":[\"A=1\"]");
     docker.post(path + "/update?registryAuthFrom=spec&version=" + version(path), changed);
-    assertThat(loginOf("private")).as("an update without one").isEqualTo(kept);
+    assertThat(loginOf("private"))
+        .as("an update without credentials keeps the stored ones")
+        .isEqualTo(stored);
     String other = encoded("{\"identitytoken\":\"t\"}");
     docker.post(path + "/update?version=" + version(path), other, changed);
-    assertThat(loginOf("private")).isNotEqualTo(kept);
+    assertThat(loginOf("private")).isNotEqualTo(stored);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"{}", "null", "bnVsbA=="})
-  void aLoginThatCannotBeReadIsNone(String login) {
+  void ignoresMalformedRegistryCredentials(String login) {
     String name = "unread" + login.length();
     idOf(docker.post("/services/create", login, BUSYBOX.formatted(name, "")));
-    assertThat(docker.manager().cluster().store().state().serviceNamed(name).orElseThrow().logins())
+    assertThat(
+            docker.manager().cluster().store().state().serviceByName(name).orElseThrow().logins())
         .isEmpty();
   }
 
@@ -186,15 +192,16 @@ class DockerApiTest {
 
   private static PayloadVersion loginOf(String service) {
     List<RegistryLogin> logins =
-        docker.manager().cluster().store().state().serviceNamed(service).orElseThrow().logins();
-    assertThat(logins).extracting(RegistryLogin::place).containsExactly("reg:5000/team/app");
+        docker.manager().cluster().store().state().serviceByName(service).orElseThrow().logins();
+    assertThat(logins).extracting(RegistryLogin::scope).containsExactly("reg:5000/team/app");
     return logins.getFirst().credentials();
   }
 
   @Test
-  void networksGoByTheirIdsInSpecs() {
-    Answer made = docker.post("/networks/create", "{\"Name\":\"back\",\"Driver\":\"overlay\"}");
-    String network = made.body().at("Id").text();
+  void serviceSpecReferencesNetworksById() {
+    Response created =
+        docker.post("/networks/create", "{\"Name\":\"back\",\"Driver\":\"overlay\"}");
+    String network = created.body().at("Id").text();
     String service =
         """
         {"Name":"netted","TaskTemplate":{"ContainerSpec":{"Image":"busybox:1"},
@@ -204,22 +211,22 @@ class DockerApiTest {
     String id = idOf(docker.post("/services/create", service));
     Tree task = docker.get("/services/" + id).body().at("Spec").at("TaskTemplate");
     assertThat(task.at("Networks").items().getFirst().at("Target").text()).isEqualTo(network);
-    Answer used = docker.delete("/networks/back");
-    assertThat(used.status()).isEqualTo(400);
-    assertThat(used.message())
+    Response inUse = docker.delete("/networks/back");
+    assertThat(inUse.status()).isEqualTo(400);
+    assertThat(inUse.message())
         .isEqualTo(
             "rpc error: code = FailedPrecondition desc = network "
                 + network
                 + " is in use by service "
                 + id);
     assertThat(docker.get("/networks").body().items().stream().map(it -> it.at("Name").text()))
-        .as("the engine's own part of a network is not shown beside it")
+        .as("the engine's local network is not listed in addition to the cluster network")
         .containsOnlyOnce("back")
         .contains("bridge");
   }
 
   @Test
-  void aSecretThatAServiceNamesByItsIdIsFound() {
+  void resolvesSecretThatServiceReferencesById() {
     String secret = idOf(docker.post("/secrets/create", "{\"Name\":\"key\",\"Data\":\"eA==\"}"));
     String file =
         """
@@ -240,46 +247,52 @@ class DockerApiTest {
             docker
                 .post(update, "{\"Name\":\"key\",\"Data\":\"eA==\",\"Labels\":{\"a\":\"b\"}}")
                 .status())
-        .as("docker stack deploy sends the content once more")
+        .as("docker stack deploy sends the unchanged content again")
         .isEqualTo(200);
-    assertThat(docker.get("/secrets/key").body().at("Spec").at("Labels").pairs())
+    assertThat(docker.get("/secrets/key").body().at("Spec").at("Labels").stringMap())
         .containsEntry("a", "b");
   }
 
   @Test
-  void aNetworkOfTheEngineIsNotTakenForTheBeginningOfAnId() {
-    Answer made = docker.post("/networks/create", "{\"Name\":\"kept\",\"Driver\":\"overlay\"}");
-    String beginning = made.body().at("Id").text().substring(0, 8);
-    assertThat(docker.get("/networks/" + beginning).body().at("Name").text()).isEqualTo("kept");
-    docker.engineHasNetworks("[{\"Name\":\"%s\",\"Id\":\"e1\"}]".formatted(beginning));
-    assertThat(docker.delete("/networks/" + beginning).status())
-        .as("the engine is asked, and has no such path here")
+  void engineNetworkNameTakesPrecedenceOverIdPrefix() {
+    Response created =
+        docker.post("/networks/create", "{\"Name\":\"kept\",\"Driver\":\"overlay\"}");
+    String idPrefix = created.body().at("Id").text().substring(0, 8);
+    assertThat(docker.get("/networks/" + idPrefix).body().at("Name").text()).isEqualTo("kept");
+    docker.setEngineNetworks("[{\"Name\":\"%s\",\"Id\":\"e1\"}]".formatted(idPrefix));
+    assertThat(docker.delete("/networks/" + idPrefix).status())
+        .as("the request is forwarded to the fake engine, which has no such route")
         .isEqualTo(404);
-    docker.engineHasNetworks("[{\"Name\":\"bridge\",\"Labels\":{}}]");
+    docker.setEngineNetworks("[{\"Name\":\"bridge\",\"Labels\":{}}]");
     assertThat(docker.get("/networks/kept").status()).isEqualTo(200);
   }
 
-  /** With the last task on a host its engine forgets the network, while the client removes it. */
+  /**
+   * The engine removes its local network when the last task on the host is removed. This can happen
+   * while a client is deleting the network by its engine ID.
+   */
   @Test
-  void aNetworkGoesByTheEnginesIdAlsoWhenTheEngineHasForgottenIt() {
-    Answer made = docker.post("/networks/create", "{\"Name\":\"part\",\"Driver\":\"overlay\"}");
-    String own = "a".repeat(64);
-    String part = "[{\"Name\":\"part\",\"Id\":\"%s\",\"Labels\":{\"dev.skep.network\":\"%s\"}}]";
-    docker.engineHasNetworks(part.formatted(own, made.body().at("Id").text()));
-    assertThat(docker.get("/networks/part").body().at("Id").text()).isEqualTo(own);
+  void deletesNetworkByEngineIdAfterEngineHasRemovedIt() {
+    Response created =
+        docker.post("/networks/create", "{\"Name\":\"part\",\"Driver\":\"overlay\"}");
+    String engineId = "a".repeat(64);
+    String localNetwork =
+        "[{\"Name\":\"part\",\"Id\":\"%s\",\"Labels\":{\"dev.skep.network\":\"%s\"}}]";
+    docker.setEngineNetworks(localNetwork.formatted(engineId, created.body().at("Id").text()));
+    assertThat(docker.get("/networks/part").body().at("Id").text()).isEqualTo(engineId);
     assertThat(docker.get("/networks/part?scope=swarm").body().at("Id").text())
-        .isEqualTo(made.body().at("Id").text());
+        .isEqualTo(created.body().at("Id").text());
     assertThat(docker.get("/networks").body().items().stream().map(it -> it.at("Id").text()))
-        .as("Prometheus and Ansible look up there what services name")
-        .contains(made.body().at("Id").text())
-        .doesNotContain(own);
-    docker.engineHasNetworks("[{\"Name\":\"bridge\",\"Labels\":{}}]");
-    assertThat(docker.delete("/networks/" + own).status()).isEqualTo(204);
+        .as("Prometheus and Ansible use this list to resolve the network IDs in services")
+        .contains(created.body().at("Id").text())
+        .doesNotContain(engineId);
+    docker.setEngineNetworks("[{\"Name\":\"bridge\",\"Labels\":{}}]");
+    assertThat(docker.delete("/networks/" + engineId).status()).isEqualTo(204);
   }
 
-  /** As {@code docker stack rm} does it, without a pause between the calls. */
+  /** Sends the same requests as {@code docker stack rm}, with no delay between them. */
   @Test
-  void aStackIsTakenApartPieceByPiece() {
+  void removesStackResourcesOneByOne() {
     String label = "\"Labels\":{\"com.docker.stack.namespace\":\"app\"}";
     String network = "{\"Name\":\"app_net\",\"Driver\":\"overlay\"," + label + "}";
     String id = docker.post("/networks/create", network).body().at("Id").text();
@@ -300,15 +313,17 @@ class DockerApiTest {
   }
 
   @Test
-  void anAddressThatAUserChoseStaysWhenAClientOfSwarmChangesTheService() {
+  void updateBySwarmClientPreservesStaticAddress() {
     String network =
         "{\"Name\":\"fixed\",\"Driver\":\"overlay\",\"IPAM\":{\"Config\":[{\"Subnet\":\"10.77.0.0/24\"}]}}";
     String target = docker.post("/networks/create", network).body().at("Id").text();
     String attached = ",\"Networks\":[{\"Target\":\"" + target + "\"%s}]";
     String service =
         "{\"Name\":\"addressed\",\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"busybox:1\"%s}%s}}";
-    String own = attached.formatted(",\"Address\":\"10.77.0.9\"");
-    String path = "/services/" + idOf(docker.post("/services/create", service.formatted("", own)));
+    String withStaticAddress = attached.formatted(",\"Address\":\"10.77.0.9\"");
+    String path =
+        "/services/"
+            + idOf(docker.post("/services/create", service.formatted("", withStaticAddress)));
     String changed = service.formatted(",\"Env\":[\"A=1\"]", attached.formatted(""));
     assertThat(docker.post(path + "/update?version=" + version(path), changed).status())
         .isEqualTo(200);
@@ -321,36 +336,38 @@ class DockerApiTest {
         "{\"ContainerSpec\":{\"Image\":\"a:1\",\"Privileges\":{\"CredentialSpec\":{\"Config\":\"c\"}}}}",
         "{\"ContainerSpec\":{\"Image\":\"a:1\"},\"Networks\":[{\"Target\":\"a\",\"DriverOpts\":{\"a\":\"b\"}}]}"
       })
-  void whatWouldBeDroppedIsRefused(String task) {
-    Answer answer =
+  void rejectsUnsupportedFieldsInsteadOfDroppingThem(String task) {
+    Response response =
         docker.post("/services/create", "{\"Name\":\"less\",\"TaskTemplate\":" + task + "}");
-    assertThat(answer.status()).isEqualTo(501);
-    assertThat(answer.message()).contains("not supported: ");
+    assertThat(response.status()).isEqualTo(501);
+    assertThat(response.message()).contains("not supported: ");
   }
 
   @Test
-  void aVolumeOfTheClusterIsRefusedAndOthersAreTheEngines() {
-    Answer refusal =
+  void rejectsClusterVolumeAndForwardsLocalVolumeToEngine() {
+    Response rejection =
         docker.post("/volumes/create", "{\"Name\":\"v\",\"ClusterVolumeSpec\":{\"Group\":\"g\"}}");
-    assertThat(refusal.status()).isEqualTo(501);
-    assertThat(refusal.message()).contains("volumes of the cluster are not supported");
-    String own = "{\"Name\":\"v\"}";
-    assertThat(docker.post("/volumes/create", own).body().at("Sent").text()).isEqualTo(own);
+    assertThat(rejection.status()).isEqualTo(501);
+    assertThat(rejection.message()).contains("cluster volumes are not supported");
+    String localVolume = "{\"Name\":\"v\"}";
+    assertThat(docker.post("/volumes/create", localVolume).body().at("Sent").text())
+        .isEqualTo(localVolume);
   }
 
   @Test
-  void theRootCertificateIsNotRotatedInSilence() {
+  void rejectsRootCertificateRotation() {
     String update = "/swarm/update?version=" + version("/swarm");
-    Answer answer = docker.post(update, "{\"Name\":\"default\",\"CAConfig\":{\"ForceRotate\":1}}");
-    assertThat(answer.status()).isEqualTo(501);
+    Response response =
+        docker.post(update, "{\"Name\":\"default\",\"CAConfig\":{\"ForceRotate\":1}}");
+    assertThat(response.status()).isEqualTo(501);
     assertThat(
             docker.post(update, "{\"Orchestration\":{\"TaskHistoryRetentionLimit\":3}}").status())
         .isEqualTo(200);
   }
 
   @Test
-  void aNodeIsChangedAsAWhole() {
-    String path = "/nodes/" + OneManager.SELF;
+  void nodeUpdateRequiresVersionAndValidSpec() {
+    String path = "/nodes/" + InMemoryManager.SELF;
     assertThat(docker.post(path + "/update", "{\"Role\":\"manager\"}").message())
         .isEqualTo("invalid node version '': strconv.ParseUint: parsing \"\": invalid syntax");
     String update = path + "/update?version=" + version(path);
@@ -358,11 +375,12 @@ class DockerApiTest {
         .isEqualTo("invalid Role: \"foo\"");
     docker.post(
         update, "{\"Role\":\"manager\",\"Availability\":\"active\",\"Labels\":{\"zone\":\"a\"}}");
-    assertThat(docker.get(path).body().at("Spec").at("Labels").pairs()).containsEntry("zone", "a");
+    assertThat(docker.get(path).body().at("Spec").at("Labels").stringMap())
+        .containsEntry("zone", "a");
   }
 
   @Test
-  void eventsOfTheClusterStandBesideThoseOfTheEngine() {
+  void mergesClusterEventsWithEngineEvents() {
     docker.post("/services/create", BUSYBOX.formatted("seen", ""));
     docker.delete("/services/seen");
     String filters = "%7B%22service%22%3A%5B%22seen%22%5D%7D";
@@ -372,13 +390,13 @@ class DockerApiTest {
         .contains("service create", "service remove")
         .doesNotContain("node create");
     assertThat(docker.get("/events").body().at("Type").text())
-        .as("without a time, what was before is not told")
+        .as("past events are not sent unless a start time is specified")
         .isEqualTo("container");
   }
 
   @Test
-  void ofTheSwarmThatTheEngineIsInNothingIsTold() {
-    docker.engineHasNetworks(
+  void hidesEngineSwarmModeNetworks() {
+    docker.setEngineNetworks(
         """
         [{"Name": "bridge", "Id": "b1", "Scope": "local"},
          {"Name": "ingress", "Id": "i1", "Scope": "swarm"}]
@@ -389,11 +407,11 @@ class DockerApiTest {
   }
 
   @Test
-  void theEngineIsAskedForWhatIsItsOwn() {
-    Answer info = docker.get("/v1.41/info");
+  void infoAndPingCombineEngineDataWithClusterState() {
+    Response info = docker.get("/v1.41/info");
     assertThat(info.body().at("NCPU").text()).isEqualTo("2");
     assertThat(info.body().at("Swarm").at("LocalNodeState").text()).isEqualTo("active");
-    Answer ping = docker.get("/_ping");
+    Response ping = docker.get("/_ping");
     assertThat(ping.headers().get("Api-Version")).isEqualTo("1.41");
     assertThat(ping.headers().get("Swarm")).isEqualTo("active/manager");
   }

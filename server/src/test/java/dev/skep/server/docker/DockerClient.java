@@ -1,15 +1,15 @@
 package dev.skep.server.docker;
 
+import dev.skep.api.tree.JsonObjectBuilder;
 import dev.skep.api.tree.JsonReader;
 import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.RecordBuilder;
 import dev.skep.api.tree.Tree;
-import dev.skep.server.client.HttpReply;
+import dev.skep.server.client.BufferedResponse;
 import dev.skep.server.docker.proxy.EngineAddress;
-import dev.skep.server.http.OneManager;
+import dev.skep.server.http.InMemoryManager;
 import dev.skep.server.http.UnixListener;
 import dev.skep.server.logs.ClusterLogs;
-import dev.skep.server.logs.LoggingEngine;
+import dev.skep.server.logs.FakeLogsEngine;
 import io.vertx.core.Handler;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Vertx;
@@ -29,32 +29,35 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A client of Docker's API on a manager in memory, beside an engine that knows little. */
+/**
+ * A test client for the Docker-compatible API, served by an in-memory manager and a minimal fake
+ * engine.
+ */
 final class DockerClient implements AutoCloseable {
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
-  private final OneManager manager = new OneManager();
+  private final InMemoryManager manager = new InMemoryManager();
 
-  /** What the engine lists. */
+  /** The network list that the fake engine returns, as JSON. */
   private volatile String networks =
       """
       [{"Name":"bridge","Labels":{}},{"Name":"back","Labels":{"dev.skep.network":"1"}}]\
       """;
 
-  private final AtomicInteger networksRead = new AtomicInteger();
-  private final LoggingEngine containers = new LoggingEngine();
+  private final AtomicInteger networkListCount = new AtomicInteger();
+  private final FakeLogsEngine containers = new FakeLogsEngine();
   private final HttpClientAgent client = vertx.createHttpClient();
   private final SocketAddress socket;
 
-  /** An answer; its body is nothing if there was none. */
-  record Answer(int status, MultiMap headers, Tree body) {
-    /** The text of a refusal. */
+  /** An HTTP response. The body is empty if the server did not send one. */
+  record Response(int status, MultiMap headers, Tree body) {
+    /** Returns the message of an error response. */
     String message() {
       return body.at("message").text();
     }
   }
 
-  DockerClient(Path folder) {
-    Path engine = folder.resolve("engine.sock");
+  DockerClient(Path directory) {
+    Path engine = directory.resolve("engine.sock");
     UnixListener.listen(vertx, engine, engine()::handle).await();
     Router router = Router.router(vertx);
     EngineAddress address = EngineAddress.parse("unix://" + engine);
@@ -62,12 +65,13 @@ final class DockerClient implements AutoCloseable {
         new ClusterLogs(
             vertx,
             node ->
-                node.equals(OneManager.SELF)
+                node.equals(InMemoryManager.SELF)
                     ? CompletableFuture.completedStage(address.toVertx())
-                    : CompletableFuture.failedStage(new IllegalStateException("not here")),
+                    : CompletableFuture.failedStage(
+                        new IllegalStateException("node is unreachable")),
             InstantSource.system());
     new DockerApi(vertx, manager, Optional.of(address), logs).addTo(router);
-    Path path = folder.resolve("skep.sock");
+    Path path = directory.resolve("skep.sock");
     UnixListener.listen(vertx, path, router::handle).await();
     this.socket = address(path);
   }
@@ -99,14 +103,14 @@ final class DockerClient implements AutoCloseable {
                 .setStatusCode(201)
                 .end(
                     JsonWriter.compact(
-                        new RecordBuilder()
+                        new JsonObjectBuilder()
                             .put("Asked", Tree.of(context.request().uri()))
                             .put("Sent", Tree.of(context.body().asString()))
                             .build())));
     engine
         .getWithRegex(".*/networks")
         .handler(context -> {
-          networksRead.incrementAndGet();
+          networkListCount.incrementAndGet();
           context.response().end(networks);
         });
     engine
@@ -120,61 +124,66 @@ final class DockerClient implements AutoCloseable {
     return engine;
   }
 
-  void engineHasNetworks(String json) {
+  void setEngineNetworks(String json) {
     networks = json;
   }
 
-  /** How often the engine was asked for its networks. */
-  int networksRead() {
-    return networksRead.get();
+  /** Returns how many times the engine's networks have been listed. */
+  int networkListCount() {
+    return networkListCount.get();
   }
 
-  /** What containers of this node have written. */
-  LoggingEngine containers() {
+  /** Returns the fake engine that serves the container logs of this node. */
+  FakeLogsEngine containers() {
     return containers;
   }
 
-  /** Where other clients find the API: a value of {@code DOCKER_HOST}. */
+  /** Returns the address of the API as a {@code DOCKER_HOST} value, for use by other clients. */
   String host() {
     return "unix://" + socket.path();
   }
 
-  OneManager manager() {
+  InMemoryManager manager() {
     return manager;
   }
 
-  /** The same as whoever logged in at a registry. */
-  Answer post(String path, String login, String body) {
-    return ask(HttpMethod.POST, path, login, body);
+  /** Sends a POST request with registry credentials in the {@code X-Registry-Auth} header. */
+  Response post(String path, String login, String body) {
+    return send(HttpMethod.POST, path, login, body);
   }
 
-  Answer get(String path) {
-    return ask(HttpMethod.GET, path, "", "");
+  Response get(String path) {
+    return send(HttpMethod.GET, path, "", "");
   }
 
-  Answer post(String path, String body) {
-    return ask(HttpMethod.POST, path, "", body);
+  Response post(String path, String body) {
+    return send(HttpMethod.POST, path, "", body);
   }
 
-  Answer delete(String path) {
-    return ask(HttpMethod.DELETE, path, "", "");
+  Response delete(String path) {
+    return send(HttpMethod.DELETE, path, "", "");
   }
 
-  private Answer ask(HttpMethod method, String path, String login, String body) {
+  private Response send(HttpMethod method, String path, String login, String body) {
     RequestOptions options = options(method, path);
     if (!login.isEmpty()) {
       options.putHeader("X-Registry-Auth", login);
     }
-    HttpReply reply = HttpReply.to(vertx, client, options, Buffer.buffer(body)).await();
-    return new Answer(reply.status(), reply.headers(), body(reply));
+    BufferedResponse response =
+        BufferedResponse.send(vertx, client, options, Buffer.buffer(body)).await();
+    return new Response(response.status(), response.headers(), body(response));
   }
 
-  /** An answer as it is. */
-  HttpReply raw(String path) {
-    return HttpReply.to(vertx, client, options(HttpMethod.GET, path), Buffer.buffer()).await();
+  /** Sends a GET request and returns the response without parsing its body. */
+  BufferedResponse raw(String path) {
+    return BufferedResponse.send(vertx, client, options(HttpMethod.GET, path), Buffer.buffer())
+        .await();
   }
 
-  /** An answer piece by piece, until the stream is closed by whoever gets it. */
+  /**
+   * Sends a GET request and passes the streaming response to the handler. The response is streamed
+   * until the receiver closes it.
+   */
   void follow(String path, Handler<HttpClientResponse> reader) {
     client
         .request(options(HttpMethod.GET, path))
@@ -192,12 +201,12 @@ final class DockerClient implements AutoCloseable {
         .putHeader("Content-Type", "application/json");
   }
 
-  private static Tree body(HttpReply reply) {
-    String text = reply.body().toString();
+  private static Tree body(BufferedResponse response) {
+    String text = response.body().toString();
     if (text.lines().count() > 1) {
       return Tree.of(text.lines().map(JsonReader::read).toList());
     }
-    return "application/json".equals(reply.headers().get("Content-Type"))
+    return "application/json".equals(response.headers().get("Content-Type"))
         ? JsonReader.read(text)
         : Tree.of(text);
   }

@@ -40,15 +40,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Programs that know swarm through docker-java: what they send is taken, what they read is there.
+ * Checks compatibility with the docker-java client: its Swarm requests are accepted, and the
+ * responses contain the fields that it reads.
  */
 class DockerJavaTest {
   private static DockerClient skep;
   private static com.github.dockerjava.api.DockerClient docker;
 
   @BeforeAll
-  static void start(@TempDir Path folder) {
-    skep = new DockerClient(folder);
+  static void start(@TempDir Path directory) {
+    skep = new DockerClient(directory);
     skep.manager().init(InitRequest.defaults()).toCompletableFuture().join();
     DefaultDockerClientConfig config =
         DefaultDockerClientConfig.createDefaultConfigBuilder().withDockerHost(skep.host()).build();
@@ -79,7 +80,7 @@ class DockerJavaTest {
   }
 
   @Test
-  void theSwarmIsReadAndChanged() {
+  void inspectsAndUpdatesSwarm() {
     assertThat(docker.infoCmd().exec().getSwarm().getLocalNodeState())
         .isEqualTo(LocalNodeState.ACTIVE);
     Swarm swarm = docker.inspectSwarmCmd().exec();
@@ -96,7 +97,7 @@ class DockerJavaTest {
   }
 
   @Test
-  void aNodeIsListedAndChanged() {
+  void listsAndUpdatesNode() {
     SwarmNode node = docker.listSwarmNodesCmd().exec().getFirst();
     assertThat(node.getDescription().getHostname()).isNotEmpty();
     docker
@@ -114,14 +115,14 @@ class DockerJavaTest {
   }
 
   @Test
-  void aServiceIsMadeChangedAndRemovedWithItsTasks() {
-    ServiceSpec wanted =
+  void createsUpdatesAndRemovesServiceWithTasks() {
+    ServiceSpec desired =
         spec("web", 2, busybox().withEnv(List.of("A=1")))
             .withEndpointSpec(
                 new EndpointSpec()
                     .withPorts(
                         List.of(new PortConfig().withTargetPort(80).withPublishedPort(8080))));
-    CreateServiceResponse created = docker.createServiceCmd(wanted).exec();
+    CreateServiceResponse created = docker.createServiceCmd(desired).exec();
     Service service = docker.listServicesCmd().withNameFilter(List.of("web")).exec().getFirst();
     assertThat(service.getId()).isEqualTo(created.getId());
     assertThat(service.getEndpoint().getPorts()[0].getPublishedPort()).isEqualTo(8080);
@@ -151,7 +152,7 @@ class DockerJavaTest {
   }
 
   @Test
-  void aServiceHasSecretsConfigsAndNetworks() {
+  void managesSecretsConfigsAndNetworksOfService() {
     SecretSpec key = new SecretSpec().withName("key").withData("eA==");
     String secret = docker.createSecretCmd(key).exec().getId();
     String config =
@@ -171,11 +172,11 @@ class DockerJavaTest {
                                 .withUid("0")
                                 .withGid("0")
                                 .withMode(292L))));
-    ServiceSpec wanted = spec("reader", 1, container);
-    wanted
+    ServiceSpec desired = spec("reader", 1, container);
+    desired
         .getTaskTemplate()
         .withNetworks(List.of(new NetworkAttachmentConfig().withTarget(network)));
-    docker.createServiceCmd(wanted).exec();
+    docker.createServiceCmd(desired).exec();
 
     assertThat(docker.listSecretsCmd().withNameFilter(List.of("key")).exec()).hasSize(1);
     assertThat(docker.inspectConfigCmd(config).exec().getSpec().getName()).isEqualTo("page");

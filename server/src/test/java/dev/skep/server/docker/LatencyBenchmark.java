@@ -1,11 +1,11 @@
 package dev.skep.server.docker;
 
-import dev.skep.server.client.HttpReply;
+import dev.skep.server.client.BufferedResponse;
 import dev.skep.server.cluster.RealCluster;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.TestBed;
-import dev.skep.testbed.figures.FigureLog;
+import dev.skep.testbed.measurement.MeasurementLog;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientAgent;
@@ -19,13 +19,17 @@ import java.util.Arrays;
 import java.util.function.IntFunction;
 
 /**
- * How long a client of Docker's API waits, through skep and for the engine itself, by turns in one
- * run: on one host whose engine is in a swarm of its own. Needs root, and makes a bed of hosts.
+ * Compares the latency of Docker API requests sent to skep with that of requests sent directly to
+ * the engine. Requests alternate between the two on a single host, whose engine runs a single-node
+ * Docker Swarm. The benchmark creates a test bed and therefore requires root.
  */
 public final class LatencyBenchmark {
   private static final int WARM_UP = 50;
 
-  /** Without tasks: they would be started while the next request is timed. */
+  /**
+   * The spec of a service with no replicas. Otherwise, its tasks would start while the next request
+   * is being timed.
+   */
   private static final String SERVICE =
       """
       {"Name":"timed-%d","Mode":{"Replicated":{"Replicas":0}},
@@ -38,15 +42,15 @@ public final class LatencyBenchmark {
   private LatencyBenchmark() {}
 
   /**
-   * Prints the medians, and the slowest tenth.
+   * Prints the median and 90th percentile latencies.
    *
-   * @param arguments how many requests of each kind
+   * @param arguments the number of requests of each kind
    */
   public static void main(String[] arguments) throws IOException {
     int rounds = Integer.parseInt(arguments[0]);
-    Path folder = Files.createTempDirectory("skep");
+    Path directory = Files.createTempDirectory("skep");
     try (TestBed bed =
-        TestBed.builder(folder.resolve("b"))
+        TestBed.builder(directory.resolve("b"))
             .hosts(1)
             .engines(Engines.NEWEST)
             .liveRestore(false)
@@ -56,7 +60,7 @@ public final class LatencyBenchmark {
       RealCluster.on(bed);
       new LatencyBenchmark().measure(host.dockerSocket(), RealCluster.socket(host), rounds);
     } finally {
-      Files.delete(folder);
+      Files.delete(directory);
     }
   }
 
@@ -69,19 +73,19 @@ public final class LatencyBenchmark {
     compare(
         "containers/json",
         rounds,
-        _ -> ask(engine, HttpMethod.GET, "/containers/json", "").millis(),
-        _ -> ask(skep, HttpMethod.GET, "/containers/json", "").millis());
+        _ -> send(engine, HttpMethod.GET, "/containers/json", "").millis(),
+        _ -> send(skep, HttpMethod.GET, "/containers/json", "").millis());
     client.close().await();
     vertx.close().await();
   }
 
-  private record Answer(double millis, HttpReply reply) {}
+  private record TimedResponse(double millis, BufferedResponse reply) {}
 
-  private Answer post(Path socket, int round) {
-    return ask(socket, HttpMethod.POST, "/services/create", SERVICE.formatted(round));
+  private TimedResponse post(Path socket, int round) {
+    return send(socket, HttpMethod.POST, "/services/create", SERVICE.formatted(round));
   }
 
-  private Answer ask(Path socket, HttpMethod method, String path, String body) {
+  private TimedResponse send(Path socket, HttpMethod method, String path, String body) {
     RequestOptions options =
         new RequestOptions()
             .setServer(SocketAddress.domainSocketAddress(socket.toString()))
@@ -90,37 +94,38 @@ public final class LatencyBenchmark {
             .setURI(path)
             .putHeader("Content-Type", "application/json");
     long begin = System.nanoTime();
-    HttpReply reply = HttpReply.to(vertx, client, options, Buffer.buffer(body)).await();
+    BufferedResponse reply =
+        BufferedResponse.send(vertx, client, options, Buffer.buffer(body)).await();
     double millis = (System.nanoTime() - begin) / 1e6;
     if (!reply.isOk()) {
       throw new IllegalStateException(path + ": " + reply.status() + " " + reply.body());
     }
-    return new Answer(millis, reply);
+    return new TimedResponse(millis, reply);
   }
 
   private static void compare(
-      String what, int rounds, IntFunction<Double> engine, IntFunction<Double> skep) {
+      String name, int rounds, IntFunction<Double> engine, IntFunction<Double> skep) {
     double[] direct = new double[rounds];
-    double[] through = new double[rounds];
+    double[] viaSkep = new double[rounds];
     for (int round = -WARM_UP; round < rounds; round++) {
       double first = engine.apply(round + WARM_UP);
       double second = skep.apply(round + WARM_UP);
       if (round >= 0) {
         direct[round] = first;
-        through[round] = second;
+        viaSkep[round] = second;
       }
     }
-    System.out.printf("%s: engine %s, skep %s%n", what, text(direct), text(through));
-    FigureLog.cost("latency: " + what + " / the engine", median(through) / median(direct));
+    System.out.printf("%s: engine %s, skep %s%n", name, summarize(direct), summarize(viaSkep));
+    MeasurementLog.cost("latency: " + name + " / the engine", median(viaSkep) / median(direct));
   }
 
   private static double median(double[] millis) {
     return Arrays.stream(millis).sorted().toArray()[millis.length / 2];
   }
 
-  private static String text(double[] millis) {
+  private static String summarize(double[] millis) {
     Arrays.sort(millis);
-    return "%.2f ms (slowest tenth %.2f)"
+    return "%.2f ms (p90 %.2f)"
         .formatted(median(millis), millis[millis.length - 1 - millis.length / 10]);
   }
 }

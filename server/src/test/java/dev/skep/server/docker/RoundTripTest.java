@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.skep.api.tree.JsonReader;
 import dev.skep.api.tree.JsonWriter;
 import dev.skep.api.tree.Tree;
-import dev.skep.server.docker.DockerClient.Answer;
+import dev.skep.server.docker.DockerClient.Response;
 import dev.skep.server.node.InitRequest;
 import java.nio.file.Path;
 import java.util.List;
@@ -17,19 +17,22 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Clients read an object, change a part of it and send all of it back. */
+/**
+ * Tests the read-modify-write cycle in which a client reads an object, changes part of it, and
+ * sends the whole object back.
+ */
 class RoundTripTest {
-  private static final String PLAIN =
+  private static final String MINIMAL_SERVICE =
       "{\"Name\":\"%s\",\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"a:1\"}}}";
 
-  private static final String QUICK =
-      PLAIN.replace("}}}", "}},\"UpdateConfig\":{\"Monitor\":1000000}}");
+  private static final String FAST_UPDATE_SERVICE =
+      MINIMAL_SERVICE.replace("}}}", "}},\"UpdateConfig\":{\"Monitor\":1000000}}");
 
   private static DockerClient docker;
 
   @BeforeAll
-  static void start(@TempDir Path folder) {
-    docker = new DockerClient(folder);
+  static void start(@TempDir Path directory) {
+    docker = new DockerClient(directory);
     docker.manager().init(InitRequest.defaults()).toCompletableFuture().join();
   }
 
@@ -39,17 +42,18 @@ class RoundTripTest {
   }
 
   private static String create(String path, String body) {
-    Answer made = docker.post(path, body);
-    assertThat(made.status()).as(made.message()).isEqualTo(201);
-    return made.body().at("ID").text();
+    Response created = docker.post(path, body);
+    assertThat(created.status()).as(created.message()).isEqualTo(201);
+    return created.body().at("ID").text();
   }
 
-  private static void change(String path, String what, String other) {
+  private static void change(String path, String target, String replacement) {
     Tree read = docker.get(path).body();
     String spec = JsonWriter.compact(read.at("Spec"));
-    assertThat(spec).contains(what);
+    assertThat(spec).contains(target);
     String version = read.at("Version").at("Index").text();
-    Answer changed = docker.post(path + "/update?version=" + version, spec.replace(what, other));
+    Response changed =
+        docker.post(path + "/update?version=" + version, spec.replace(target, replacement));
     assertThat(changed.status()).as(changed.message()).isEqualTo(200);
   }
 
@@ -58,7 +62,7 @@ class RoundTripTest {
   }
 
   @Test
-  void aServiceOfWhichMuchIsSaidIsReadAsItWasSent() {
+  void fullServiceSpecIsReturnedUnchanged() {
     String sent =
         """
         {"Name":"full","Labels":{"a":"b"},"TaskTemplate":{
@@ -101,8 +105,8 @@ class RoundTripTest {
             + "[{\"Protocol\":\"tcp\",\"TargetPort\":80,\"PublishedPort\":8082,\"PublishMode\":\"ingress\"}]}",
         "capabilities | \"default\" | \"default\",\"CapabilityDrop\":[\"CAP_NET_RAW\"]",
       })
-  void whatIsAddedToAServiceCanBeTakenAwayAgain(String name, String without, String with) {
-    String path = "/services/" + create("/services/create", PLAIN.formatted(name));
+  void removingAddedFieldRestoresOriginalSpec(String name, String without, String with) {
+    String path = "/services/" + create("/services/create", MINIMAL_SERVICE.formatted(name));
     Tree before = spec(path);
     change(path, without, with);
     assertThat(spec(path)).isNotEqualTo(before);
@@ -111,9 +115,9 @@ class RoundTripTest {
   }
 
   @Test
-  void aSecretIsAddedToARunningServiceAndTakenAway() {
+  void addsAndRemovesSecretOnRunningService() {
     String secret = create("/secrets/create", "{\"Name\":\"late\",\"Data\":\"eA==\"}");
-    String path = "/services/" + create("/services/create", QUICK.formatted("kept"));
+    String path = "/services/" + create("/services/create", FAST_UPDATE_SERVICE.formatted("kept"));
     String file =
         """
         [{"File":{"Name":"late","UID":"0","GID":"0","Mode":384},"SecretID":"%s","SecretName":"late"}]\
@@ -129,36 +133,37 @@ class RoundTripTest {
         .containsExactly(secret);
     change(path, JsonWriter.compact(secrets), "[]");
     assertThat(docker.delete("/secrets/late").message())
-        .as("a rollback needs it")
-        .contains("is needed to roll back the service kept");
+        .as("the secret is still required for a rollback")
+        .contains("is needed to roll back service kept");
   }
 
   @ParameterizedTest
   @CsvSource({"secrets", "configs"})
-  void anObjectIsFoundByItsIdThenItsNameThenTheBeginningOfItsId(String kind) {
+  void resolvesObjectByIdThenNameThenIdPrefix(String kind) {
     String body = "{\"Name\":\"%s\",\"Data\":\"eA==\"}";
     String first = create("/" + kind + "/create", body.formatted("first"));
-    String namedLikeIt = create("/" + kind + "/create", body.formatted(first));
+    String namedAfterId = create("/" + kind + "/create", body.formatted(first));
     for (String ref : List.of(first, "first")) {
       assertThat(docker.get("/" + kind + "/" + ref).body().at("ID").text()).isEqualTo(first);
     }
     change("/" + kind + "/" + first, "\"Labels\":{}", "\"Labels\":{\"a\":\"b\"}");
     assertThat(docker.delete("/" + kind + "/" + first).status()).isEqualTo(204);
     assertThat(docker.get("/" + kind + "/" + first).body().at("ID").text())
-        .as("now it is a name")
-        .isEqualTo(namedLikeIt);
+        .as("the deleted object's ID now resolves as a name")
+        .isEqualTo(namedAfterId);
     assertThat(docker.delete("/" + kind + "/" + first.substring(0, 9)).status())
-        .as("the beginning of a name is none")
+        .as("a name prefix does not match")
         .isEqualTo(404);
-    assertThat(docker.delete("/" + kind + "/" + namedLikeIt.substring(0, 9)).status())
+    assertThat(docker.delete("/" + kind + "/" + namedAfterId.substring(0, 9)).status())
         .isEqualTo(204);
   }
 
   @Test
-  void aJobRunsOnceMoreWhenItIsForced() {
-    String job = PLAIN.formatted("job").replace("}}}", "}},\"Mode\":{\"ReplicatedJob\":{}}}");
+  void forcedUpdateRunsJobAgain() {
+    String job =
+        MINIMAL_SERVICE.formatted("job").replace("}}}", "}},\"Mode\":{\"ReplicatedJob\":{}}}");
     String path = "/services/" + create("/services/create", job);
-    assertThat(spec(path).at("Mode").at("ReplicatedJob").pairs())
+    assertThat(spec(path).at("Mode").at("ReplicatedJob").stringMap())
         .containsEntry("MaxConcurrent", "1")
         .containsEntry("TotalCompletions", "1");
     change(path, "\"ForceUpdate\":0", "\"ForceUpdate\":1");
@@ -167,10 +172,10 @@ class RoundTripTest {
   }
 
   @Test
-  void theSwarmsSettingsAreChangedAndATokenRotatedAtOnce() {
+  void updatesSwarmSettingsAndRotatesTokenInOneRequest() {
     Tree swarm = docker.get("/swarm").body();
     String version = swarm.at("Version").at("Index").text();
-    Answer changed =
+    Response changed =
         docker.post(
             "/swarm/update?rotateWorkerToken=true&version=" + version,
             """

@@ -4,7 +4,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
 import dev.skep.server.node.InitRequest;
-import dev.skep.testbed.figures.FigureLog;
+import dev.skep.testbed.measurement.MeasurementLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,8 +12,9 @@ import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * How long a client of Docker's API waits for the list of all services with their numbers of tasks,
- * as tools ask for it every few seconds: over the socket, to the last byte.
+ * Measures the latency of listing all services with their task counts through the Docker API, a
+ * request that tools send every few seconds. Each request goes over the socket and is timed until
+ * the last byte arrives.
  */
 public final class ServiceListBenchmark {
   private static final int SERVICES = 1_000;
@@ -32,10 +33,10 @@ public final class ServiceListBenchmark {
 
   private ServiceListBenchmark() {}
 
-  /** Prints the medians, and the slowest tenth. */
+  /** Prints the median and 90th percentile latencies. */
   public static void main(String[] arguments) throws IOException {
-    Path folder = Files.createTempDirectory("skep-bench");
-    try (DockerClient docker = new DockerClient(folder)) {
+    Path directory = Files.createTempDirectory("skep-bench");
+    try (DockerClient docker = new DockerClient(directory)) {
       docker.manager().init(InitRequest.defaults()).toCompletableFuture().join();
       docker.post("/networks/create", NETWORK);
       for (int service = 0; service < SERVICES; service++) {
@@ -46,9 +47,9 @@ public final class ServiceListBenchmark {
       measure(docker, "one service has changed", round -> change(docker, round));
     } finally {
       for (String socket : new String[] {"engine.sock", "skep.sock"}) {
-        Files.deleteIfExists(folder.resolve(socket));
+        Files.deleteIfExists(directory.resolve(socket));
       }
-      Files.delete(folder);
+      Files.delete(directory);
     }
   }
 
@@ -58,16 +59,16 @@ public final class ServiceListBenchmark {
     store.watch(
         store.state().revision(),
         _ -> {
-          if (allRun(store.state())) {
+          if (allTasksRunning(store.state())) {
             running.complete(null);
           }
         });
-    if (!allRun(store.state())) {
+    if (!allTasksRunning(store.state())) {
       running.join();
     }
   }
 
-  private static boolean allRun(ClusterState state) {
+  private static boolean allTasksRunning(ClusterState state) {
     return state.tasks().map(Task::state).filter(TaskState.RUNNING::equals).count()
         == SERVICES * REPLICAS;
   }
@@ -81,30 +82,30 @@ public final class ServiceListBenchmark {
                 path + "/update?version=" + version, SERVICE.formatted(round, round + 1, REPLICAS))
             .status();
     if (status != 200) {
-      throw new IllegalStateException("not changed: " + status);
+      throw new IllegalStateException("service update failed with status " + status);
     }
   }
 
-  private interface Before {
-    void round(int number);
+  private interface RoundSetup {
+    void prepare(int number);
   }
 
-  private static void measure(DockerClient docker, String what, Before before) {
+  private static void measure(DockerClient docker, String scenario, RoundSetup setup) {
     long[] nanos = new long[ROUNDS];
     int bytes = 0;
     for (int round = 0; round < 2 * ROUNDS; round++) {
-      before.round(round);
+      setup.prepare(round);
       long begin = System.nanoTime();
       bytes = docker.raw(LIST).body().length();
       nanos[round % ROUNDS] = System.nanoTime() - begin;
     }
     Arrays.sort(nanos);
-    FigureLog.time("listing: " + what, nanos[ROUNDS / 2]);
+    MeasurementLog.recordTime("listing: " + scenario, nanos[ROUNDS / 2]);
     System.out.printf(
-        "%d services with %d tasks each, %s: median %.1f ms, slowest tenth %.1f ms (%d bytes)%n",
+        "%d services with %d tasks each, %s: median %.1f ms, p90 %.1f ms (%d bytes)%n",
         SERVICES,
         REPLICAS,
-        what,
+        scenario,
         nanos[ROUNDS / 2] / 1e6,
         nanos[ROUNDS - ROUNDS / 10] / 1e6,
         bytes);

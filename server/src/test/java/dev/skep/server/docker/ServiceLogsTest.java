@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
 import dev.skep.api.value.TaskState;
-import dev.skep.server.client.HttpReply;
-import dev.skep.server.http.OneManager;
+import dev.skep.server.client.BufferedResponse;
+import dev.skep.server.http.InMemoryManager;
 import dev.skep.server.node.InitRequest;
 import io.vertx.core.buffer.Buffer;
 import java.nio.file.Path;
@@ -23,13 +23,16 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code docker service logs} as the client sees it; the second node's engine cannot be asked. */
+/**
+ * Tests {@code docker service logs} from the client's point of view. The second node's engine is
+ * unreachable.
+ */
 class ServiceLogsTest {
   private static DockerClient docker;
 
   @BeforeAll
-  static void start(@TempDir Path folder) {
-    docker = new DockerClient(folder);
+  static void start(@TempDir Path directory) {
+    docker = new DockerClient(directory);
     docker.manager().init(InitRequest.defaults()).toCompletableFuture().join();
   }
 
@@ -38,7 +41,7 @@ class ServiceLogsTest {
     docker.close();
   }
 
-  /** A service on one of the nodes, and its tasks when they run. */
+  /** Creates a service on the given node and returns the IDs of its tasks once they are running. */
   private static List<Id> tasks(String name, int replicas, boolean terminal, String host) {
     String service =
         """
@@ -52,7 +55,7 @@ class ServiceLogsTest {
 
   private static List<Id> running(String name, int replicas) {
     while (true) {
-      List<Id> running = idsOfRunning(name).toList();
+      List<Id> running = runningTaskIds(name).toList();
       if (running.size() == replicas) {
         return running;
       }
@@ -60,9 +63,9 @@ class ServiceLogsTest {
     }
   }
 
-  private static Stream<Id> idsOfRunning(String name) {
+  private static Stream<Id> runningTaskIds(String name) {
     var state = docker.manager().store().state();
-    return state.serviceNamed(name).stream()
+    return state.serviceByName(name).stream()
         .flatMap(service -> state.tasksOfService(service.id()))
         .filter(task -> task.state() == TaskState.RUNNING)
         .map(Task::id);
@@ -92,51 +95,52 @@ class ServiceLogsTest {
         "/tasks/nosuch/logs?stdout=1&tail=x | 500 | tail value must be a positive integer or \"all\"",
         "/tasks/nosuch/logs?stdout=1&tail=-1 | 500 | negative tail values not supported",
       })
-  void refusalsHaveTheEnginesWords(String path, int status, String message) {
-    DockerClient.Answer answer = docker.get(path);
-    assertThat(answer.status()).isEqualTo(status);
-    assertThat(answer.message()).isEqualTo(message);
+  void errorMessagesMatchDockerEngine(String path, int status, String message) {
+    DockerClient.Response response = docker.get(path);
+    assertThat(response.status()).isEqualTo(status);
+    assertThat(response.message()).isEqualTo(message);
   }
 
   @Test
-  void linesOfAllTasksComeInOrderWithWhatTheClientNeedsToNameThem() {
+  void mergesLinesOfAllTasksInOrderWithTaskDetails() {
     List<Id> tasks = tasks("web", 2, false, "node-1");
     write(tasks.getFirst(), 1, 1, "a");
     write(tasks.getLast(), 2, 2, "b");
     write(tasks.getFirst(), 1, 3, "c");
-    HttpReply plain = docker.raw("/v1.51/services/web/logs?stdout=1&stderr=1&tail=5&since=1.5");
+    BufferedResponse plain =
+        docker.raw("/v1.51/services/web/logs?stdout=1&stderr=1&tail=5&since=1.5");
     assertThat(frames(plain.body())).containsExactly("1 a\n", "2 b\n", "1 c\n");
     assertThat(plain.headers().get("Content-Type"))
         .isEqualTo("application/vnd.docker.multiplexed-stream");
-    assertThat(docker.containers().asked)
+    assertThat(docker.containers().requests)
         .anyMatch(path -> path.contains("&stdout=1&stderr=1&since=1.500000000&tail=5"));
 
-    HttpReply full =
+    BufferedResponse full =
         docker.raw("/v1.41/tasks/" + tasks.getLast() + "/logs?stderr=1&details=1&timestamps=1");
     String service = docker.get("/services/web").body().at("ID").text();
     assertThat(frames(full.body()))
         .containsExactly(
             "2 2026-01-01T00:00:02.000000000Z com.docker.swarm.node.id=%s,"
-                    .formatted(OneManager.SELF)
+                    .formatted(InMemoryManager.SELF)
                 + "com.docker.swarm.service.id=%s,com.docker.swarm.task.id=%s b\n"
                     .formatted(service, tasks.getLast()));
     assertThat(full.headers().get("Content-Type")).isNull();
   }
 
   @Test
-  void aServiceWithATerminalHasNoFrames() {
+  void logsOfTtyServiceAreNotMultiplexed() {
     write(tasks("tty", 1, true, "node-1").getFirst(), 1, 1, "a\r");
-    HttpReply reply = docker.raw("/services/tty/logs?stdout=1&stderr=1");
+    BufferedResponse reply = docker.raw("/services/tty/logs?stdout=1&stderr=1");
     assertThat(reply.body()).hasToString("a\r\n");
     assertThat(reply.headers().get("Content-Type")).isEqualTo("application/vnd.docker.raw-stream");
   }
 
   @Test
-  void whatCannotBeReadIsToldAtTheEnd() {
+  void reportsUnreadableLogsAtEndOfStream() {
     write(tasks("half", 1, false, "node-1").getFirst(), 1, 1, "a");
     tasks("away", 1, false, "node-2");
-    Id mute = tasks("mute", 1, false, "node-1").getFirst();
-    docker.containers().hide(mute.toString());
+    Id unreadable = tasks("mute", 1, false, "node-1").getFirst();
+    docker.containers().makeUnreadable(unreadable.toString());
     String incomplete =
         "3 Error grabbing logs: rpc error: code = Unknown desc = warning: incomplete log stream."
             + " some logs could not be retrieved for the following reasons: ";
@@ -145,11 +149,11 @@ class ServiceLogsTest {
     assertThat(frames(docker.raw("/services/away/logs?stdout=1").body()))
         .containsExactly(incomplete + "node " + node + " is not available\n");
     assertThat(frames(docker.raw("/services/mute/logs?stdout=1").body()))
-        .containsExactly(incomplete + "task " + mute + ": no reading here\n");
+        .containsExactly(incomplete + "task " + unreadable + ": no reading here\n");
   }
 
   @Test
-  void newTasksJoinWhoeverFollows() throws InterruptedException {
+  void followIncludesTasksThatStartLater() throws InterruptedException {
     write(tasks("grow", 1, false, "node-1").getFirst(), 1, 1, "first");
     BlockingQueue<String> frames = new LinkedBlockingQueue<>();
     docker.follow(
@@ -162,12 +166,12 @@ class ServiceLogsTest {
 
     long version =
         Long.parseLong(docker.get("/services/grow").body().at("Version").at("Index").text());
-    String more =
+    String scaledUp =
         """
         {"Name":"grow","TaskTemplate":{"ContainerSpec":{"Image":"busybox:1","TTY":false},
          "Placement":{"Constraints":["node.hostname==node-1"]}},"Mode":{"Replicated":{"Replicas":2}}}\
         """;
-    assertThat(docker.post("/services/grow/update?version=" + version, more).status())
+    assertThat(docker.post("/services/grow/update?version=" + version, scaledUp).status())
         .isEqualTo(200);
     Id added =
         running("grow", 2).stream().filter(id -> !id.equals(before)).findFirst().orElseThrow();

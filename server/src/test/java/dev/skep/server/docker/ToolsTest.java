@@ -10,7 +10,7 @@ import dev.skep.api.state.Transaction;
 import dev.skep.api.tree.JsonWriter;
 import dev.skep.api.tree.Tree;
 import dev.skep.api.value.Protocol;
-import dev.skep.server.docker.DockerClient.Answer;
+import dev.skep.server.docker.DockerClient.Response;
 import dev.skep.server.node.InitRequest;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -23,15 +23,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What the tools around swarm ask for, with the version and the filters that they send, and what
- * they read of the answers. Most fall over when a field is not there.
+ * Replays the requests of third-party Swarm tools, with the API versions and filters that they use,
+ * and checks the response fields that they read. Most of these tools crash if a field is missing.
  */
 class ToolsTest {
   private static DockerClient docker;
 
   @BeforeAll
-  static void start(@TempDir Path folder) {
-    docker = new DockerClient(folder);
+  static void start(@TempDir Path directory) {
+    docker = new DockerClient(directory);
     docker.manager().init(InitRequest.defaults()).toCompletableFuture().join();
   }
 
@@ -41,12 +41,14 @@ class ToolsTest {
   }
 
   private static String create(String kind, String body) {
-    Answer made = docker.post("/" + kind + "/create", body);
-    assertThat(made.status()).as(made.message()).isEqualTo(201);
-    return made.body().at(kind.equals("networks") ? "Id" : "ID").text();
+    Response created = docker.post("/" + kind + "/create", body);
+    assertThat(created.status()).as(created.message()).isEqualTo(201);
+    return created.body().at(kind.equals("networks") ? "Id" : "ID").text();
   }
 
-  /** A service with one task on the first node, which publishes a port by itself. */
+  /**
+   * Creates a service with one task on the first node and an automatically assigned published port.
+   */
   private static String service(String name, String network) {
     String service =
         create(
@@ -99,23 +101,24 @@ class ToolsTest {
     return at(tree, path).text();
   }
 
-  /** Sends back what was read, with one thing changed. */
-  private static Answer update(Tree service, String parameters, String what, String other) {
+  /** Sends the service's spec back as an update, with one substring replaced. */
+  private static Response update(
+      Tree service, String parameters, String target, String replacement) {
     String spec = JsonWriter.compact(service.at("Spec"));
-    assertThat(spec).contains(what);
+    assertThat(spec).contains(target);
     return docker.post(
         "/services/%s/update?version=%s%s"
             .formatted(text(service, "ID"), text(service, "Version.Index"), parameters),
-        spec.replace(what, other));
+        spec.replace(target, replacement));
   }
 
   @Test
-  void traefikFindsTheAddressesOfServicesAndTasksOnTheNetworksThatItKnows() {
+  void traefikDiscoversServiceAndTaskAddresses() {
     String network = create("networks", "{\"Name\":\"traefik\",\"Driver\":\"overlay\"}");
     String id = service("traefik", "traefik");
 
     assertThat(text(get("/v1.24/version"), "ApiVersion"))
-        .as("from 1.29 on it asks for networks by their scope")
+        .as("Traefik filters networks by scope in API version 1.29 and later")
         .isEqualTo("1.41");
     assertThat(list("/v1.24/networks", "{\"scope\":{\"swarm\":true}}"))
         .anySatisfy(each -> {
@@ -124,7 +127,7 @@ class ToolsTest {
         });
     Tree service = byId("/v1.24/services", id);
     assertThat(text(service, "Spec.EndpointSpec.Mode")).isEqualTo("vip");
-    assertThat(at(service, "Spec.Labels").pairs()).containsEntry("tool", "traefik");
+    assertThat(at(service, "Spec.Labels").stringMap()).containsEntry("tool", "traefik");
     assertThat(at(service, "Endpoint.VirtualIPs").items())
         .anySatisfy(each -> {
           assertThat(text(each, "NetworkID")).isEqualTo(network);
@@ -135,20 +138,20 @@ class ToolsTest {
     assertThat(text(task, "Slot")).isEqualTo("1");
     Tree attachment = task.at("NetworksAttachments").items().getFirst();
     assertThat(text(attachment, "Network.ID")).isEqualTo(network);
-    assertThat(attachment.at("Addresses").texts().getFirst()).matches("10\\.[0-9.]+/24");
+    assertThat(attachment.at("Addresses").strings().getFirst()).matches("10\\.[0-9.]+/24");
     assertThat(text(get("/v1.24/nodes/" + text(task, "NodeID")), "Status.Addr"))
         .isEqualTo("10.0.0.1");
   }
 
   @Test
-  void prometheusFindsTargetsByPortsAndJoinsWhatListsSay() {
+  void prometheusDiscoversTargetsByPortAndJoinsListResponses() {
     String network = create("networks", "{\"Name\":\"metrics\",\"Driver\":\"overlay\"}");
     String id = service("prometheus", "metrics");
-    publishAtHost(id, 9100);
+    reportHostPort(id, 9100);
 
     Tree service = byId("/v1.41/services", id);
     Tree port = at(service, "Endpoint.Ports").items().getFirst();
-    assertThat(port.pairs())
+    assertThat(port.stringMap())
         .containsEntry("Protocol", "tcp")
         .containsEntry("PublishMode", "ingress")
         .containsKey("PublishedPort");
@@ -156,12 +159,12 @@ class ToolsTest {
     assertThat(at(service, "Spec.Mode.Replicated").isPresent()).isTrue();
 
     Tree task = byId("/v1.41/tasks", text(running(id).getFirst(), "ID"));
-    assertThat(at(task, "Status.PortStatus.Ports").items().getFirst().pairs())
+    assertThat(at(task, "Status.PortStatus.Ports").items().getFirst().stringMap())
         .containsAllEntriesOf(
             Map.of("Protocol", "tcp", "PublishedPort", "9100", "PublishMode", "host"));
     assertThat(text(task, "Status.ContainerStatus.ContainerID")).isNotEmpty();
-    assertThat(at(task, "Spec.ContainerSpec.Labels").pairs()).containsEntry("tier", "a");
-    assertThat(byId("/v1.41/networks", network).pairs())
+    assertThat(at(task, "Spec.ContainerSpec.Labels").stringMap()).containsEntry("tier", "a");
+    assertThat(byId("/v1.41/networks", network).stringMap())
         .containsAllEntriesOf(Map.of("Scope", "swarm", "Internal", "false", "Ingress", "false"));
 
     Tree node = byId("/v1.41/nodes", text(task, "NodeID"));
@@ -182,8 +185,8 @@ class ToolsTest {
     }
   }
 
-  /** As an agent tells it of a task with ports in host mode. */
-  private static void publishAtHost(String service, int port) {
+  /** Reports a host-mode port for the service's task, as an agent would. */
+  private static void reportHostPort(String service, int port) {
     Task task =
         docker
             .manager()
@@ -204,28 +207,28 @@ class ToolsTest {
   }
 
   @Test
-  void portainerCountsStacksAndNodesAndChangesWhatItHasRead() {
+  void portainerReadsStacksAndNodesAndUpdatesService() {
     create("networks", "{\"Name\":\"portainer\",\"Driver\":\"overlay\"}");
     String id = service("portainer", "portainer");
     assertThat(text(get("/info"), "Swarm.ControlAvailable")).isEqualTo("true");
     assertThat(get("/v1.41/nodes").items())
         .allSatisfy(node ->
-            assertThat(at(node, "Description.Resources").pairs())
+            assertThat(at(node, "Description.Resources").stringMap())
                 .containsKeys("NanoCPUs", "MemoryBytes"));
     Tree service = byId("/v1.41/services", id);
-    assertThat(at(service, "Spec.Labels").pairs())
+    assertThat(at(service, "Spec.Labels").stringMap())
         .containsEntry("com.docker.stack.namespace", "shop");
 
-    Answer scaled =
+    Response scaled =
         update(service, "", "\"Mode\":", "\"Networks\":[],\"UpdateConfig\":{},\"Mode\":");
     assertThat(scaled.status()).as(scaled.message()).isEqualTo(200);
     assertThat(at(get("/services/" + id), "Spec.TaskTemplate.Networks").items())
-        .as("an empty list at the place of old takes no network away")
+        .as("an empty list in the deprecated Networks field does not remove any network")
         .hasSize(1);
   }
 
   @Test
-  void dokploySendsItsOwnSpellingAndWaitsForTheUpdateToBeCompleted() {
+  void dokploySendsNonstandardFieldCaseAndWaitsForUpdate() {
     create("networks", "{\"Name\":\"dokploy-network\",\"Driver\":\"overlay\",\"Attachable\":true}");
     String spec =
         """
@@ -237,7 +240,7 @@ class ToolsTest {
         """;
     String path = "/services/" + create("services", spec.formatted(0));
     Tree before = get(path);
-    assertThat(at(before, "Spec.TaskTemplate.ContainerSpec.Healthcheck.Test").texts())
+    assertThat(at(before, "Spec.TaskTemplate.ContainerSpec.Healthcheck.Test").strings())
         .containsExactly("CMD", "ok");
     await().until(() -> running("dokploy").size() == 1);
 
@@ -249,12 +252,12 @@ class ToolsTest {
     assertThat(Long.parseLong(text(after, "Version.Index")))
         .isGreaterThan(Long.parseLong(text(before, "Version.Index")));
     assertThat(list("/tasks", "{\"service\":[\"dokploy\"]}"))
-        .as("it tells by this number which tasks belong to the update")
+        .as("Dokploy uses this counter to identify the tasks of the update")
         .anyMatch(task -> text(task, "Spec.ForceUpdate").equals("1"));
   }
 
   @Test
-  void swarmCronjobStartsAServiceWithoutTasksByItsVersion() {
+  void swarmCronjobStartsIdleServiceWithForcedUpdate() {
     String id =
         create(
             "services",
@@ -271,7 +274,7 @@ class ToolsTest {
 
     String force = "\"ForceUpdate\":" + text(service, "Version.Index");
     Tree once = Tree.of(Map.of("Replicas", Tree.of(1)));
-    Answer started =
+    Response started =
         update(
             service,
             "&registryAuthFrom=spec",
@@ -282,12 +285,13 @@ class ToolsTest {
   }
 
   @Test
-  void swarmpitSendsTextsAsTheyAreAndNetworksByName() {
+  void swarmpitSendsUnencodedSecretsAndNetworkNames() {
     String network = create("networks", "{\"Name\":\"pit\",\"Driver\":\"overlay\",\"IPAM\":null}");
-    Answer plain = docker.post("/v1.30/secrets/create", "{\"Name\":\"pit\",\"Data\":\"a secret\"}");
+    Response plain =
+        docker.post("/v1.30/secrets/create", "{\"Name\":\"pit\",\"Data\":\"a secret\"}");
     assertThat(plain.status()).isEqualTo(400);
     assertThat(plain.message())
-        .as("then it sends it again in base64")
+        .as("after this error, Swarmpit resends the data in base64")
         .isEqualTo("illegal base64 data at input byte 1");
     String id = service("swarmpit", "pit");
 
@@ -314,7 +318,7 @@ class ToolsTest {
   }
 
   @Test
-  void theVisualizerDrawsTasksThatShallRunOntoNodes() {
+  void visualizerReadsDesiredTaskStateAndNodeState() {
     create("networks", "{\"Name\":\"drawn\",\"Driver\":\"overlay\"}");
     String id = service("visualizer", "drawn");
     Tree task = byId("/tasks", text(running(id).getFirst(), "ID"));
@@ -327,7 +331,7 @@ class ToolsTest {
   }
 
   @Test
-  void dockerFlowFindsTheAddressesOfTasksByTheNameOfTheirNetwork() {
+  void dockerFlowFindsTaskAddressesByNetworkName() {
     create("networks", "{\"Name\":\"scraped\",\"Driver\":\"overlay\"}");
     String id = service("flow", "scraped");
     String current = "{\"service\":{\"%s\":true},\"_up-to-date\":{\"true\":true}}".formatted(id);
@@ -345,9 +349,12 @@ class ToolsTest {
         .allSatisfy(event -> assertThat(text(event, "Actor.Attributes.name")).isNotEmpty());
   }
 
-  /** Shepherd and Gantry compare the image before with the one now; what is not there ends them. */
+  /**
+   * Shepherd and Gantry compare the previous image with the current one, and exit if either is
+   * missing.
+   */
   @Test
-  void updatersOfImagesFindThePreviousSpecAlsoWhenNothingWasNew() {
+  void imageUpdatersFindPreviousSpecAfterNoOpUpdate() {
     create("networks", "{\"Name\":\"updated\",\"Driver\":\"overlay\"}");
     String id = service("updater", "updated");
     Tree service = list("/services", "{\"name\":{\"updater\":true}}").getFirst();
@@ -358,9 +365,11 @@ class ToolsTest {
         .isEqualTo("web:1");
   }
 
-  /** Ouroboros, by docker-py: an update that names the image alone keeps everything else. */
+  /**
+   * Ouroboros uses docker-py. An update that changes only the image must preserve all other fields.
+   */
   @Test
-  void ouroborosFindsServicesByLabelAndSendsTheWholeSpecBack() {
+  void ouroborosFindsServicesByLabelAndResendsWholeSpec() {
     create("networks", "{\"Name\":\"eaten\",\"Driver\":\"overlay\"}");
     service("ouroboros", "eaten");
     Tree service = list("/v1.39/services", "{\"label\":[\"tool=ouroboros\"]}").getFirst();

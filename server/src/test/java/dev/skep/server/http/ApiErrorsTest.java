@@ -2,9 +2,9 @@ package dev.skep.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.decision.Refusal;
-import dev.skep.admission.decision.RefusedException;
-import dev.skep.api.http.ErrorBody;
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.api.http.ErrorResponse;
 import dev.skep.api.state.Revision;
 import dev.skep.api.store.StoreException;
 import dev.skep.server.node.LifecycleException;
@@ -18,18 +18,24 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 class ApiErrorsTest {
-  static Stream<Arguments> table() {
+  static Stream<Arguments> errorMappings() {
     return Stream.of(
-        row(new RefusedException(new Refusal.NotFound("m")), 404, ErrorBody.NOT_FOUND),
-        row(new RefusedException(new Refusal.Ambiguous("m")), 400, ErrorBody.AMBIGUOUS),
-        row(new RefusedException(new Refusal.AlreadyExists("m")), 409, ErrorBody.ALREADY_EXISTS),
-        row(new RefusedException(new Refusal.Invalid("m")), 400, ErrorBody.INVALID),
-        row(new RefusedException(new Refusal.FailedPrecondition("m")), 409, ErrorBody.REFUSED),
-        row(new RefusedException(new Refusal.Unsupported("m")), 501, ErrorBody.UNSUPPORTED),
-        row(new StoreException.Conflict("m"), 409, ErrorBody.CONFLICT),
-        row(new StoreException.Rejected("m"), 409, ErrorBody.REFUSED),
-        row(new StoreException.OutcomeUnknown("m"), 504, ErrorBody.OUTCOME_UNKNOWN),
-        row(ApiException.invalid("m"), 400, ErrorBody.INVALID));
+        row(new RejectedException(new Rejection.NotFound("m")), 404, ErrorResponse.NOT_FOUND),
+        row(new RejectedException(new Rejection.Ambiguous("m")), 400, ErrorResponse.AMBIGUOUS),
+        row(
+            new RejectedException(new Rejection.AlreadyExists("m")),
+            409,
+            ErrorResponse.ALREADY_EXISTS),
+        row(new RejectedException(new Rejection.Invalid("m")), 400, ErrorResponse.INVALID),
+        row(
+            new RejectedException(new Rejection.FailedPrecondition("m")),
+            409,
+            ErrorResponse.REJECTED),
+        row(new RejectedException(new Rejection.Unsupported("m")), 501, ErrorResponse.UNSUPPORTED),
+        row(new StoreException.Conflict("m"), 409, ErrorResponse.CONFLICT),
+        row(new StoreException.Rejected("m"), 409, ErrorResponse.REJECTED),
+        row(new StoreException.OutcomeUnknown("m"), 504, ErrorResponse.OUTCOME_UNKNOWN),
+        row(ApiException.invalid("m"), 400, ErrorResponse.INVALID));
   }
 
   private static Arguments row(Throwable failure, int status, String code) {
@@ -37,60 +43,62 @@ class ApiErrorsTest {
   }
 
   @ParameterizedTest
-  @MethodSource("table")
-  void eachFailureHasItsStatusAndCodeAndKeepsItsMessage(
-      Throwable failure, int status, String code) {
-    ApiErrors.Answer answer = ApiErrors.of(new CompletionException(failure));
-    assertThat(answer.status()).isEqualTo(status);
-    assertThat(answer.body().code()).isEqualTo(code);
-    assertThat(answer.body().message()).startsWith("m");
+  @MethodSource("errorMappings")
+  void mapsFailureToStatusAndCodeAndKeepsMessage(Throwable failure, int status, String code) {
+    ApiErrors.HttpError response = ApiErrors.of(new CompletionException(failure));
+    assertThat(response.status()).isEqualTo(status);
+    assertThat(response.body().code()).isEqualTo(code);
+    assertThat(response.body().message()).startsWith("m");
   }
 
   @Test
-  void withoutALeaderSwarmsWordsAreUsed() {
+  void usesSwarmMessageWhenThereIsNoLeader() {
     for (StoreException failure :
         new StoreException[] {
           new StoreException.NoQuorum(), new StoreException.NotLeader("term 3")
         }) {
-      ApiErrors.Answer answer = ApiErrors.of(failure);
-      assertThat(answer.status()).isEqualTo(503);
-      assertThat(answer.body())
-          .isEqualTo(ErrorBody.of(ErrorBody.NO_QUORUM, StoreException.NoQuorum.MESSAGE));
+      ApiErrors.HttpError response = ApiErrors.of(failure);
+      assertThat(response.status()).isEqualTo(503);
+      assertThat(response.body())
+          .isEqualTo(ErrorResponse.of(ErrorResponse.NO_QUORUM, StoreException.NoQuorum.MESSAGE));
     }
     assertThat(ApiErrors.of(new StoreException.Compacted(new Revision(3))).status()).isEqualTo(410);
   }
 
   @Test
-  void aManagerThatIsStillLoadingHasAnAnswerOfItsOwn() {
-    ApiErrors.Answer answer = ApiErrors.of(LifecycleException.loading());
-    assertThat(answer.status()).isEqualTo(503);
-    assertThat(answer.body().code()).isEqualTo(ErrorBody.LOADING);
+  void usesDedicatedErrorCodeWhileManagerIsLoading() {
+    ApiErrors.HttpError response = ApiErrors.of(LifecycleException.loading());
+    assertThat(response.status()).isEqualTo(503);
+    assertThat(response.body().code()).isEqualTo(ErrorResponse.LOADING);
   }
 
   @ParameterizedTest
   @EnumSource(Reason.class)
-  void refusalsOfTheNodesLifeNameSkepsCommandsNotDockers(Reason reason) {
-    ApiErrors.Answer answer =
-        ApiErrors.of(new LifecycleException(reason, "Use \"docker swarm leave\" first"));
-    assertThat(answer.status()).isBetween(400, 504);
-    assertThat(answer.body().message()).isEqualTo("Use \"skep swarm leave\" first");
+  void lifecycleErrorsReferToSkepCommandsInsteadOfDocker(Reason reason) {
+    ApiErrors.HttpError response =
+        ApiErrors.of(
+            new LifecycleException(
+                reason, "Use \"skep swarm leave\" first", "Use \"docker swarm leave\" first"));
+    assertThat(response.status()).isBetween(400, 504);
+    assertThat(response.body().message()).isEqualTo("Use \"skep swarm leave\" first");
   }
 
   @Test
-  void aFaultTellsNothingOfItself() {
-    ApiErrors.Answer answer = ApiErrors.of(new ArithmeticException("password=hunter2"));
-    assertThat(answer.status()).isEqualTo(500);
-    assertThat(answer.body())
+  void internalErrorHidesExceptionDetails() {
+    ApiErrors.HttpError response = ApiErrors.of(new ArithmeticException("password=hunter2"));
+    assertThat(response.status()).isEqualTo(500);
+    assertThat(response.body())
         .isEqualTo(
-            ErrorBody.of(ErrorBody.FAULT, "skepd failed on this request; its log says more"));
+            ErrorResponse.of(
+                ErrorResponse.INTERNAL, "internal error; see the skepd log for details"));
   }
 
   @Test
-  void managerWhoseStoreHasStoppedSaysWhy() {
-    ApiErrors.Answer answer =
+  void managerWithStoppedStoreReportsCause() {
+    ApiErrors.HttpError response =
         ApiErrors.of(LifecycleException.managerNotOpen("manager stopped: no disk"));
-    assertThat(answer.status()).isEqualTo(503);
-    assertThat(answer.body().message())
-        .isEqualTo("This node cannot do a manager's work: manager stopped: no disk");
+    assertThat(response.status()).isEqualTo(503);
+    assertThat(response.body().message())
+        .isEqualTo("This node cannot run as a manager: manager stopped: no disk");
   }
 }

@@ -3,10 +3,10 @@ package dev.skep.server.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.state.ClusterState;
-import dev.skep.cli.command.Commands;
+import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
-import dev.skep.cli.progress.ConvergenceWait;
-import dev.skep.server.images.ImageSearch;
+import dev.skep.cli.progress.ConvergenceWaiter;
+import dev.skep.server.images.ImageLookup;
 import dev.skep.server.node.LifecycleException;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The command line against the native API on a real socket, real admission and controllers. */
+/** Tests the CLI against the native API on a real socket, with real admission and controllers. */
 class CliEndToEndTest {
   private static final String HELLO =
       """
@@ -48,19 +48,20 @@ class CliEndToEndTest {
 
   @TempDir private Path files;
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
-  private final OneManager manager = new OneManager();
+  private final InMemoryManager manager = new InMemoryManager();
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();
   private InputStream in = InputStream.nullInputStream();
   private InstantSource clock = InstantSource.system();
-  private ConvergenceWait.Pause pause = Thread::sleep;
+  private ConvergenceWaiter.Sleeper sleeper = Thread::sleep;
 
   @BeforeEach
   void start() throws IOException {
     UnixListener.listen(
             vertx,
             files.resolve("skep.sock"),
-            new NativeApi(vertx, manager, ImageSearch.none(), OneManager.noLogs(vertx)).router()
+            new NativeApi(vertx, manager, ImageLookup.none(), InMemoryManager.noLogs(vertx))
+                    .router()
                 ::handle)
         .await();
     Files.createDirectories(files.resolve("Hello World"));
@@ -83,7 +84,7 @@ class CliEndToEndTest {
     err.reset();
     String[] all = java.util.Arrays.copyOf(arguments, arguments.length + 1);
     all[arguments.length] = "--socket=" + files.resolve("skep.sock");
-    return Commands.run(
+    return RootCommand.run(
         new Invocation(
             in,
             new PrintStream(out, false, StandardCharsets.UTF_8),
@@ -92,7 +93,7 @@ class CliEndToEndTest {
             environment,
             files.resolve("Hello World"),
             clock,
-            pause,
+            sleeper,
             action -> () -> {}),
         all);
   }
@@ -110,7 +111,7 @@ class CliEndToEndTest {
   }
 
   @Test
-  void aFileBecomesARunningStackAndGoesAgain() {
+  void deploysAndRemovesStack() {
     init();
     assertThat(skep("apply", "-f", "stack.yml", "--wait")).as(err()).isZero();
     assertThat(out())
@@ -136,9 +137,10 @@ class CliEndToEndTest {
     skep("node", "ls");
     assertThat(out())
         .contains(
-            OneManager.SELF + " *   node-1     Ready     Active         Leader           simulated")
+            InMemoryManager.SELF
+                + " *   node-1     Ready     Active         Leader           simulated")
         .contains(
-            OneManager.OTHER
+            InMemoryManager.OTHER
                 + "     node-2     Ready     Active                          simulated");
 
     assertThat(skep("stack", "rm", "helloworld")).isZero();
@@ -150,7 +152,7 @@ class CliEndToEndTest {
   }
 
   @Test
-  void aDryRunTellsWhatWouldChangeAndChangesNothing() {
+  void dryRunReportsChangesWithoutApplyingThem() {
     init();
     long before = manager.store().state().revision().value();
     assertThat(skep("apply", "-f", "stack.yml", "-s", "x", "--dry-run", "--wait")).isZero();
@@ -159,7 +161,7 @@ class CliEndToEndTest {
   }
 
   @Test
-  void onlyReferredVariablesAreUsedAndStandardInputIsAFileToo() {
+  void readsManifestFromStdinAndUsesOnlyReferencedVariables() {
     init();
     in = new ByteArrayInputStream(HELLO.getBytes(StandardCharsets.UTF_8));
     Map<String, String> environment = Map.of("IMAGE", "other:2", "PASSWORD", "hunter2");
@@ -174,12 +176,12 @@ class CliEndToEndTest {
   }
 
   @Test
-  void theManifestOfAStackCanBeAppliedAgainWhereverItIs() throws IOException {
+  void exportedStackManifestIsSelfContained() throws IOException {
     init();
-    Path folder = files.resolve("Hello World");
-    Files.writeString(folder.resolve("web.env"), "PASS=\"pa$$w0rd\\$x\"\nURL='http://$PASS'\n");
+    Path directory = files.resolve("Hello World");
+    Files.writeString(directory.resolve("web.env"), "PASS=\"pa$$w0rd\\$x\"\nURL='http://$PASS'\n");
     Files.writeString(
-        folder.resolve("shop.yml"),
+        directory.resolve("shop.yml"),
         """
         services:
           web:
@@ -190,8 +192,8 @@ class CliEndToEndTest {
         secrets: {npm: {environment: NPM_TOKEN}}
         """);
     assertThat(skep("apply", "-f", "shop.yml", "-s", "shop")).as(err()).isZero();
-    assertThat(err()).contains("the secret 'npm' is left out");
-    Files.delete(folder.resolve("web.env"));
+    assertThat(err()).contains("secret 'npm' is skipped");
+    Files.delete(directory.resolve("web.env"));
     assertThat(skep("get", "stack", "shop", "-o", "yaml")).as(err()).isZero();
     assertThat(out()).contains("pa$$w0rd$$x", "http://$$PASS", "echo $$HOME");
     in = new ByteArrayInputStream(out().getBytes(StandardCharsets.UTF_8));
@@ -200,7 +202,7 @@ class CliEndToEndTest {
   }
 
   @Test
-  void aWrongManifestIsRefusedWithItsPlace() throws IOException {
+  void rejectsInvalidManifestWithSourcePosition() throws IOException {
     init();
     Files.writeString(
         files.resolve("Hello World/bad.yml"),
@@ -212,7 +214,7 @@ class CliEndToEndTest {
   }
 
   @Test
-  void aServiceThatCannotRunIsToldWithItsReason() throws IOException {
+  void reportsWhyServiceCannotConverge() throws IOException {
     init();
     Files.writeString(
         files.resolve("Hello World/broken.yml"),
@@ -227,11 +229,11 @@ class CliEndToEndTest {
     assertThat(err())
         .contains("service broken_web cannot converge: 0 out of 1 tasks")
         .contains("task: non-zero exit (1)")
-        .contains("Stack broken is committed and goes on");
+        .contains("The change to stack broken was committed and continues in the background");
   }
 
   @Test
-  void whatNoNodeCanTakeIsAcceptedAndEachReasonTold() throws IOException {
+  void acceptsUnschedulableServicesAndReportsEachReason() throws IOException {
     init();
     Files.writeString(
         files.resolve("Hello World/nowhere.yml"),
@@ -244,22 +246,26 @@ class CliEndToEndTest {
             image: web:1
             deploy: {placement: {constraints: [node.labels.disk == ssd]}}
         """);
-    letTimePassOnceExplained(2);
+    advanceClockOnceTasksArePending(2);
 
     assertThat(skep("apply", "-f", "nowhere.yml", "-s", "nowhere", "--wait")).isEqualTo(3);
     assertThat(err())
-        .contains("service nowhere_big can make no progress: 0 out of 1 tasks")
-        .contains("insufficient resources on 2 nodes): of 2 nodes 2 without enough memory\n")
-        .contains("service nowhere_picky can make no progress: 0 out of 1 tasks")
-        .contains("constraints not satisfied on 2 nodes): of 2 nodes 2 without node.labels.disk")
-        .contains("Stack nowhere is committed and goes on");
+        .contains("service nowhere_big is not making progress: 0 out of 1 tasks")
+        .contains(
+            "insufficient resources on 2 nodes); 0/2 nodes are available: 2 have insufficient"
+                + " memory\n")
+        .contains("service nowhere_picky is not making progress: 0 out of 1 tasks")
+        .contains(
+            "constraints not satisfied on 2 nodes); 0/2 nodes are available: 2 do not match"
+                + " node.labels.disk")
+        .contains("The change to stack nowhere was committed and continues in the background");
     skep("service", "ls");
     assertThat(out()).contains("nowhere_big", "nowhere_picky");
   }
 
-  /** The services of one are not missed in the other. */
+  /** When the CLI waits for one stack, it must ignore the services of the other stack. */
   @Test
-  void aStacksNameMayBeginWithThatOfAnother() throws IOException {
+  void stackNameMayBePrefixOfAnotherStackName() throws IOException {
     init();
     Path set = Files.createDirectory(files.resolve("Hello World/set"));
     for (String stack : List.of("shop", "shop_eu")) {
@@ -280,26 +286,27 @@ class CliEndToEndTest {
   }
 
   /**
-   * Whoever waits gives up after some time without any change. It need not really pass, but must
-   * not before the controllers have had their say.
+   * The CLI stops waiting after a period without progress. This method advances a fake clock
+   * instead of sleeping, but only after the controllers have recorded a wait reason for the given
+   * number of tasks.
    */
-  private void letTimePassOnceExplained(int tasks) {
+  private void advanceClockOnceTasksArePending(int tasks) {
     AtomicReference<Instant> now = new AtomicReference<>(Instant.now());
     clock = now::get;
-    pause =
+    sleeper =
         length -> {
-          Awaited.until(() -> unplaced() == tasks);
+          Polling.until(() -> countTasksWithWaitReason() == tasks);
           now.updateAndGet(before -> before.plus(length));
         };
   }
 
-  private long unplaced() {
+  private long countTasksWithWaitReason() {
     ClusterState state = manager.store().state();
-    return state.tasks().filter(task -> state.waitingOn(task.id()).isPresent()).count();
+    return state.tasks().filter(task -> state.waitReason(task.id()).isPresent()).count();
   }
 
   @Test
-  void servicesAreScaledAndMissingOnesNamed() {
+  void scalesServicesAndReportsMissingOnes() {
     init();
     skep("apply", "-f", "stack.yml", "-s", "app");
     assertThat(skep("service", "scale", "app_web=5", "no=2")).isEqualTo(1);
@@ -314,7 +321,7 @@ class CliEndToEndTest {
   }
 
   @Test
-  void nodesAreChangedAndTheirTasksMove() {
+  void drainsUpdatesAndRemovesNodes() {
     init();
     skep("apply", "-f", "stack.yml", "-s", "app", "--wait");
     assertThat(
@@ -330,14 +337,14 @@ class CliEndToEndTest {
     assertThat(skep("node", "update", "node-2", "--availability", "foo")).isEqualTo(1);
     assertThat(err()).contains("invalid Availability: \"foo\"");
     assertThat(skep("node", "rm", "node-2")).isEqualTo(1);
-    assertThat(err()).contains("is not down and can't be removed");
+    assertThat(err()).contains("is not down and can't be removed", "on node-2", "--force");
     assertThat(skep("node", "rm", "--force", "node-2")).isZero();
     skep("node", "ls", "-q");
-    assertThat(out()).isEqualTo(OneManager.SELF + "\n");
+    assertThat(out()).isEqualTo(InMemoryManager.SELF + "\n");
   }
 
   @Test
-  void aWatchTellsWhatHappenedAndWhy() {
+  void watchReportsChangesWithReasons() {
     init();
     long before = manager.store().state().revision().value();
     skep("apply", "-f", "stack.yml", "-s", "app", "--wait");
@@ -355,9 +362,9 @@ class CliEndToEndTest {
                 + " "
                 + event.data().at("name").text()
                 + ": "
-                + event.data().at("what").text()
+                + event.data().at("summary").text()
                 + " ("
-                + event.data().at("why").text()
+                + event.data().at("reason").text()
                 + ")");
       }
     }
@@ -368,13 +375,13 @@ class CliEndToEndTest {
   }
 
   @Test
-  void aNodeThatIsNoManagerSaysSo() {
+  void clusterCommandsFailOnNonManager() {
     assertThat(skep("node", "ls")).isEqualTo(1);
     assertThat(err())
         .isEqualTo(
             "Error: This node is not a swarm manager. Use \"skep swarm init\" or \"skep swarm join\""
                 + " to connect this node to swarm and try again.\n");
-    manager.refuse(LifecycleException.notManager());
+    manager.rejectWith(LifecycleException.notManager());
     assertThat(skep("stack", "ls")).isEqualTo(1);
     assertThat(err()).contains("Worker nodes can't be used to view or modify cluster state");
     assertThat(skep("watch")).isEqualTo(1);
@@ -384,14 +391,14 @@ class CliEndToEndTest {
   }
 
   @Test
-  void membershipIsRefusedInSwarmsWords() {
+  void initJoinAndLeaveErrorsUseSwarmMessages() {
     assertThat(skep("swarm", "init", "--advertise-addr", "nowhere")).isEqualTo(1);
     assertThat(err()).contains("advertise address must be a non-zero IP address");
     assertThat(skep("swarm", "join", "--token", "x", "10.0.0.1")).isEqualTo(1);
     assertThat(err()).isEqualTo("Error: invalid join token\n");
     init();
     assertThat(out())
-        .contains("current node (" + OneManager.SELF + ") is now a manager.")
+        .contains("current node (" + InMemoryManager.SELF + ") is now a manager.")
         .contains("    skep swarm join --token SWMTKN-1-root-old 10.0.0.1:2377\n");
     assertThat(skep("swarm", "init")).isEqualTo(1);
     assertThat(err()).contains("already part of a swarm. Use \"skep swarm leave\"");
@@ -402,11 +409,11 @@ class CliEndToEndTest {
   }
 
   @Test
-  void namesThatMeanSeveralObjectsAreAmbiguous() {
+  void getRejectsAmbiguousPrefixAndSupportsOutputFormats() {
     init();
     skep("apply", "-f", "stack.yml", "-s", "app");
-    assertThat(skep("get", "node", OneManager.SELF.toString().substring(0, 5))).isEqualTo(1);
-    assertThat(err()).contains("is ambiguous (2 matches found)");
+    assertThat(skep("get", "node", InMemoryManager.SELF.toString().substring(0, 5))).isEqualTo(1);
+    assertThat(err()).contains("is ambiguous (2 matches found)", "'skep node ls'");
     assertThat(skep("get", "nodes", "-o", "name")).isZero();
     assertThat(out()).isEqualTo("node/node-1\nnode/node-2\n");
     assertThat(skep("get", "tasks", "-o", "json")).isZero();

@@ -6,7 +6,7 @@ import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Service;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
-import dev.skep.server.http.CliOnManager.Ended;
+import dev.skep.server.http.CliFixture.CliResult;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,14 +15,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Secrets and configs by themselves, from the command line to the tasks that have them. */
+/** Tests standalone secrets and configs, from the CLI to the services that use them. */
 class CliPayloadsTest {
-  @TempDir private Path folder;
-  private CliOnManager cli;
+  @TempDir private Path directory;
+  private CliFixture cli;
 
   @BeforeEach
   void start() throws IOException {
-    cli = new CliOnManager(folder);
+    cli = new CliFixture(directory);
     cli.write("key.txt", "hunter2");
     cli.write("empty", "");
   }
@@ -37,51 +37,51 @@ class CliPayloadsTest {
   }
 
   private String error(String... arguments) {
-    Ended ended = cli.skep(arguments);
-    assertThat(ended.code()).isEqualTo(1);
-    return ended.err();
+    CliResult result = cli.skep(arguments);
+    assertThat(result.code()).isEqualTo(1);
+    return result.err();
   }
 
   @Test
-  void aSecretIsMadeListedInspectedAndRemoved() {
-    String id = cli.done("secret", "create", "--label", "x=y", "key", "key.txt").strip();
-    assertThat(state().named(Kind.SECRET, "key").map(Object::toString)).contains(id);
-    assertThat(cli.done("secret", "ls"))
+  void createsListsInspectsAndRemovesSecret() {
+    String id = cli.runOk("secret", "create", "--label", "x=y", "key", "key.txt").strip();
+    assertThat(state().idByName(Kind.SECRET, "key").map(Object::toString)).contains(id);
+    assertThat(cli.runOk("secret", "ls"))
         .startsWith("ID                          NAME      DRIVER    CREATED")
         .containsPattern(id + "   key {17}.+ ago");
-    assertThat(cli.done("secret", "ls", "-q", "--filter", "name=ke", "-f", "label=x"))
+    assertThat(cli.runOk("secret", "ls", "-q", "--filter", "name=ke", "-f", "label=x"))
         .isEqualTo(id + "\n");
-    assertThat(cli.done("secret", "ls", "-q", "--filter", "label=x=z")).isEmpty();
-    assertThat(cli.done("secret", "inspect", "key"))
+    assertThat(cli.runOk("secret", "ls", "-q", "--filter", "label=x=z")).isEmpty();
+    assertThat(cli.runOk("secret", "inspect", "key"))
         .contains("\"ID\": \"" + id + "\"", "\"Name\": \"key\"", "\"x\": \"y\"", "\"Index\": ")
         .doesNotContain("hunter2", "Data");
-    assertThat(cli.done("secret", "inspect", "--pretty", "key"))
+    assertThat(cli.runOk("secret", "inspect", "--pretty", "key"))
         .startsWith(
             "ID:              " + id + "\nName:              key\nLabels:\n - x=y\nDriver: ");
-    assertThat(cli.done("secret", "rm", "key")).isEqualTo("key\n");
-    assertThat(cli.done("secret", "ls", "-q")).isEmpty();
+    assertThat(cli.runOk("secret", "rm", "key")).isEqualTo("key\n");
+    assertThat(cli.runOk("secret", "ls", "-q")).isEmpty();
     assertThat(error("secret", "rm", "key")).isEqualTo("Error: secret key not found\n");
     assertThat(state().events().map(event -> event.reason()))
         .contains("SecretCreated", "SecretRemoved");
   }
 
   @Test
-  void aConfigShowsItsContentAndStandsBesideThePrintingOfFiles() throws IOException {
-    cli.done("config", "create", "conf", "key.txt");
-    assertThat(cli.done("config", "inspect", "conf")).contains("\"Data\": \"aHVudGVyMg==\"");
-    assertThat(cli.done("config", "inspect", "--pretty", "conf")).endsWith("Data:\nhunter2\n");
-    assertThat(cli.done("config", "ls"))
+  void configCommandManagesConfigsAndPrintsStackFiles() throws IOException {
+    cli.runOk("config", "create", "conf", "key.txt");
+    assertThat(cli.runOk("config", "inspect", "conf")).contains("\"Data\": \"aHVudGVyMg==\"");
+    assertThat(cli.runOk("config", "inspect", "--pretty", "conf")).endsWith("Data:\nhunter2\n");
+    assertThat(cli.runOk("config", "ls"))
         .startsWith("ID                          NAME      CREATED");
     cli.write("s.yml", "services: {web: {image: 'web:1'}}\n");
-    assertThat(cli.done("config", "-f", "s.yml")).contains("image: web:1");
-    assertThat(cli.done("config", "rm", "conf")).isEqualTo("conf\n");
+    assertThat(cli.runOk("config", "-f", "s.yml")).contains("image: web:1");
+    assertThat(cli.runOk("config", "rm", "conf")).isEqualTo("conf\n");
   }
 
   @Test
-  void servicesUseThemByNameAndKeepThem() {
-    cli.done("secret", "create", "key", "key.txt");
-    cli.done("config", "create", "--template-driver", "golang", "conf", "key.txt");
-    cli.done(
+  void servicesReferencePayloadsByNameAndBlockTheirRemoval() {
+    cli.runOk("secret", "create", "key", "key.txt");
+    cli.runOk("config", "create", "--template-driver", "golang", "conf", "key.txt");
+    cli.runOk(
         "service",
         "create",
         "-d",
@@ -89,7 +89,7 @@ class CliPayloadsTest {
         "--secret=key",
         "--config=source=conf,target=/c",
         "web:1");
-    Service web = state().serviceNamed("web").orElseThrow();
+    Service web = state().serviceByName("web").orElseThrow();
     var container = state().spec(web.id()).orElseThrow().task().container();
     assertThat(container.secrets().getFirst().digest()).isNotEmpty();
     assertThat(container.configs().getFirst().isTemplate()).isTrue();
@@ -97,19 +97,19 @@ class CliPayloadsTest {
 
     assertThat(error("secret", "rm", "key"))
         .isEqualTo("Error: secret 'key' is in use by the following service: web\n");
-    cli.done("service", "create", "-d", "--name=also", "--secret=key", "web:1");
+    cli.runOk("service", "create", "-d", "--name=also", "--secret=key", "web:1");
     assertThat(error("secret", "rm", "key"))
         .isEqualTo("Error: secret 'key' is in use by the following services: also, web\n");
 
-    cli.done("service", "update", "-d", "--secret-rm=key", "--config-rm=conf", "web");
+    cli.runOk("service", "update", "-d", "--secret-rm=key", "--config-rm=conf", "web");
     assertThat(state().spec(web.id()).orElseThrow().task().container().secrets())
         .isEqualTo(List.<FileReference>of());
   }
 
   @Test
-  void refusalsHaveSwarmsWords() throws IOException {
+  void errorsUseSwarmMessages() throws IOException {
     cli.write("large", "a".repeat(512_000));
-    cli.done("secret", "create", "key", "key.txt");
+    cli.runOk("secret", "create", "key", "key.txt");
     assertThat(error("secret", "create", "key", "key.txt"))
         .isEqualTo("Error: secret key already exists\n");
     assertThat(error("secret", "create", "a b", "key.txt"))
@@ -120,7 +120,7 @@ class CliPayloadsTest {
         .isEqualTo("Error: error reading from STDIN: data is empty\n");
     assertThat(error("secret", "create", "e", "large"))
         .isEqualTo("Error: secret data must be larger than 0 and less than 512000 bytes\n");
-    cli.done("config", "create", "large", "large");
+    cli.runOk("config", "create", "large", "large");
     assertThat(error("secret", "create", "--driver=vault", "v")).contains("--driver: ");
     assertThat(error("secret", "create", "--template-driver=jinja", "v", "key.txt"))
         .contains("template driver 'jinja' is not supported");
@@ -129,14 +129,14 @@ class CliPayloadsTest {
   }
 
   @Test
-  void whatAStackBroughtGoesWithItsFiles() throws IOException {
+  void cannotRemoveConfigUsedByStack() throws IOException {
     cli.write(
         "s.yml",
         """
         services: {web: {image: 'web:1', configs: [motd]}}
         configs: {motd: {file: ./key.txt}}
         """);
-    cli.done("apply", "-f", "s.yml", "-s", "shop");
+    cli.runOk("apply", "-f", "s.yml", "-s", "shop");
     assertThat(error("config", "rm", "shop_motd"))
         .contains("is in use by the following service: shop_web");
   }

@@ -7,7 +7,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
-import dev.skep.server.http.CliOnManager.Ended;
+import dev.skep.server.http.CliFixture.CliResult;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,14 +23,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Single services from the command line, down to tasks of real controllers. */
+/** Tests standalone services, from the CLI to the tasks that the real controllers create. */
 class CliServicesTest {
-  @TempDir private Path folder;
-  private CliOnManager cli;
+  @TempDir private Path directory;
+  private CliFixture cli;
 
   @BeforeEach
   void start() {
-    cli = new CliOnManager(folder);
+    cli = new CliFixture(directory);
   }
 
   @AfterEach
@@ -43,7 +43,7 @@ class CliServicesTest {
   }
 
   private Service service(String name) {
-    return state().serviceNamed(name).orElseThrow();
+    return state().serviceByName(name).orElseThrow();
   }
 
   private ServiceSpec spec(String name) {
@@ -53,26 +53,26 @@ class CliServicesTest {
   private Set<String> tasks(String name) {
     return state()
         .tasksOfService(service(name).id())
-        .filter(Task::isWanted)
+        .filter(Task::shouldRun)
         .map(task -> task.id().toString())
         .collect(Collectors.toSet());
   }
 
-  private void createWeb(String... more) {
+  private void createWeb(String... extraArguments) {
     String[] all =
         java.util.stream.Stream.of(
                 List.of("service", "create", "--name", "web", "--update-monitor", "50ms"),
-                List.of(more),
+                List.of(extraArguments),
                 List.of("web:1"))
             .flatMap(List::stream)
             .toArray(String[]::new);
-    cli.done(all);
+    cli.runOk(all);
   }
 
   @Test
-  void creatingPrintsTheIdAndProgressUntilItIsStable() {
+  void createPrintsIdAndProgressUntilStable() {
     String out =
-        cli.done(
+        cli.runOk(
             "service",
             "create",
             "--name",
@@ -88,45 +88,45 @@ class CliServicesTest {
     assertThat(out)
         .startsWith(service("web").id() + "\noverall progress: ")
         .contains("overall progress: 2 out of 2 tasks\n")
-        .contains("verify: Waiting 1 seconds to verify that tasks are stable...\n")
+        .contains("verify: Waiting 1 second to verify that tasks are stable...\n")
         .endsWith("verify: Service converged\n");
     assertThat(spec("web").task().container().args()).containsExactly("sh", "-c", "--not-a-flag");
     assertThat(spec("web").task().container().env()).containsExactly("A=1");
   }
 
   @Test
-  void aServiceWithoutANameGetsOne() {
-    String id = cli.done("service", "create", "-d", "web:1").strip();
+  void generatesNameWhenNoneIsGiven() {
+    String id = cli.runOk("service", "create", "-d", "web:1").strip();
     assertThat(state().services().map(s -> s.id().toString())).containsExactly(id);
     assertThat(state().services().map(s -> s.meta().name()))
         .allMatch(name -> name.matches("[a-z]+_[a-z]+"));
   }
 
   @Test
-  void quietAndDetachedPrintTheIdAlone() {
-    assertThat(cli.done("service", "create", "-q", "--name=a", "--update-monitor=0s", "web:1"))
+  void createPrintsOnlyIdWithQuietOrDetachFlag() {
+    assertThat(cli.runOk("service", "create", "-q", "--name=a", "--update-monitor=0s", "web:1"))
         .isEqualTo(service("a").id() + "\n");
-    assertThat(cli.done("service", "create", "-d", "--name=b", "web:1"))
+    assertThat(cli.runOk("service", "create", "-d", "--name=b", "web:1"))
         .isEqualTo(service("b").id() + "\n");
-    assertThat(cli.done("service", "create", "--detach=true", "--name=c", "web:1"))
+    assertThat(cli.runOk("service", "create", "--detach=true", "--name=c", "web:1"))
         .isEqualTo(service("c").id() + "\n");
   }
 
   @Test
-  void variablesComeFromFilesAndFromHere() throws IOException {
+  void readsVariablesFromEnvFileAndLocalEnvironment() throws IOException {
     cli.write("vars", "# comment\nA=1\nHERE\nNOWHERE\n");
-    cli.done("service", "create", "-d", "--name=web", "--env-file=vars", "-e", "A=2", "web:1");
+    cli.runOk("service", "create", "-d", "--name=web", "--env-file=vars", "-e", "A=2", "web:1");
     assertThat(spec("web").task().container().env()).containsExactly("A=2", "HERE=here", "NOWHERE");
-    cli.done("service", "update", "-d", "--env-add", "HERE", "--env-rm", "A", "web");
+    cli.runOk("service", "update", "-d", "--env-add", "HERE", "--env-rm", "A", "web");
     assertThat(spec("web").task().container().env()).containsExactly("HERE=here", "NOWHERE");
   }
 
   @Test
-  void whatNeedsNoNewTasksDoesNotRoll() {
+  void keepsTasksWhenTaskTemplateIsUnchanged() {
     createWeb("--replicas=2");
     Set<String> before = tasks("web");
     String out =
-        cli.done(
+        cli.runOk(
             "service",
             "update",
             "--label-add=a=b",
@@ -135,49 +135,50 @@ class CliServicesTest {
             "web");
     assertThat(out).startsWith("web\n").endsWith("verify: Service converged\n");
     assertThat(tasks("web")).isEqualTo(before);
-    cli.done("service", "update", "--replicas=3", "web");
+    cli.runOk("service", "update", "--replicas=3", "web");
     assertThat(tasks("web")).hasSize(3).containsAll(before);
     assertThat(service("web").number()).isEqualTo(3);
   }
 
   @Test
-  void whatTasksRunRollsAndForceDoesToo() {
+  void replacesTasksOnImageChangeOrForcedUpdate() {
     createWeb("--replicas=2");
     Set<String> before = tasks("web");
-    assertThat(cli.done("service", "update", "--image=web:2", "web"))
+    assertThat(cli.runOk("service", "update", "--image=web:2", "web"))
         .endsWith("verify: Service converged\n");
     Set<String> second = tasks("web");
     assertThat(second).hasSize(2).doesNotContainAnyElementsOf(before);
-    cli.done("service", "update", "--force", "web");
+    cli.runOk("service", "update", "--force", "web");
     assertThat(tasks("web")).hasSize(2).doesNotContainAnyElementsOf(second);
-    cli.done("service", "update", "--rollback", "web");
-    cli.done("service", "update", "--rollback", "--rollback=true", "web");
-    Ended both = cli.skep("service", "update", "--rollback", "--image=x", "web");
+    cli.runOk("service", "update", "--rollback", "web");
+    cli.runOk("service", "update", "--rollback", "--rollback=true", "web");
+    CliResult both = cli.skep("service", "update", "--rollback", "--image=x", "web");
     assertThat(both.code()).isEqualTo(2);
     assertThat(both.err()).contains("other flags may not be combined with --rollback");
   }
 
   @Test
-  void anUpdateThatChangesNothingCommitsNothing() {
+  void noOpUpdateCreatesNoRevision() {
     createWeb();
     long number = service("web").number();
-    cli.done("service", "update", "--image=web:1", "--replicas=1", "web");
+    cli.runOk("service", "update", "--image=web:1", "--replicas=1", "web");
     assertThat(service("web").number()).isEqualTo(number);
   }
 
   @Test
-  void aPausedUpdateIsToldAndGoesOnWithTheNextUpdate() {
+  void pausedUpdateIsReportedAndReplacedByNextUpdate() {
     createWeb("--replicas=2", "--restart-delay=1ms");
-    Ended failed = cli.skep("service", "update", "--image=" + OneManager.BROKEN, "web");
+    CliResult failed =
+        cli.skep("service", "update", "--image=" + InMemoryManager.BROKEN_IMAGE, "web");
     assertThat(failed.code()).isEqualTo(3);
     assertThat(failed.err()).contains("update paused due to failure or early termination of task");
-    assertThat(cli.done("service", "update", "--image=web:3", "web"))
+    assertThat(cli.runOk("service", "update", "--image=web:3", "web"))
         .endsWith("verify: Service converged\n");
   }
 
-  /** Two who change different things of one service both get what they wanted. */
+  /** Concurrent updates to different fields of one service are all applied. */
   @Test
-  void changesAtTheSameTimeAreNotLost() throws Exception {
+  void concurrentUpdatesAreNotLost() throws Exception {
     createWeb("--update-parallelism=0");
     try (ExecutorService threads = Executors.newFixedThreadPool(4)) {
       List<Callable<Integer>> changes =
@@ -192,63 +193,73 @@ class CliServicesTest {
     assertThat(spec("web").labels()).hasSize(12);
   }
 
-  /** A pipeline that is run again, and then one with the good file. */
+  /**
+   * Simulates a CI pipeline that retries a broken image and then deploys the previous, working
+   * image.
+   */
   @Test
-  void anUpdateThatGoesBackFailsEachTimeItIsTriedAndTheOldOneIsFineAgain() {
+  void rolledBackUpdateFailsAgainWhenRetried() {
     createWeb("--update-failure-action=rollback", "--update-order=start-first");
     for (int attempt = 1; attempt <= 3; attempt++) {
-      Ended ended = cli.skep("service", "update", "--image", OneManager.BROKEN, "web");
-      assertThat(ended.code()).as("attempt %s: %s", attempt, ended.err()).isEqualTo(3);
-      assertThat(ended.err()).contains("cannot converge: update rolled back due to failure");
+      CliResult result =
+          cli.skep("service", "update", "--image", InMemoryManager.BROKEN_IMAGE, "web");
+      assertThat(result.code()).as("attempt %s: %s", attempt, result.err()).isEqualTo(3);
+      assertThat(result.err()).contains("cannot converge: update rolled back due to failure");
     }
-    cli.done("service", "update", "--image", "web:1", "web");
+    cli.runOk("service", "update", "--image", "web:1", "web");
     assertThat(spec("web").task().container().image()).isEqualTo("web:1");
   }
 
   @Test
-  void aPausedUpdateFailsForWhoeverMadeItAndNotForWhoeverScales() {
+  void pausedUpdateFailsAgainWhenRetried() {
     createWeb("--replicas=2", "--restart-condition=none");
-    Ended ended = cli.skep("service", "update", "--image", OneManager.BROKEN, "web");
-    assertThat(ended.code()).as(ended.err()).isEqualTo(3);
-    assertThat(ended.err())
-        .contains("update paused due to failure", "'skep service update web' tries again");
-    Ended again = cli.skep("service", "update", "web");
-    assertThat(again.code()).as("tried once more: %s", again.err()).isEqualTo(3);
+    CliResult result =
+        cli.skep("service", "update", "--image", InMemoryManager.BROKEN_IMAGE, "web");
+    assertThat(result.code()).as(result.err()).isEqualTo(3);
+    assertThat(result.err())
+        .contains("update paused due to failure", "retry with 'skep service update web'");
+    CliResult again = cli.skep("service", "update", "web");
+    assertThat(again.code()).as("retry: %s", again.err()).isEqualTo(3);
     assertThat(service("web").update()).isNotNull().matches(UpdateStatus::isPaused);
   }
 
-  /** The first waits for a node that there is not, until somebody else wants something else. */
+  /** The first update waits for a node that does not exist, until a second update replaces it. */
   @Test
-  void whoeverWaitsIsToldThatAnotherChangeTookThePlaceOfTheirs() throws Exception {
+  void updateFailsWhenSupersededBeforeConverging() throws Exception {
     createWeb();
     try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
-      Future<Ended> first =
+      Future<CliResult> first =
           thread.submit(() ->
               cli.skep("service", "update", "--constraint-add=node.labels.a==b", "--force", "web"));
-      Awaited.until(() -> service("web").number() == 2);
-      cli.done("service", "update", "--constraint-rm=node.labels.a==b", "--image=web:2", "web");
+      Polling.until(() -> service("web").number() == 2);
+      cli.runOk("service", "update", "--constraint-rm=node.labels.a==b", "--image=web:2", "web");
       assertThat(first.get().code()).isEqualTo(3);
       assertThat(first.get().err())
-          .contains("service web did not come that far: superseded by revision 3 (")
+          .contains("service web did not finish this change: superseded by revision 3 (")
           .contains("service update)");
     }
   }
 
   @Test
-  void mistakesAreWrongCallsAndRefusalsAreSaidInSwarmsWords() {
+  void exitsWith2OnUsageErrorAndUsesSwarmErrorMessages() {
     createWeb();
-    Ended wrong = cli.skep("service", "create", "--replicas=many", "web:1");
-    assertThat(wrong.code()).isEqualTo(2);
-    assertThat(wrong.err()).contains("--replicas: 'many' is not a whole number");
+    CliResult invalid = cli.skep("service", "create", "--replicas=many", "web:1");
+    assertThat(invalid.code()).isEqualTo(2);
+    assertThat(invalid.err()).contains("--replicas: 'many' is not an integer");
     assertThat(cli.skep("service", "create", "--bogus", "web:1").code()).isEqualTo(2);
     assertThat(cli.skep("service", "create").code()).isEqualTo(2);
 
-    Ended again = cli.skep("service", "create", "-d", "--name=web", "web:1");
+    CliResult again = cli.skep("service", "create", "-d", "--name=web", "web:1");
     assertThat(again.code()).isEqualTo(1);
     assertThat(again.err())
         .isEqualTo("Error: name conflicts with an existing object: service web already exists\n");
     assertThat(cli.skep("service", "create", "-d", "--secret=nope", "web:1").err())
-        .isEqualTo("Error: secret not found: nope\n");
+        .isEqualTo(
+            "Error: secret not found: nope\nTo create a secret, run 'skep secret create nope FILE'.\n");
+    assertThat(cli.skep("service", "create", "-d", "--constraint=node.role=manager", "web:1").err())
+        .contains("Constraint 'node.role=manager' has no valid operator");
+    assertThat(cli.skep("service", "rollback", "web").err())
+        .contains("does not have a previous spec\nService web has no earlier configuration");
     assertThat(cli.skep("service", "create", "-d", "--limit-cpu=0.00001", "web:1").err())
         .isEqualTo("Error: invalid cpu value 0.00001: Must be at least 0.001\n");
     assertThat(cli.skep("service", "update", "-d", "--image=x", "nope").err())
@@ -256,19 +267,33 @@ class CliServicesTest {
   }
 
   @Test
-  void aChangeByHandShowsInThePlanOfItsStackWithWhoMadeIt() throws IOException {
-    cli.write("s.yml", "services: {web: {image: 'web:1', deploy: {replicas: 2}}}\n");
-    cli.done("apply", "-f", "s.yml", "-s", "shop");
-    cli.done("service", "update", "-d", "--replicas=5", "shop_web");
-    Ended diff = cli.skep("diff", "-f", "s.yml", "-s", "shop");
-    assertThat(diff.code()).isEqualTo(1);
-    assertThat(diff.out())
-        .contains("deploy.replicas: 5 → 2   (set by 'service update', not by the files)");
+  void createWarnsAboutUnknownConstraintKeyAndSuggestsPsOnTimeout() {
+    CliResult result =
+        cli.skep(
+            "service",
+            "create",
+            "--name=web",
+            "--timeout=1s",
+            "--constraint=node.lables.x==y",
+            "web:1");
+    assertThat(result.err())
+        .contains("warning: unknown node attribute 'node.lables.x'", "'skep service ps web'");
   }
 
   @Test
-  void inspectingShowsSwarmsJsonAndMissingOnesAreNamed() {
-    cli.done(
+  void stackDiffShowsManualChangeAndItsSource() throws IOException {
+    cli.write("s.yml", "services: {web: {image: 'web:1', deploy: {replicas: 2}}}\n");
+    cli.runOk("apply", "-f", "s.yml", "-s", "shop");
+    cli.runOk("service", "update", "-d", "--replicas=5", "shop_web");
+    CliResult diff = cli.skep("diff", "-f", "s.yml", "-s", "shop");
+    assertThat(diff.code()).isEqualTo(1);
+    assertThat(diff.out())
+        .contains("deploy.replicas: 5 → 2   (set by 'service update', not in the files)");
+  }
+
+  @Test
+  void inspectPrintsSwarmJsonAndReportsMissingServices() {
+    cli.runOk(
         "service",
         "create",
         "-d",
@@ -311,10 +336,10 @@ class CliServicesTest {
         "sh",
         "-c",
         "true");
-    Ended ended = cli.skep("service", "inspect", "nope", "full");
-    assertThat(ended.code()).isEqualTo(1);
-    assertThat(ended.err()).isEqualTo("Error: no such service: nope\n");
-    assertThat(ended.out().replaceAll("\\s+", ""))
+    CliResult result = cli.skep("service", "inspect", "nope", "full");
+    assertThat(result.code()).isEqualTo(1);
+    assertThat(result.err()).isEqualTo("Error: no such service: nope\n");
+    assertThat(result.out().replaceAll("\\s+", ""))
         .contains(
             "\"Spec\":{\"Name\":\"full\",\"Labels\":{\"l1\":\"v1\"},\"TaskTemplate\":{\"ContainerSpec\":{"
                 + "\"Image\":\"busybox:latest\",\"Labels\":{\"cl\":\"cv\"},\"Args\":[\"sh\",\"-c\",\"true\"],"
@@ -337,75 +362,77 @@ class CliServicesTest {
             "\"EndpointSpec\":{\"Mode\":\"dnsrr\",\"Ports\":[{\"Protocol\":\"tcp\",\"TargetPort\":80,"
                 + "\"PublishedPort\":8123,\"PublishMode\":\"host\"}]}")
         .doesNotContain("PreviousSpec");
-    cli.done("service", "update", "-d", "--label-add=x=y", "full");
-    assertThat(cli.done("service", "inspect", "full")).contains("\"PreviousSpec\": {");
+    cli.runOk("service", "update", "-d", "--label-add=x=y", "full");
+    assertThat(cli.runOk("service", "inspect", "full")).contains("\"PreviousSpec\": {");
   }
 
   @Test
-  void tasksAreFilteredAndNamedByIdsIfSoWanted() {
+  void psSupportsFiltersAndNoResolve() {
     createWeb("--replicas=2");
-    cli.done("service", "create", "-d", "--name=stuck", "--constraint=node.labels.a==b", "web:1");
-    Awaited.until(() -> cli.done("service", "ps", "--no-trunc", "stuck").contains("node.labels.a"));
-    cli.done("service", "update", "--image=web:2", "web");
+    cli.runOk("service", "create", "-d", "--name=stuck", "--constraint=node.labels.a==b", "web:1");
+    Polling.until(
+        () -> cli.runOk("service", "ps", "--no-trunc", "stuck").contains("node.labels.a"));
+    cli.runOk("service", "update", "--image=web:2", "web");
 
-    assertThat(cli.done("service", "ps", "web").lines())
+    assertThat(cli.runOk("service", "ps", "web").lines())
         .hasSize(5)
         .anyMatch(line -> line.contains(" \\_ web.1   web:1") && line.contains("Shutdown"));
-    assertThat(cli.done("service", "ps", "-f", "desired-state=running", "web").lines()).hasSize(3);
-    assertThat(cli.done("service", "ps", "-q", "-f", "name=web.2", "web", "stuck").lines())
+    assertThat(cli.runOk("service", "ps", "-f", "desired-state=running", "web").lines()).hasSize(3);
+    assertThat(cli.runOk("service", "ps", "-q", "-f", "name=web.2", "web", "stuck").lines())
         .hasSize(2);
-    assertThat(cli.done("service", "ps", "-f", "node=node-1", "-f", "node=node-2", "web").lines())
+    assertThat(cli.runOk("service", "ps", "-f", "node=node-1", "-f", "node=node-2", "web").lines())
         .hasSize(5);
-    assertThat(cli.done("service", "ps", "-f", "node=node-3", "web").lines()).hasSize(1);
-    assertThat(cli.done("service", "ps", "--no-resolve", "--no-trunc", "web"))
-        .contains(service("web").id() + ".1", OneManager.SELF.toString())
+    assertThat(cli.runOk("service", "ps", "-f", "node=node-3", "web").lines()).hasSize(1);
+    assertThat(cli.runOk("service", "ps", "--no-resolve", "--no-trunc", "web"))
+        .contains(service("web").id() + ".1", InMemoryManager.SELF.toString())
         .doesNotContain("node-1");
-    Ended mixed = cli.skep("service", "ps", "web", "nope");
+    CliResult mixed = cli.skep("service", "ps", "web", "nope");
     assertThat(mixed.code()).isEqualTo(1);
     assertThat(mixed.err()).isEqualTo("Error: no such service: nope\n");
     assertThat(mixed.out().lines()).hasSize(5);
     assertThat(cli.skep("service", "ps", "-f", "foo=bar", "web").code()).isEqualTo(2);
-    assertThat(cli.done("node", "ps", "node-1", "node-2").lines()).hasSize(5);
-    assertThat(cli.done("service", "ls", "-o", "wide"))
+    assertThat(cli.runOk("node", "ps", "node-1", "node-2").lines()).hasSize(5);
+    assertThat(cli.runOk("service", "ls", "-o", "wide"))
         .containsPattern("WAITING ON(.|\n)*stuck .*1 task: no suitable node");
-    assertThat(cli.done("service", "inspect", "--pretty", "stuck"))
+    assertThat(cli.runOk("service", "inspect", "--pretty", "stuck"))
         .contains("Waiting on:\t1 task: no suitable node");
   }
 
   @Test
-  void describingShowsWhatThereIsWhatItWaitsForAndWhatHappenedNewestLast() throws IOException {
+  void describeShowsDetailsWaitReasonsAndEventsOldestFirst() throws IOException {
     createWeb();
-    cli.done("service", "update", "--replicas=2", "web");
-    cli.done("service", "create", "-d", "--name=stuck", "--constraint=node.labels.a==b", "web:1");
-    Awaited.until(() -> cli.done("service", "ps", "--no-trunc", "stuck").contains("node.labels.a"));
+    cli.runOk("service", "update", "--replicas=2", "web");
+    cli.runOk("service", "create", "-d", "--name=stuck", "--constraint=node.labels.a==b", "web:1");
+    Polling.until(
+        () -> cli.runOk("service", "ps", "--no-trunc", "stuck").contains("node.labels.a"));
 
-    String web = cli.done("describe", "service", "web");
+    String web = cli.runOk("describe", "service", "web");
     assertThat(web)
         .startsWith("ID:\t\t" + service("web").id())
-        .contains("\nTasks:\nID ", "web.1", "\nEvents:\nWHEN ");
+        .contains("\nTasks:\nID ", "web.1", "\nEvents:\nTIME ");
     assertThat(web.indexOf("ServiceCreated"))
         .isPositive()
         .isLessThan(web.indexOf("ServiceUpdated"));
-    assertThat(web).contains("deploy.replicas: 1 → 2").doesNotContain("stuck");
+    assertThat(web).contains("changed deploy.replicas from 1 to 2").doesNotContain("stuck");
 
-    assertThat(cli.done("describe", "services", "stuck"))
+    assertThat(cli.runOk("describe", "services", "stuck"))
         .containsPattern("\nWaiting:\n stuck.1: .*node.labels.a == b");
-    String task = cli.done("service", "ps", "-q", "stuck").strip();
-    assertThat(cli.done("describe", "task", task))
+    String task = cli.runOk("service", "ps", "-q", "stuck").strip();
+    assertThat(cli.runOk("describe", "task", task))
         .startsWith("Name:\t\tstuck.1\n")
         .containsPattern("Waiting on:\t.*node.labels.a == b");
-    assertThat(cli.done("describe", "node", "node-1")).contains("Hostname:", "\nTasks:\n", "web.");
-    assertThat(cli.done("describe", "service", "web", "-o", "json"))
+    assertThat(cli.runOk("describe", "node", "node-1")).contains("Hostname:", "\nTasks:\n", "web.");
+    assertThat(cli.runOk("describe", "service", "web", "-o", "json"))
         .contains("\"kind\": \"service\"", "\"events\": [", "\"tasks\": [");
 
     cli.write("s.yml", "services: {web: {image: 'web:1'}}\n");
-    cli.done("apply", "-f", "s.yml", "-s", "shop");
-    assertThat(cli.done("describe", "stack", "shop"))
+    cli.runOk("apply", "-f", "s.yml", "-s", "shop");
+    assertThat(cli.runOk("describe", "stack", "shop"))
         .startsWith("Name:\t\tshop\n")
         .contains("\nServices:\n", "shop_web", "\nRevisions:\n", "\nEvents:\n");
     cli.write("key", "a");
-    cli.done("secret", "create", "key", "key");
-    assertThat(cli.done("describe", "secret", "key")).contains("SecretCreated");
+    cli.runOk("secret", "create", "key", "key");
+    assertThat(cli.runOk("describe", "secret", "key")).contains("SecretCreated");
     assertThat(cli.skep("describe", "service", "nope").code()).isEqualTo(1);
     assertThat(cli.skep("describe", "thing", "nope").code()).isEqualTo(2);
   }

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.value.Kind;
-import dev.skep.cli.command.Commands;
+import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
-import dev.skep.server.images.ImageSearch;
+import dev.skep.server.images.ImageLookup;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import java.io.ByteArrayInputStream;
@@ -25,13 +25,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A folder of manifests as the truth of a cluster, from the command line to the state. */
+/** Tests applying a directory of manifests as an apply set, from the CLI to the cluster state. */
 class CliSetsTest {
-  private static final String HEAD = "apiVersion: skep.dev/v1\nkind: ";
+  private static final String HEADER = "apiVersion: skep.dev/v1\nkind: ";
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
-  private final OneManager manager = new OneManager();
+  private final InMemoryManager manager = new InMemoryManager();
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();
   private byte[] in = new byte[0];
@@ -40,16 +40,17 @@ class CliSetsTest {
   void start() throws IOException {
     UnixListener.listen(
             vertx,
-            folder.resolve("skep.sock"),
-            new NativeApi(vertx, manager, ImageSearch.none(), OneManager.noLogs(vertx)).router()
+            directory.resolve("skep.sock"),
+            new NativeApi(vertx, manager, ImageLookup.none(), InMemoryManager.noLogs(vertx))
+                    .router()
                 ::handle)
         .await();
     write(
         "git/cluster.yml",
-        HEAD + "Cluster\nmetadata: {name: default}\nspec: {heartbeatPeriod: 2s}\n");
+        HEADER + "Cluster\nmetadata: {name: default}\nspec: {heartbeatPeriod: 2s}\n");
     write(
         "git/nodes.yml",
-        HEAD
+        HEADER
             + """
             Node
             metadata: {name: node-1, labels: {disk: ssd}}
@@ -61,7 +62,7 @@ class CliSetsTest {
             """);
     write(
         "git/objects/all.yaml",
-        HEAD
+        HEADER
             + """
             Network
             metadata: {name: shared, labels: {team: a}}
@@ -83,7 +84,7 @@ class CliSetsTest {
     write("git/objects/key.txt", "hunter2");
     write(
         "git/stacks/web.yml",
-        HEAD
+        HEADER
             + """
             Stack
             metadata: {name: web}
@@ -103,7 +104,7 @@ class CliSetsTest {
   }
 
   private void write(String file, String text) throws IOException {
-    Path path = folder.resolve(file);
+    Path path = directory.resolve(file);
     Files.createDirectories(path.getParent());
     Files.writeString(path, text);
   }
@@ -117,19 +118,19 @@ class CliSetsTest {
   private int skep(String... arguments) {
     out.reset();
     err.reset();
-    boolean alone = arguments[0].equals("validate");
-    String[] all = Arrays.copyOf(arguments, arguments.length + (alone ? 0 : 1));
-    if (!alone) {
-      all[arguments.length] = "--socket=" + folder.resolve("skep.sock");
+    boolean offline = arguments[0].equals("validate");
+    String[] all = Arrays.copyOf(arguments, arguments.length + (offline ? 0 : 1));
+    if (!offline) {
+      all[arguments.length] = "--socket=" + directory.resolve("skep.sock");
     }
-    return Commands.run(
+    return RootCommand.run(
         new Invocation(
             new ByteArrayInputStream(in),
             new PrintStream(out, false, StandardCharsets.UTF_8),
             new PrintStream(err, false, StandardCharsets.UTF_8),
             false,
             Map.of(),
-            folder,
+            directory,
             InstantSource.system(),
             Thread::sleep,
             action -> () -> {}),
@@ -154,14 +155,15 @@ class CliSetsTest {
         .orElseThrow();
   }
 
-  private int apply(String... more) {
-    String[] all = Arrays.copyOf(new String[] {"apply", "-R", "-f", "git"}, 4 + more.length);
-    System.arraycopy(more, 0, all, 4, more.length);
+  private int apply(String... extraArguments) {
+    String[] all =
+        Arrays.copyOf(new String[] {"apply", "-R", "-f", "git"}, 4 + extraArguments.length);
+    System.arraycopy(extraArguments, 0, all, 4, extraArguments.length);
     return skep(all);
   }
 
   @Test
-  void aFolderIsAppliedAsOneAndTheSameAgainChangesNothing() {
+  void appliesDirectoryIdempotently() {
     assertThat(apply()).as(err()).isZero();
     assertThat(out().lines().map(line -> line.replaceAll(" \\(id: .*", "")))
         .containsExactly(
@@ -180,7 +182,7 @@ class CliSetsTest {
 
     long before = manager.store().state().revision().value();
     assertThat(skep("diff", "-R", "-f", "git")).isZero();
-    assertThat(out()).isEqualTo("Set default is as wanted: nothing would change.\n");
+    assertThat(out()).isEqualTo("Apply set default is up to date.\n");
     assertThat(apply("--prune")).isZero();
     assertThat(out()).doesNotContain("Creating").doesNotContain("Updating").doesNotContain("Remov");
     assertThat(before).isLessThanOrEqualTo(manager.store().state().revision().value());
@@ -189,26 +191,26 @@ class CliSetsTest {
   }
 
   @Test
-  void aDifferenceIsShownExactly() throws IOException {
+  void diffShowsOnlyChangedField() throws IOException {
     apply();
-    write("git/nodes.yml", HEAD + "Node\nmetadata: {name: node-1, labels: {disk: hdd}}\n");
+    write("git/nodes.yml", HEADER + "Node\nmetadata: {name: node-1, labels: {disk: hdd}}\n");
     assertThat(skep("diff", "-R", "-f", "git")).isEqualTo(1);
     assertThat(out())
         .isEqualTo(
             """
             ~ node node-1
                 labels.disk: ssd → hdd
-            Set default: 1 to change in place.
+            Apply set default: 1 to change in place.
             """);
     assertThat(apply("--dry-run")).isZero();
     assertThat(node("node-1").meta().labels()).containsEntry("disk", "ssd");
   }
 
   @Test
-  void aMistakeAnywhereIsShownWithItsLineAndNothingIsApplied() throws IOException {
+  void reportsErrorInAnyFileAndAppliesNothing() throws IOException {
     write(
         "git/stacks/web.yml",
-        HEAD + "Stack\nmetadata: {name: web}\nspec:\n  services:\n    web:\n      imgae: x\n");
+        HEADER + "Stack\nmetadata: {name: web}\nspec:\n  services:\n    web:\n      imgae: x\n");
     assertThat(apply()).isEqualTo(1);
     assertThat(err())
         .contains("git/stacks/web.yml:7:7: error: unknown key 'imgae'")
@@ -218,29 +220,29 @@ class CliSetsTest {
   }
 
   @Test
-  void aFolderIsValidatedWithoutADaemon() throws IOException {
+  void validatesDirectoryWithoutDaemon() throws IOException {
     assertThat(skep("validate", "-R", "-f", "git")).as(out()).isZero();
     assertThat(out()).isEqualTo("git: valid\n");
-    write("git/nodes.yml", HEAD + "Node\nmetadata: {nam: node-1}\n");
+    write("git/nodes.yml", HEADER + "Node\nmetadata: {nam: node-1}\n");
     assertThat(skep("validate", "-R", "-f", "git")).isEqualTo(1);
     assertThat(out()).contains("git/nodes.yml:3:12: error: unknown key 'nam'");
   }
 
   @Test
-  void aRefusalOfTheClusterLeavesEverythingAsItWas() throws IOException {
-    write("git/nodes.yml", HEAD + "Node\nmetadata: {name: node-9}\n");
+  void rejectedApplyChangesNothing() throws IOException {
+    write("git/nodes.yml", HEADER + "Node\nmetadata: {name: node-9}\n");
     assertThat(apply()).isEqualTo(1);
     assertThat(err()).isEqualTo("Error: node node-9 not found\n");
     assertThat(manager.store().state().count(Kind.NETWORK)).isZero();
   }
 
   @Test
-  void whatLeavesTheFolderGoesWithPruneOnly() throws IOException {
+  void removedManifestsAreDeletedOnlyWithPrune() throws IOException {
     apply();
-    Files.delete(folder.resolve("git/blog/stack.yml"));
-    Files.delete(folder.resolve("git/objects/all.yaml"));
-    Files.delete(folder.resolve("git/stacks/web.yml"));
-    Files.delete(folder.resolve("git/nodes.yml"));
+    Files.delete(directory.resolve("git/blog/stack.yml"));
+    Files.delete(directory.resolve("git/objects/all.yaml"));
+    Files.delete(directory.resolve("git/stacks/web.yml"));
+    Files.delete(directory.resolve("git/nodes.yml"));
     assertThat(apply()).as(err()).isZero();
     assertThat(manager.store().state().services()).hasSize(2);
     assertThat(skep("diff", "-R", "-f", "git", "--prune")).isEqualTo(1);
@@ -252,7 +254,7 @@ class CliSetsTest {
   }
 
   @Test
-  void deletingTakesBackWhatTheFilesBrought() {
+  void deleteRemovesObjectsDefinedInFiles() {
     apply();
     assertThat(skep("delete", "-R", "-f", "git")).as(err()).isZero();
     assertThat(out())
@@ -262,9 +264,9 @@ class CliSetsTest {
   }
 
   @Test
-  void deletingNeedsNothingThatTheFilesReferTo() throws IOException {
+  void deleteDoesNotNeedReferencedFilesOrVariables() throws IOException {
     apply();
-    Files.delete(folder.resolve("git/objects/key.txt"));
+    Files.delete(directory.resolve("git/objects/key.txt"));
     write("git/blog/stack.yml", "services: {blog: {image: '${IMAGE:?must be set}'}}\n");
     assertThat(skep("delete", "-R", "-f", "git", "--dry-run")).as(err()).isZero();
     assertThat(out()).contains("- service blog_blog", "- secret key");
@@ -275,7 +277,7 @@ class CliSetsTest {
   }
 
   @Test
-  void whatIsShownAsYamlCanBeAppliedAgain() {
+  void yamlOutputCanBeReapplied() {
     apply();
     assertThat(skep("get", "all", "-o", "yaml")).as(err()).isZero();
     String everything = out();
@@ -308,7 +310,7 @@ class CliSetsTest {
   }
 
   @Test
-  void theNewKindsHaveTables() {
+  void getSupportsNetworksSecretsConfigsAndCluster() {
     apply();
     assertThat(skep("get", "networks")).isZero();
     assertThat(out()).startsWith("NETWORK ID").containsPattern("shared +overlay +swarm\n");
@@ -321,10 +323,11 @@ class CliSetsTest {
   }
 
   @Test
-  void aFolderWithoutManifestsAndAnUnknownSetAreRefused() throws IOException {
-    Files.createDirectories(folder.resolve("empty"));
+  void rejectsEmptyDirectoryAndUnknownSet() throws IOException {
+    Files.createDirectories(directory.resolve("empty"));
     assertThat(skep("apply", "-f", "empty")).isEqualTo(1);
-    assertThat(err()).contains("empty holds no .yml or .yaml file; -R looks into its folders, too");
+    assertThat(err())
+        .contains("empty contains no .yml or .yaml files; use -R to include subdirectories");
     assertThat(skep("get", "set", "nothing")).isEqualTo(1);
     assertThat(err()).isEqualTo("Error: set nothing not found\n");
     assertThat(skep("apply", "-R", "-f", "git", "--set", "a b")).isEqualTo(2);

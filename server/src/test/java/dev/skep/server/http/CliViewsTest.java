@@ -9,7 +9,7 @@ import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Protocol;
-import dev.skep.server.http.CliOnManager.Ended;
+import dev.skep.server.http.CliFixture.CliResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,14 +19,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the command line tells of objects that real controllers look after. */
+/** Tests the CLI output for objects that are managed by real controllers. */
 class CliViewsTest {
-  @TempDir private Path folder;
-  private CliOnManager cli;
+  @TempDir private Path directory;
+  private CliFixture cli;
 
   @BeforeEach
   void start() {
-    cli = new CliOnManager(folder);
+    cli = new CliFixture(directory);
   }
 
   @AfterEach
@@ -35,46 +35,52 @@ class CliViewsTest {
   }
 
   @Test
-  void everyKindThatHasEventsIsDescribedWithThem() throws IOException {
-    cli.done("network", "create", "shared");
-    Awaited.until(() -> cli.done("describe", "network", "shared").contains("10.0.1.0/24"));
-    assertThat(cli.done("describe", "networks", "shared"))
+  void describeShowsEventsForNetworksApplySetsAndCluster() throws IOException {
+    cli.runOk("network", "create", "shared");
+    Polling.until(() -> cli.runOk("describe", "network", "shared").contains("10.0.1.0/24"));
+    assertThat(cli.runOk("describe", "networks", "shared"))
         .contains("Name:\t\tshared\n", "NetworkCreated");
 
     cli.write(
         "set.yml",
         "apiVersion: skep.dev/v1\nkind: Cluster\nmetadata: {name: default}\n"
             + "spec: {heartbeatPeriod: 2s}\n");
-    cli.done("apply", "-f", "set.yml", "--set", "prod");
-    assertThat(cli.done("describe", "set", "prod"))
+    cli.runOk("apply", "-f", "set.yml", "--set", "prod");
+    assertThat(cli.runOk("describe", "set", "prod"))
         .startsWith("Name:\t\tprod\n")
-        .contains("cluster   default   heartbeatPeriod\n", "\nEvents:\nWHEN ");
-    assertThat(cli.done("describe", "cluster"))
-        .contains("Heartbeat:\t2s, down after ", "ClusterInitialised", "ClusterUpdated");
+        .contains("cluster   default   heartbeatPeriod\n", "\nEvents:\nTIME ");
+    assertThat(cli.runOk("describe", "cluster"))
+        .contains(
+            "Heartbeat:\tevery 2s (node is down after ", "ClusterInitialized", "ClusterUpdated");
     assertThat(cli.skep("describe", "cluster", "other").err())
         .isEqualTo("Error: cluster other not found\n");
   }
 
   @Test
-  void ofSeveralStacksAllAreWaitedForAndTheReasonsOfAllAreTold() throws IOException {
+  void waitsForAllStacksAndReportsEveryFailure() throws IOException {
     String broken =
         "services: {web: {image: 'broken:1', deploy: {restart_policy: {condition: none}}}}\n";
     for (String stack : List.of("a", "c")) {
-      Files.createDirectories(folder.resolve("all/" + stack));
+      Files.createDirectories(directory.resolve("all/" + stack));
       cli.write("all/" + stack + "/stack.yml", broken);
     }
-    Files.createDirectories(folder.resolve("all/b"));
+    Files.createDirectories(directory.resolve("all/b"));
     cli.write("all/b/stack.yml", "services: {web: {image: 'web:1'}}\n");
-    Ended ended = cli.skep("apply", "-R", "-f", "all", "--wait");
-    assertThat(ended.code()).isEqualTo(3);
-    assertThat(ended.out()).contains("b_web: overall progress: 1 out of 1 tasks\n");
-    assertThat(ended.err())
+    CliResult result = cli.skep("apply", "-R", "-f", "all", "--wait");
+    assertThat(result.code()).isEqualTo(3);
+    assertThat(result.out()).contains("b_web: overall progress: 1 out of 1 tasks\n");
+    assertThat(result.err())
         .contains("service a_web cannot converge", "service c_web cannot converge")
         .doesNotContain("b_web")
-        .endsWith("3 stacks are committed and go on; look with 'skep stack ps STACK'.\n");
+        .endsWith(
+            "The changes to 3 stacks were committed and continue in the background; check the"
+                + " progress with 'skep stack ps STACK'.\n");
   }
 
-  /** Also with what the command line refuses until hosts can carry it out. */
+  /**
+   * Creates a service directly through admission, bypassing the CLI's checks for unsupported
+   * features.
+   */
   private void create(ServiceSpec spec) {
     cli.manager()
         .cluster()
@@ -84,13 +90,18 @@ class CliViewsTest {
   }
 
   @Test
-  void aServiceIsShownWithThePortsAndAddressesThatTheClusterChose() {
+  void inspectShowsAllocatedPortsAndVirtualIps() {
     PublishedPort open = new PublishedPort(Protocol.TCP, 80, 0, PublishedPort.PublishMode.INGRESS);
     create(Samples.spec("web", 1, open));
-    Awaited.until(() -> cli.done("service", "inspect", "web").contains("VirtualIPs"));
+    Polling.until(() -> cli.runOk("service", "inspect", "web").contains("VirtualIPs"));
     String ingress =
-        cli.manager().store().state().named(Kind.NETWORK, Network.INGRESS).orElseThrow().toString();
-    assertThat(cli.done("service", "inspect", "web").replaceAll("\\s+", ""))
+        cli.manager()
+            .store()
+            .state()
+            .idByName(Kind.NETWORK, Network.INGRESS)
+            .orElseThrow()
+            .toString();
+    assertThat(cli.runOk("service", "inspect", "web").replaceAll("\\s+", ""))
         .containsPattern(
             "\"Endpoint\":\\{\"Spec\":\\{\"Mode\":\"vip\",\"Ports\":\\[\\{\"Protocol\":\"tcp\","
                 + "\"TargetPort\":80,\"PublishMode\":\"ingress\"}]},"
@@ -98,7 +109,7 @@ class CliViewsTest {
                 + "\"PublishMode\":\"ingress\"}],\"VirtualIPs\":\\[\\{\"NetworkID\":\""
                 + ingress
                 + "\",\"Addr\":\"10\\.0\\.1\\.\\d+/24\"}]}");
-    assertThat(cli.done("service", "inspect", "--pretty", "web"))
+    assertThat(cli.runOk("service", "inspect", "--pretty", "web"))
         .containsPattern("Virtual IPs:\n ingress:\t10\\.0\\.1\\.\\d+/24\n")
         .contains(" PublishedPort = 30000\n");
   }

@@ -3,8 +3,8 @@ package dev.skep.server.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.http.ApplyRequest;
-import dev.skep.api.http.Changes;
-import dev.skep.api.http.ErrorBody;
+import dev.skep.api.http.ChangeReport;
+import dev.skep.api.http.ErrorResponse;
 import dev.skep.api.http.ServiceView;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Mutation;
@@ -15,8 +15,8 @@ import dev.skep.api.value.TaskState;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.client.EventStream;
-import dev.skep.server.client.HttpReply;
-import dev.skep.server.images.ImageSearch;
+import dev.skep.server.client.BufferedResponse;
+import dev.skep.server.images.ImageLookup;
 import dev.skep.server.node.InitRequest;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -46,7 +46,7 @@ class NativeApiTest {
 
   @TempDir private Path files;
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
-  private final OneManager manager = new OneManager();
+  private final InMemoryManager manager = new InMemoryManager();
   private DaemonClient daemon = new DaemonClient(Path.of("/"));
 
   @BeforeEach
@@ -55,7 +55,8 @@ class NativeApiTest {
     UnixListener.listen(
             vertx,
             socket,
-            new NativeApi(vertx, manager, ImageSearch.none(), OneManager.noLogs(vertx)).router()
+            new NativeApi(vertx, manager, ImageLookup.none(), InMemoryManager.noLogs(vertx))
+                    .router()
                 ::handle)
         .await();
     daemon = new DaemonClient(socket);
@@ -67,9 +68,9 @@ class NativeApiTest {
     manager.close();
   }
 
-  private record Answer(int status, String revision, Tree body) {}
+  private record Response(int status, String revision, Tree body) {}
 
-  private Answer send(HttpMethod method, String path, String body) {
+  private Response send(HttpMethod method, String path, String body) {
     HttpClientAgent client = vertx.createHttpClient();
     RequestOptions options =
         new RequestOptions()
@@ -77,9 +78,9 @@ class NativeApiTest {
             .setHost("skepd")
             .setMethod(method)
             .setURI(path);
-    return HttpReply.to(vertx, client, options, Buffer.buffer(body))
+    return BufferedResponse.send(vertx, client, options, Buffer.buffer(body))
         .map(reply ->
-            new Answer(
+            new Response(
                 reply.status(),
                 String.valueOf(reply.headers().get(NativeApi.REVISION_HEADER)),
                 JsonReader.read(reply.body().toString())))
@@ -90,7 +91,7 @@ class NativeApiTest {
     manager.init(InitRequest.defaults()).toCompletableFuture().join();
   }
 
-  private Changes apply(String name, boolean dryRun, String secret) {
+  private ChangeReport apply(String name, boolean dryRun, String secret) {
     String content = Base64.getEncoder().encodeToString(secret.getBytes(StandardCharsets.UTF_8));
     return daemon.post(
         "/stacks/" + name,
@@ -99,7 +100,7 @@ class NativeApiTest {
             "/",
             "",
             Map.of(),
-            List.of(new ApplyRequest.Referenced("/etc/key", content)),
+            List.of(new ApplyRequest.ReferencedFile("/etc/key", content)),
             dryRun,
             false,
             false,
@@ -107,42 +108,43 @@ class NativeApiTest {
             List.of(),
             "",
             List.of()),
-        Changes.class);
+        ChangeReport.class);
   }
 
-  private DaemonException refusal(Runnable request) {
+  private DaemonException catchError(Runnable request) {
     return Assertions.catchThrowableOfType(DaemonException.class, request::run);
   }
 
   @Test
-  void anAnswerNamesTheRevisionThatItShows() {
+  void responseIncludesRevisionHeader() {
     init();
-    Answer answer = send(HttpMethod.GET, "/skep/v1/nodes?fresh=true", "");
-    assertThat(answer.status()).isEqualTo(200);
-    assertThat(answer.revision()).isEqualTo(manager.store().state().revision().toString());
-    assertThat(answer.body().items()).hasSize(2);
+    Response response = send(HttpMethod.GET, "/skep/v1/nodes?fresh=true", "");
+    assertThat(response.status()).isEqualTo(200);
+    assertThat(response.revision()).isEqualTo(manager.store().state().revision().toString());
+    assertThat(response.body().items()).hasSize(2);
   }
 
   @Test
-  void anUnknownRouteSaysSo() {
-    Answer answer = send(HttpMethod.PUT, "/skep/v1/nodes", "");
-    assertThat(answer.status()).isEqualTo(404);
-    assertThat(answer.body().at("code").text()).isEqualTo(ErrorBody.NO_SUCH_ROUTE);
-    assertThat(answer.body().at("message").text()).isEqualTo("no such route: PUT /skep/v1/nodes");
+  void returns404ForUnknownRoute() {
+    Response response = send(HttpMethod.PUT, "/skep/v1/nodes", "");
+    assertThat(response.status()).isEqualTo(404);
+    assertThat(response.body().at("code").text()).isEqualTo(ErrorResponse.NO_SUCH_ROUTE);
+    assertThat(response.body().at("message").text()).isEqualTo("no such route: PUT /skep/v1/nodes");
   }
 
   @Test
-  void aBodyThatIsNotAsDescribedIsRefused() {
+  void returns400ForMalformedBody() {
     init();
-    Answer answer = send(HttpMethod.POST, "/skep/v1/services/x/scale", "{\"replicas\":\"many\"}");
-    assertThat(answer.status()).isEqualTo(400);
-    assertThat(answer.body().at("code").text()).isEqualTo(ErrorBody.INVALID);
+    Response response =
+        send(HttpMethod.POST, "/skep/v1/services/x/scale", "{\"replicas\":\"many\"}");
+    assertThat(response.status()).isEqualTo(400);
+    assertThat(response.body().at("code").text()).isEqualTo(ErrorResponse.INVALID);
     assertThat(send(HttpMethod.POST, "/skep/v1/stacks/x", "[]").status()).isEqualTo(400);
     assertThat(send(HttpMethod.POST, "/skep/v1/stacks/x", "{}").status()).isEqualTo(400);
   }
 
   @Test
-  void noRouteFailsWithoutTheFieldsOfItsRequest() {
+  void emptyBodyNeverCausesInternalError() {
     init();
     for (ApiRoute route : NativeApi.routes()) {
       if (!route.method().equals(HttpMethod.GET)) {
@@ -150,29 +152,29 @@ class NativeApiTest {
         for (String body : List.of("{}", "null")) {
           assertThat(send(route.method(), path, body).body().at("code").text())
               .as("%s %s %s", route.method(), path, body)
-              .isNotEqualTo(ErrorBody.FAULT);
+              .isNotEqualTo(ErrorResponse.INTERNAL);
         }
       }
     }
   }
 
   @Test
-  void aBodyThatIsTooLargeIsRefusedUnread() {
+  void returns413ForOversizedBody() {
     init();
     String large = "{\"x\":\"" + "y".repeat((int) NativeApi.MAX_BODY_BYTES) + "\"}";
-    Answer answer = send(HttpMethod.POST, "/skep/v1/services/x/scale", large);
-    assertThat(answer.status()).isEqualTo(413);
-    assertThat(answer.body().at("code").text()).isEqualTo(ErrorBody.TOO_LARGE);
+    Response response = send(HttpMethod.POST, "/skep/v1/services/x/scale", large);
+    assertThat(response.status()).isEqualTo(413);
+    assertThat(response.body().at("code").text()).isEqualTo(ErrorResponse.TOO_LARGE);
     assertThat(send(HttpMethod.POST, "/skep/v1/stacks/x", large).status())
-        .as("a stack may be larger")
+        .as("stack requests have a higher size limit")
         .isEqualTo(400);
   }
 
   @Test
-  void aWrongManifestIsRefusedWithPlaces() {
+  void rejectsInvalidManifestWithSourcePositions() {
     init();
-    DaemonException refused =
-        refusal(() ->
+    DaemonException error =
+        catchError(() ->
             daemon.post(
                 "/stacks/x",
                 new ApplyRequest(
@@ -188,8 +190,8 @@ class NativeApiTest {
                     List.of(),
                     "",
                     List.of())));
-    assertThat(refused.is(ErrorBody.INVALID_MANIFEST)).isTrue();
-    assertThat(refused.error().problems())
+    assertThat(error.hasCode(ErrorResponse.INVALID_MANIFEST)).isTrue();
+    assertThat(error.error().problems())
         .anySatisfy(problem -> {
           assertThat(problem.file()).isEqualTo("a.yml");
           assertThat(problem.line()).isEqualTo(2);
@@ -198,21 +200,21 @@ class NativeApiTest {
   }
 
   @Test
-  void aSecretIsStagedOnceAndNeverShown() {
+  void secretIsStagedOnceAndNeverReturned() {
     init();
     assertThat(apply("app", true, "hunter2").changes())
-        .extracting(Changes.ObjectChange::name)
+        .extracting(ChangeReport.ObjectChange::name)
         .contains("app_key", "app_web");
     assertThat(manager.store().state().count(Kind.BLOB)).as("a dry run stages nothing").isZero();
     apply("app", false, "hunter2");
     assertThat(manager.store().state().count(Kind.BLOB)).isEqualTo(1);
     assertThat(apply("app", false, "hunter2").changes())
-        .extracting(Changes.ObjectChange::action)
+        .extracting(ChangeReport.ObjectChange::action)
         .containsOnly("unchanged");
     assertThat(manager.store().state().count(Kind.BLOB)).isEqualTo(1);
     assertThat(apply("app", true, "other").changes())
         .filteredOn(change -> change.action().equals("updated"))
-        .extracting(Changes.ObjectChange::name)
+        .extracting(ChangeReport.ObjectChange::name)
         .contains("app_key");
     for (String path : List.of("/stacks/app", "/services/app_web", "/services/app_web/tasks")) {
       assertThat(daemon.get(path).toString()).doesNotContain("hunter2");
@@ -220,32 +222,32 @@ class NativeApiTest {
   }
 
   @Test
-  void namesAreKeptUniqueByTheStoreToo() {
+  void scaleRejectsUnknownServiceAndNegativeCount() {
     init();
     apply("app", false, "a");
     DaemonException missing =
-        refusal(() -> daemon.post("/services/no/scale", new ServiceView.Scale(1)));
-    assertThat(missing.is(ErrorBody.NOT_FOUND)).isTrue();
+        catchError(() -> daemon.post("/services/no/scale", new ServiceView.ScaleRequest(1)));
+    assertThat(missing.hasCode(ErrorResponse.NOT_FOUND)).isTrue();
     DaemonException negative =
-        refusal(() -> daemon.post("/services/app_web/scale", new ServiceView.Scale(-1)));
-    assertThat(negative.is(ErrorBody.INVALID)).isTrue();
+        catchError(() -> daemon.post("/services/app_web/scale", new ServiceView.ScaleRequest(-1)));
+    assertThat(negative.hasCode(ErrorResponse.INVALID)).isTrue();
   }
 
   @Test
-  void eventsAboutAnObjectNeedItsKindAndItsName() {
+  void eventFilterRequiresBothKindAndRef() {
     init();
     apply("app", false, "a");
     assertThat(daemon.get("/events?kind=service&ref=app_web").items()).isNotEmpty();
-    DaemonException noKind = refusal(() -> daemon.get("/events?ref=app_web"));
-    assertThat(noKind.is(ErrorBody.INVALID)).isTrue();
-    assertThat(noKind).hasMessageStartingWith("kind is missing: say of which kind app_web is");
-    DaemonException noRef = refusal(() -> daemon.get("/events?kind=service"));
-    assertThat(noRef.is(ErrorBody.INVALID)).isTrue();
-    assertThat(noRef).hasMessageStartingWith("ref is missing: say which service");
+    DaemonException noKind = catchError(() -> daemon.get("/events?ref=app_web"));
+    assertThat(noKind.hasCode(ErrorResponse.INVALID)).isTrue();
+    assertThat(noKind).hasMessageStartingWith("kind is required: specify the kind of app_web");
+    DaemonException noRef = catchError(() -> daemon.get("/events?kind=service"));
+    assertThat(noRef.hasCode(ErrorResponse.INVALID)).isTrue();
+    assertThat(noRef).hasMessageStartingWith("ref is required: specify the service");
   }
 
   @Test
-  void aWatchResumesAfterTheRevisionThatItHasSeen() {
+  void watchResumesAfterGivenRevision() {
     init();
     long before = manager.store().state().revision().value();
     apply("app", false, "a");
@@ -264,7 +266,7 @@ class NativeApiTest {
   }
 
   @Test
-  void whoKeepsListsIsToldWhatIsDifferentInThem() {
+  void objectWatchSendsOnlyChangedFields() {
     init();
     long before = manager.store().state().revision().value();
     apply("app", false, "a");
@@ -286,19 +288,19 @@ class NativeApiTest {
               null,
               false);
       manager.commit(new Mutation.ReportTask(task.id(), task.node(), again));
-      Tree told =
+      Tree update =
           changes(watch, change -> change.at("fields").at("message").text().equals("again"))
               .getLast();
-      assertThat(told.at("op").text()).isEqualTo("updated");
-      assertThat(told.at("fields").fields()).containsOnlyKeys("message");
+      assertThat(update.at("op").text()).isEqualTo("updated");
+      assertThat(update.at("fields").fields()).containsOnlyKeys("message");
     }
   }
 
-  /** What is told up to a change of a task. */
+  /** Reads object changes from the watch until a task change matches the predicate. */
   private static List<Tree> changes(EventStream watch, Predicate<Tree> last) {
     List<Tree> changes = new ArrayList<>();
-    Predicate<Tree> ofTask = change -> change.at("kind").text().equals("task");
-    while (changes.stream().noneMatch(ofTask.and(last))) {
+    Predicate<Tree> isTask = change -> change.at("kind").text().equals("task");
+    while (changes.stream().noneMatch(isTask.and(last))) {
       EventStream.Event event = watch.next().orElseThrow();
       changes.addAll(event.event().equals("objects") ? event.data().items() : List.of());
     }
@@ -306,14 +308,15 @@ class NativeApiTest {
   }
 
   @Test
-  void aWatchAfterARevisionThatTheHistoryDoesNotHaveEndsAndSaysWhereItBegins() {
+  void watchFromUnknownRevisionFailsWithCompactedError() {
     init();
     try (EventStream watch = daemon.events("/watch?after=1000000")) {
       EventStream.Event event = watch.next().orElseThrow();
-      assertThat(event.event()).isEqualTo(ErrorBody.COMPACTED);
+      assertThat(event.event()).isEqualTo(ErrorResponse.COMPACTED);
       assertThat(event.data().at("oldest").text()).isEqualTo("0");
       assertThat(watch.next()).isEmpty();
     }
-    assertThat(refusal(() -> daemon.events("/watch?after=soon")).is(ErrorBody.INVALID)).isTrue();
+    assertThat(catchError(() -> daemon.events("/watch?after=soon")).hasCode(ErrorResponse.INVALID))
+        .isTrue();
   }
 }

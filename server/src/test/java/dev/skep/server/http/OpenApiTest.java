@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
-/** The document says what the daemon does, no more and no less. */
+/** Checks that the OpenAPI document matches the daemon's routes and the API records exactly. */
 class OpenApiTest {
   private static final Path DOCUMENT = Path.of("../api/src/main/openapi/skep.yaml");
   private static final String SCHEMAS = "#/components/schemas/";
@@ -55,7 +55,7 @@ class OpenApiTest {
   }
 
   @Test
-  void everyRouteIsDescribedAndEveryDescribedRouteIsThere() {
+  void documentedRoutesMatchImplementedRoutes() {
     Set<String> described = new TreeSet<>();
     map(at(document, "paths"))
         .forEach((path, methods) ->
@@ -71,7 +71,7 @@ class OpenApiTest {
   }
 
   @Test
-  void everyOperationHasANameOfItsOwnAndDescribesTheParametersOfItsPath() {
+  void operationsHaveUniqueIdsAndDeclareTheirPathParameters() {
     Set<Object> names = new HashSet<>();
     map(at(document, "paths"))
         .forEach((path, methods) ->
@@ -101,7 +101,7 @@ class OpenApiTest {
   }
 
   @Test
-  void everyBodyIsDescribedComponentByComponent() {
+  void schemasMatchRecordComponents() {
     Map<String, Class<?>> records = new TreeMap<>();
     for (JavaClass type : new ClassFileImporter().importPackages("dev.skep.api.http")) {
       if (type.reflect().isRecord()) {

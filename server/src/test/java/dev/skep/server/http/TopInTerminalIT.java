@@ -16,18 +16,18 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code skep top} in a real terminal, which tmux plays, against a manager in memory. */
+/** Tests {@code skep top} in a tmux terminal against an in-memory manager. */
 class TopInTerminalIT {
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-  private final Path folder;
+  private final Path directory;
 
-  private int opened;
-  private final CliOnManager cli;
+  private int sessionCount;
+  private final CliFixture cli;
 
-  TopInTerminalIT(@TempDir Path folder) {
-    this.folder = folder;
-    this.cli = new CliOnManager(folder);
+  TopInTerminalIT(@TempDir Path directory) {
+    this.directory = directory;
+    this.cli = new CliFixture(directory);
   }
 
   @BeforeEach
@@ -40,21 +40,21 @@ class TopInTerminalIT {
           web: {image: 'web:1', deploy: {replicas: 2}}
           db: {image: 'db:1'}
         """);
-    cli.done("apply", "-f", "s.yml", "-s", "shop", "--wait");
-    // How it ended, and how the terminal was before and after.
+    cli.runOk("apply", "-f", "s.yml", "-s", "shop", "--wait");
+    // The script prints the exit code and saves the terminal settings before and after the run.
     cli.write(
         "run.sh",
         """
         cd %s
         stty -g >before
         sh -c 'echo $$ >pid; exec %s -cp "%s" -XX:TieredStopAtLevel=1 %s top --socket skep.sock'
-        echo "it ended with $?"
+        echo "exited with $?"
         stty -g >ending
         mv ending after
         exec sleep 600
         """
             .formatted(
-                folder,
+                directory,
                 Path.of(System.getProperty("java.home"), "bin", "java"),
                 System.getProperty("java.class.path"),
                 Skep.class.getName()));
@@ -62,21 +62,24 @@ class TopInTerminalIT {
 
   @AfterEach
   void stop() {
-    Command.of("tmux", "-S", terminal(), "kill-server").run();
+    Command.of("tmux", "-S", tmuxSocket(), "kill-server").run();
     cli.close();
   }
 
-  /** A socket of its own for each: tmux may take its old one away after the next has begun. */
-  private String terminal() {
-    return folder + "/tmux-" + opened;
+  /**
+   * Returns the socket path of the current tmux server. Each server gets its own path, because an
+   * old server may delete its socket after the next one has started.
+   */
+  private String tmuxSocket() {
+    return directory + "/tmux-" + sessionCount;
   }
 
-  private String tmux(String... words) {
-    return Command.of(List.of("tmux", "-S", terminal()), words).run().orThrow().stdout();
+  private String tmux(String... arguments) {
+    return Command.of(List.of("tmux", "-S", tmuxSocket()), arguments).run().orThrow().stdout();
   }
 
   private void open(int columns, int rows) {
-    opened++;
+    sessionCount++;
     tmux(
         "-f",
         "/dev/null",
@@ -87,13 +90,13 @@ class TopInTerminalIT {
         "-y",
         "" + rows,
         "sh",
-        folder + "/run.sh");
+        directory + "/run.sh");
   }
 
   private String awaitOnScreen(String text) {
-    boolean shown = Wait.until(PATIENCE, () -> tmux("capture-pane", "-p").contains(text));
+    boolean shown = Wait.until(TIMEOUT, () -> tmux("capture-pane", "-p").contains(text));
     String screen = tmux("capture-pane", "-p");
-    assertThat(shown).as("'%s' on\n%s", text, screen).isTrue();
+    assertThat(shown).as("'%s' on the screen:\n%s", text, screen).isTrue();
     return screen;
   }
 
@@ -103,37 +106,43 @@ class TopInTerminalIT {
     }
   }
 
-  /** The shell that was there before, with a cursor and with lines that wrap. */
-  private void assertTheTerminalIsAsBefore() throws IOException {
+  /**
+   * Asserts that the main screen, the cursor, line wrapping and the terminal settings have been
+   * restored.
+   */
+  private void assertTerminalRestored() throws IOException {
     assertThat(tmux("display-message", "-p", "#{alternate_on} #{cursor_flag} #{wrap_flag}").strip())
         .isEqualTo("0 1 1");
-    assertThat(Wait.until(PATIENCE, () -> Files.exists(folder.resolve("after")))).isTrue();
-    assertThat(folder.resolve("after")).hasSameTextualContentAs(folder.resolve("before"));
+    assertThat(Wait.until(TIMEOUT, () -> Files.exists(directory.resolve("after")))).isTrue();
+    assertThat(directory.resolve("after")).hasSameTextualContentAs(directory.resolve("before"));
   }
 
   @Test
-  void whatIsUsedIsShownSortedFilteredAndReadInLogs() throws IOException {
+  void showsUsageAndSupportsFilterLogsAndResize() throws IOException {
     open(80, 24);
     assertThat(awaitOnScreen("shop_web"))
-        .contains("node-1", "cpu 1.00 of 4", "RESTARTS\n", "Enter log  q quit");
+        .contains("node-1", "cpu 1.00 of 4", "RESTARTS\n", "Enter logs  q quit");
     press("/", "d", "b", "Enter");
-    assertThat(awaitOnScreen("only *db*")).contains("shop_db").doesNotContain("shop_web");
+    assertThat(awaitOnScreen("filter: *db*")).contains("shop_db").doesNotContain("shop_web");
     press("l");
-    awaitOnScreen("Log of shop_db");
+    awaitOnScreen("Logs of shop_db");
     press("Escape");
-    awaitOnScreen("only *db*");
+    awaitOnScreen("filter: *db*");
     press("Escape");
     awaitOnScreen("shop_web");
 
     tmux("resize-window", "-x", "200", "-y", "50");
-    assertThat(Wait.until(PATIENCE, () -> screenLines() == 50)).isTrue();
+    assertThat(Wait.until(TIMEOUT, () -> screenLines() == 50)).isTrue();
 
     press("q");
-    awaitOnScreen("it ended with 0");
-    assertTheTerminalIsAsBefore();
+    awaitOnScreen("exited with 0");
+    assertTerminalRestored();
   }
 
-  /** The keys stand on the last line, wherever that is. */
+  /**
+   * Returns the screen height, based on the position of the key hints, which are always on the last
+   * line.
+   */
   private long screenLines() {
     String[] lines = tmux("capture-pane", "-p").split("\n", -1);
     for (int i = 0; i < lines.length; i++) {
@@ -145,19 +154,19 @@ class TopInTerminalIT {
   }
 
   @Test
-  void whoeverEndsItHasTheTerminalBack() throws IOException {
+  void restoresTerminalAfterCtrlCAndSigterm() throws IOException {
     open(200, 50);
     awaitOnScreen("shop_web");
     press("C-c");
-    awaitOnScreen("it ended with 0");
-    assertTheTerminalIsAsBefore();
+    awaitOnScreen("exited with 0");
+    assertTerminalRestored();
     tmux("kill-server");
-    Files.delete(folder.resolve("after"));
+    Files.delete(directory.resolve("after"));
 
     open(80, 24);
     awaitOnScreen("shop_web");
-    Command.of("kill", Files.readString(folder.resolve("pid")).strip()).run().orThrow();
-    awaitOnScreen("it ended with 143");
-    assertTheTerminalIsAsBefore();
+    Command.of("kill", Files.readString(directory.resolve("pid")).strip()).run().orThrow();
+    awaitOnScreen("exited with 143");
+    assertTerminalRestored();
   }
 }

@@ -32,59 +32,60 @@ class UnixListenerTest {
         .await();
   }
 
-  private static void requireAnswer(Path socket) {
+  private static void assertResponds(Path socket) {
     assertThat(new DaemonClient(socket).get("/any").at("a").number()).isEqualTo(1);
   }
 
   @Test
-  void onlyTheOwnerAndTheGroupMayConnect() throws IOException {
+  void onlyOwnerAndGroupCanConnect() throws IOException {
     Path socket = files.resolve("run/skep.sock");
     listen(socket);
-    requireAnswer(socket);
+    assertResponds(socket);
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(socket)))
         .isEqualTo("rw-rw----");
   }
 
   @Test
-  void theUserWhoAsksIsKnown() {
+  void identifiesCallingUser() {
     Path socket = files.resolve("skep.sock");
     UnixListener.listen(
             vertx,
             socket,
-            request -> request.response().end("{\"a\":\"" + Caller.person(request) + "\"}"))
+            request -> request.response().end("{\"a\":\"" + Caller.userName(request) + "\"}"))
         .await();
     assertThat(new DaemonClient(socket).get("/any").at("a").text())
         .isEqualTo("user " + System.getProperty("user.name"));
   }
 
   @Test
-  void whatADeadDaemonLeftBehindIsReplaced() throws IOException {
+  void replacesStaleSocket() throws IOException {
     Path socket = files.resolve("skep.sock");
     ServerSocketChannel.open(StandardProtocolFamily.UNIX)
         .bind(UnixDomainSocketAddress.of(socket))
         .close();
     assertThat(socket).exists();
     listen(socket);
-    requireAnswer(socket);
+    assertResponds(socket);
   }
 
   @Test
-  void aSocketThatIsServedIsLeftAlone() {
+  void doesNotReplaceSocketInUse() {
     Path socket = files.resolve("skep.sock");
     listen(socket);
-    assertThatThrownBy(() -> listen(socket)).hasMessageContaining("another process serves");
-    requireAnswer(socket);
+    assertThatThrownBy(() -> listen(socket))
+        .hasMessageContaining("another process is listening on");
+    assertResponds(socket);
   }
 
   @Test
-  void aFileThatIsNoSocketIsLeftAlone() throws IOException {
+  void doesNotReplaceRegularFile() throws IOException {
     Path file = Files.writeString(files.resolve("skep.sock"), "precious");
-    assertThatThrownBy(() -> listen(file)).hasMessageContaining("is no socket");
+    assertThatThrownBy(() -> listen(file)).hasMessageContaining("is not a socket");
     assertThat(file).hasContent("precious");
   }
 
   @Test
-  void theSocketGoesWithItsServer() {
+  void deletesSocketWhenServerCloses() {
     Path socket = files.resolve("skep.sock");
     listen(socket).close().await();
     assertThat(socket).doesNotExist();

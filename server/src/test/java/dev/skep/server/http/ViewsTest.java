@@ -8,7 +8,7 @@ import dev.skep.api.http.ServiceView;
 import dev.skep.api.http.TaskView;
 import dev.skep.api.http.WatchEntry;
 import dev.skep.api.model.ApplySet;
-import dev.skep.api.model.Meta;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -35,7 +35,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** States as users see them. */
+/** Tests the user-facing views of the cluster state. */
 class ViewsTest {
   private static final Id SELF = Samples.id("node-1");
 
@@ -76,7 +76,7 @@ class ViewsTest {
   }
 
   @Test
-  void aTaskOnALostNodeRunsNoMore() {
+  void taskOnDownNodeDoesNotCountAsRunning() {
     commit(
         report("web.1", "node-1", TaskState.RUNNING), report("web.2", "node-2", TaskState.RUNNING));
     assertThat(web().running()).isEqualTo(2);
@@ -86,12 +86,12 @@ class ViewsTest {
   }
 
   @Test
-  void managersAreReachableAsLongAsTheLeadersLogReachesThem() {
-    assertThat(reachability("node-2")).as("before a leader has found out").isEqualTo("unknown");
-    reach("node-2", true);
+  void managerReachabilityIsIndependentOfNodeState() {
+    assertThat(reachability("node-2")).as("before the leader has checked").isEqualTo("unknown");
+    setReachable("node-2", true);
     commit(report("node-2", Node.State.DOWN, "heartbeat failure"));
-    assertThat(reachability("node-2")).as("whatever its agent does").isEqualTo("reachable");
-    reach("node-2", false);
+    assertThat(reachability("node-2")).as("regardless of the agent's state").isEqualTo("reachable");
+    setReachable("node-2", false);
     List<NodeView> nodes = NodeViews.all(state(), Optional.of(SELF), List.of());
     assertThat(nodes)
         .filteredOn(NodeView::self)
@@ -124,14 +124,14 @@ class ViewsTest {
         .reachability();
   }
 
-  private void reach(String name, boolean reached) {
+  private void setReachable(String name, boolean reachable) {
     Node node = state().node(Samples.id(name)).orElseThrow();
     Node.Manager manager = Objects.requireNonNull(node.manager());
-    commit(new Mutation.Put(node.withManager(manager.withReached(reached))));
+    commit(new Mutation.Put(node.withManager(manager.withReachable(reachable))));
   }
 
   @Test
-  void aTaskServesEverySpecThatRunsTheSame() {
+  void taskIsUpToDateUntilTaskTemplateChanges() {
     revise(Samples.spec("web", 5), 2);
     assertThat(tasks()).allMatch(TaskView::upToDate);
     ServiceSpec other = Samples.spec("web", 5);
@@ -147,10 +147,10 @@ class ViewsTest {
   }
 
   private void revise(ServiceSpec spec, int number) {
-    Service service = state().serviceNamed("web").orElseThrow();
+    Service service = state().serviceByName("web").orElseThrow();
     ServiceRevision next =
         ServiceRevision.of(Samples.id("web@" + number), service.id(), number, spec);
-    commit(new Mutation.Put(next), new Mutation.Put(service.revised(next)));
+    commit(new Mutation.Put(next), new Mutation.Put(service.startRollout(next)));
   }
 
   private List<TaskView> tasks() {
@@ -158,9 +158,9 @@ class ViewsTest {
   }
 
   @Test
-  void aTaskThatWaitsSaysWhatFor() {
+  void pendingTaskShowsWaitReason() {
     commit(new Mutation.Put(Samples.task("web", 3)));
-    commit(new Mutation.Explain(Kind.TASK, Samples.id("web.3"), "no node has disk==ssd"));
+    commit(new Mutation.SetWaitReason(Kind.TASK, Samples.id("web.3"), "no node has disk==ssd"));
     assertThat(tasks())
         .filteredOn(task -> task.name().equals("web.3"))
         .singleElement()
@@ -172,78 +172,94 @@ class ViewsTest {
   }
 
   @Test
-  void aWatchTellsEveryKindOfChange() {
+  void watchReportsEveryKindOfChange() {
     Revision before = state().revision();
     Node second = state().node(Samples.id("node-2")).orElseThrow();
     Node drained = second.withAvailability(Node.Availability.DRAIN);
     commit(
         report("web.1", "node-1", TaskState.RUNNING),
         report("node-2", Node.State.DOWN, "heartbeat failure"),
-        new Mutation.Explain(Kind.SERVICE, Samples.id("web"), "it waits for a node"),
+        new Mutation.SetWaitReason(Kind.SERVICE, Samples.id("web"), "no node is available"),
         new Mutation.Put(drained.withMeta(drained.meta().withLabels(Map.of("disk", "ssd")))));
     commit(
-        new Mutation.Explain(Kind.SERVICE, Samples.id("web"), ""),
-        new Mutation.DesireTask(Samples.id("web.2"), TaskState.SHUTDOWN),
+        new Mutation.SetWaitReason(Kind.SERVICE, Samples.id("web"), ""),
+        new Mutation.SetDesiredState(Samples.id("web.2"), TaskState.SHUTDOWN),
         new Mutation.Delete(Kind.TASK, Samples.id("web.1")));
-    List<String> told = new ArrayList<>();
+    List<String> watchLines = new ArrayList<>();
     store
         .watch(
-            before, committed -> WatchEntries.of(committed).forEach(entry -> told.add(line(entry))))
+            before,
+            committed -> WatchEntries.of(committed).forEach(entry -> watchLines.add(line(entry))))
         .close();
-    assertThat(told)
+    assertThat(watchLines)
         .containsExactly(
             "updated task web.1: assigned → running (started)",
             "updated node node-2: ready → down (heartbeat failure)",
-            "waiting service web: waits (it waits for a node)",
+            "waiting service web:  (no node is available)",
             "updated node node-2: availability active → drain, labels ()",
-            "waiting service web: waits no longer ()",
+            "waiting service web: no longer waiting ()",
             "updated task web.2: desired running → shutdown ()",
             "deleted task web.1:  ()");
   }
 
-  private List<String> told(Revision since) {
-    List<String> told = new ArrayList<>();
+  private List<String> watchLines(Revision since) {
+    List<String> watchLines = new ArrayList<>();
     store
         .watch(
-            since, committed -> WatchEntries.of(committed).forEach(entry -> told.add(line(entry))))
+            since,
+            committed -> WatchEntries.of(committed).forEach(entry -> watchLines.add(line(entry))))
         .close();
-    return told;
+    return watchLines;
   }
 
   @Test
-  void aWatchTellsHowAnUpdateGoesOn() {
-    Service web = state().serviceNamed("web").orElseThrow();
+  void watchReportsUpdateProgress() {
+    Service web = state().serviceByName("web").orElseThrow();
     UpdateStatus updating = UpdateStatus.updating(web.revision(), Instant.EPOCH, 2);
     Revision before = state().revision();
     commit(new Mutation.ReportUpdate(web.id(), updating));
     commit(new Mutation.ReportUpdate(web.id(), updating.paused(Samples.id("web.1"), "")));
-    assertThat(told(before))
+    assertThat(watchLines(before))
         .containsExactly(
-            "updated service web: update: updating: update in progress ()",
-            "updated service web: update: updating → paused: update paused due to failure or early"
+            "updated service web: update in progress ()",
+            "updated service web: update paused due to failure or early"
                 + " termination of task "
                 + Samples.id("web.1")
                 + " ()");
   }
 
   @Test
-  void aWatchTellsWhatComesIntoASetAndLeavesIt() {
+  void watchReportsRollbackFailuresOnlyIfTasksFailed() {
+    Service web = state().serviceByName("web").orElseThrow();
+    UpdateStatus rollback = UpdateStatus.rollingBack(web.revision(), Instant.EPOCH, "rolling back");
+    commit(new Mutation.ReportUpdate(web.id(), rollback));
+    Revision before = state().revision();
+    commit(new Mutation.ReportUpdate(web.id(), rollback.withSlots(2)));
+    commit(new Mutation.ReportUpdate(web.id(), rollback.withFailed(List.of(Samples.id("web.1")))));
+    assertThat(watchLines(before))
+        .containsExactly(
+            "updated service web: 2 tasks to roll back ()",
+            "updated service web: 1 task failed during the rollback ()");
+  }
+
+  @Test
+  void watchReportsApplySetMembershipChanges() {
     Revision before = state().revision();
     ApplySet.Member one = new ApplySet.Member(Kind.NETWORK, Samples.id("one"), List.of(), false);
     ApplySet.Member two = new ApplySet.Member(Kind.NETWORK, Samples.id("two"), List.of(), false);
-    ApplySet set = new ApplySet(Meta.of(Samples.id("prod"), "prod", Map.of()), List.of(one));
+    ApplySet set = new ApplySet(Metadata.of(Samples.id("prod"), "prod", Map.of()), List.of(one));
     commit(new Mutation.Put(set));
-    commit(new Mutation.Put(set.withMembers(List.of(one.withLeaving(true), two))));
+    commit(new Mutation.Put(set.withMembers(List.of(one.withPendingDeletion(true), two))));
     commit(new Mutation.Put(set.withMembers(List.of(two))));
-    assertThat(told(before))
+    assertThat(watchLines(before))
         .containsExactly(
             "created set prod: owns 1 object ()",
-            "updated set prod: owns 2 objects, 1 more, 1 leaving ()",
-            "updated set prod: owns 1 object, 1 gone ()");
+            "updated set prod: owns 2 objects, 1 added, 1 pending removal ()",
+            "updated set prod: owns 1 object, 1 removed ()");
   }
 
   private static String line(WatchEntry entry) {
     return "%s %s %s: %s (%s)"
-        .formatted(entry.op(), entry.kind(), entry.name(), entry.what(), entry.why());
+        .formatted(entry.op(), entry.kind(), entry.name(), entry.summary(), entry.reason());
   }
 }

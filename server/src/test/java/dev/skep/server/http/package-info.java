@@ -1,4 +1,4 @@
-/** Tests. */
+/** Tests for the native HTTP API and the CLI commands that use it. */
 @NullMarked
 package dev.skep.server.http;
 

@@ -1,4 +1,4 @@
-/** Tests of looking images up. */
+/** Tests for resolving image tags to digests. */
 @NullMarked
 package dev.skep.server.images;
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Streams as engines 20.10 and 28.5 send them. */
+/** Tests decoding of log streams as Docker Engine 20.10 and 28.5 send them. */
 class LogDecoderTest {
   static final LoggedTask TASK =
       new LoggedTask(new Id(1, 1), new Id(1, 2), new Id(1, 3), "web.1", "node-1");
@@ -21,7 +21,7 @@ class LogDecoderTest {
   private static final String PART = "a".repeat(LogDecoder.PART_BYTES);
 
   private final LogDecoder framed = new LogDecoder(TASK, true, false);
-  private final LogDecoder bare = new LogDecoder(TASK, false, false);
+  private final LogDecoder unframed = new LogDecoder(TASK, false, false);
 
   private static Buffer frame(int stream, String text) {
     return Buffer.buffer().appendInt(stream << 24).appendInt(text.length()).appendString(text);
@@ -35,7 +35,7 @@ class LogDecoderTest {
         lines.add(l.get());
       }
     }
-    for (Optional<LogLine> l = decoder.rest(); l.isPresent(); l = decoder.rest()) {
+    for (Optional<LogLine> l = decoder.nextAfterEnd(); l.isPresent(); l = decoder.nextAfterEnd()) {
       lines.add(l.get());
     }
     return lines;
@@ -47,7 +47,7 @@ class LogDecoderTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 7, 100_000})
-  void framesAreReadHoweverTheyAreCut(int chunk) {
+  void decodesFramesRegardlessOfChunkSize(int chunk) {
     Buffer stream =
         frame(1, TIME + "out\n")
             .appendBuffer(frame(2, TIME + "err\n"))
@@ -55,11 +55,11 @@ class LogDecoderTest {
     List<LogLine> lines = read(framed, stream, chunk);
     assertThat(texts(lines)).containsExactly("out\n", "err\n", "\n");
     assertThat(lines.stream().map(LogLine::error)).containsExactly(false, true, false);
-    assertThat(LogTime.text(lines.getFirst().nanos()) + " ").isEqualTo(TIME);
+    assertThat(LogTime.format(lines.getFirst().nanos()) + " ").isEqualTo(TIME);
   }
 
   @Test
-  void partsOfALongLineBecomeOneAlsoWhenTheOtherStreamComesBetween() {
+  void joinsPartsOfLongLineInterleavedWithOtherStream() {
     Buffer stream =
         frame(1, TIME + PART)
             .appendBuffer(frame(2, TIME + "err\n"))
@@ -69,8 +69,9 @@ class LogDecoderTest {
   }
 
   @Test
-  void aLineWithoutAnEndGetsOne() {
-    // The driver 'local' of engine 20.10 loses the line feed of a line that it had cut.
+  void appendsMissingLineFeed() {
+    // The 'local' log driver of Docker Engine 20.10 drops the line feed of a line that it has
+    // split.
     Buffer stream =
         frame(1, TIME + PART)
             .appendBuffer(frame(1, TIME + "rest"))
@@ -79,7 +80,7 @@ class LogDecoderTest {
   }
 
   @Test
-  void aLineBeyondTheBoundComesInPartsOfTheSameTime() {
+  void splitsOversizedLineIntoPartsWithSameTimestamp() {
     Buffer stream = Buffer.buffer();
     int parts = LogDecoder.MAX_LINE_BYTES / LogDecoder.PART_BYTES + 1;
     for (int i = 0; i < parts; i++) {
@@ -94,14 +95,14 @@ class LogDecoderTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 1000, 100_000})
-  void aTerminalHasNoFrames(int chunk) {
+  void decodesUnframedTtyStream(int chunk) {
     String text = TIME + "one\r\n" + TIME + PART + TIME + "end\r\n" + TIME + "prompt> ";
-    assertThat(texts(read(bare, Buffer.buffer(text), chunk)))
+    assertThat(texts(read(unframed, Buffer.buffer(text), chunk)))
         .containsExactly("one\r\n", PART + "end\r\n", "prompt> \n");
   }
 
   @Test
-  void detailsStandBehindTheTime() {
+  void parsesDetailsAfterTimestamp() {
     LogDecoder detailed = new LogDecoder(TASK, true, true);
     Buffer stream = frame(1, TIME + "app=x,b=y a b\n").appendBuffer(frame(1, TIME + " a b\n"));
     List<LogLine> lines = read(detailed, stream, 50);
@@ -110,16 +111,16 @@ class LogDecoderTest {
   }
 
   @Test
-  void timesOfOtherZonesAreUnderstood() {
-    // The driver 'local' writes the time of the host.
+  void parsesTimestampWithZoneOffset() {
+    // The 'local' log driver writes timestamps in the host's time zone.
     Buffer stream = frame(1, "2026-12-21T18:24:20.865428705+02:00 a\n");
-    assertThat(LogTime.text(read(framed, stream, 100).getFirst().nanos()) + " ").isEqualTo(TIME);
+    assertThat(LogTime.format(read(framed, stream, 100).getFirst().nanos()) + " ").isEqualTo(TIME);
   }
 
   @Test
-  void whatIsNoLogIsRefused() {
-    framed.feed(Buffer.buffer("<html>nothing of that kind</html>"));
-    assertThatThrownBy(framed::next).isInstanceOf(LogDecoder.BrokenLog.class);
+  void rejectsInvalidStreamAndEngineErrorFrame() {
+    framed.feed(Buffer.buffer("<html>this is not a log stream</html>"));
+    assertThatThrownBy(framed::next).isInstanceOf(LogDecoder.InvalidLogStreamException.class);
     LogDecoder other = new LogDecoder(TASK, true, false);
     other.feed(frame(3, "Error grabbing logs: disk"));
     assertThatThrownBy(other::next).hasMessage("Error grabbing logs: disk");

@@ -18,24 +18,26 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An engine that has more to tell than anybody reads. */
+/** Tests backpressure when the engine produces logs faster than the client reads them. */
 class SlowReaderTest {
   private static final String TIME = "2026-12-21T16:24:20.865428705Z ";
   private static final int LINE_BYTES = 1024;
 
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
 
-  /** What the engine could send, in bytes. */
+  /** The number of bytes that the engine has sent. */
   private final AtomicLong sent = new AtomicLong();
 
-  private final CompletableFuture<Void> stuck = new CompletableFuture<>();
+  private final CompletableFuture<Void> stalled = new CompletableFuture<>();
 
   @AfterEach
   void stop() {
     vertx.close().await();
   }
 
-  /** Writes as long as the connection takes it, and says when it no longer does. */
+  /**
+   * Writes until the connection is full, and completes {@link #stalled} once writing has stalled.
+   */
   private void write(HttpServerResponse response) {
     String text = TIME + "a".repeat(LINE_BYTES) + "\n";
     Buffer line = Buffer.buffer().appendInt(1 << 24).appendInt(text.length()).appendString(text);
@@ -49,39 +51,41 @@ class SlowReaderTest {
         500,
         _ -> {
           if (sent.get() == before) {
-            stuck.complete(null);
+            stalled.complete(null);
           }
         });
   }
 
   @Test
-  void whatNobodyTakesStaysInTheEngine(@TempDir Path folder) throws Exception {
-    Path socket = folder.resolve("engine.sock");
+  void slowReaderAppliesBackpressureToEngine(@TempDir Path directory) throws Exception {
+    Path socket = directory.resolve("engine.sock");
     UnixListener.listen(vertx, socket, request -> write(request.response().setChunked(true)))
         .await();
     LogDecoder decoder = new LogDecoder(LogDecoderTest.TASK, true, false);
     Context loop = vertx.getOrCreateContext();
-    EngineLog log =
-        new EngineLog(
+    ContainerLogStream log =
+        new ContainerLogStream(
             loop,
             decoder,
-            new EngineLog.Listener() {
+            new ContainerLogStream.Listener() {
               @Override
-              public void heard() {}
+              public void onData() {}
 
               @Override
-              public void resumed() {}
+              public void onResume() {}
 
               @Override
-              public void ended(Optional<EngineLog.Refusal> refusal) {}
+              public void onEnd(Optional<ContainerLogStream.ReadFailure> rejection) {}
             });
     loop.runOnContext(_ ->
         log.open(
             vertx.createHttpClient(),
             SocketAddress.domainSocketAddress(socket.toString()),
             "/containers/a/logs"));
-    stuck.get(60, TimeUnit.SECONDS);
-    assertThat(sent.get()).as("in all buffers between both").isLessThan(4 << 20);
+    stalled.get(60, TimeUnit.SECONDS);
+    assertThat(sent.get())
+        .as("bytes buffered between the engine and the reader")
+        .isLessThan(4 << 20);
     long before = sent.get();
 
     CompletableFuture<Void> more = new CompletableFuture<>();
@@ -90,7 +94,7 @@ class SlowReaderTest {
         _ ->
             loop.runOnContext(_ -> {
               while (log.next().isPresent()) {
-                // Now somebody reads.
+                // Read and discard the available lines.
               }
               if (sent.get() > 2 * before) {
                 more.complete(null);

@@ -2,7 +2,7 @@ package dev.skep.server.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.net.ServiceConnections;
+import dev.skep.net.ServiceConnectionCount;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
@@ -11,21 +11,21 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ConnectionMetricsTest {
-  private static List<String> told(List<ServiceConnections> counted) {
-    return ConnectionMetrics.of(counted).stream()
+  private static List<String> series(List<ServiceConnectionCount> connections) {
+    return ConnectionMetrics.of(connections).stream()
         .filter(CounterSnapshot.class::isInstance)
         .flatMap(counter -> ((CounterSnapshot) counter).getDataPoints().stream())
-        .map(line ->
+        .map(point ->
             "%s %s %.0f"
                 .formatted(
-                    line.getLabels().get("network"),
-                    line.getLabels().get("service"),
-                    line.getValue()))
+                    point.getLabels().get("network"),
+                    point.getLabels().get("service"),
+                    point.getValue()))
         .toList();
   }
 
-  private static double leftOut(List<ServiceConnections> counted) {
-    return ConnectionMetrics.of(counted).stream()
+  private static double omittedCount(List<ServiceConnectionCount> connections) {
+    return ConnectionMetrics.of(connections).stream()
         .filter(GaugeSnapshot.class::isInstance)
         .flatMap(gauge -> ((GaugeSnapshot) gauge).getDataPoints().stream())
         .mapToDouble(GaugeDataPointSnapshot::getValue)
@@ -33,25 +33,25 @@ class ConnectionMetricsTest {
   }
 
   @Test
-  void eachNetworkHasALineForEachServiceThatWasAskedFor() {
+  void exportsOneSeriesPerNetworkAndServiceUnlessCountIsZero() {
     assertThat(
-            told(
+            series(
                 List.of(
-                    new ServiceConnections("web", "ingress", 4),
-                    new ServiceConnections("web", "front", 7),
-                    new ServiceConnections("db", "front", 0))))
+                    new ServiceConnectionCount("web", "ingress", 4),
+                    new ServiceConnectionCount("web", "front", 7),
+                    new ServiceConnectionCount("db", "front", 0))))
         .containsExactly("front web 7", "ingress web 4");
   }
 
   @Test
-  void thereIsAnEndToTheLinesAndItShows() {
-    List<ServiceConnections> many =
-        IntStream.rangeClosed(1, ConnectionMetrics.MOST_LINES + 3)
-            .mapToObj(number -> new ServiceConnections("s" + number, "front", number))
+  void limitsSeriesAndReportsOmittedCount() {
+    List<ServiceConnectionCount> many =
+        IntStream.rangeClosed(1, ConnectionMetrics.MAX_SERIES + 3)
+            .mapToObj(number -> new ServiceConnectionCount("s" + number, "front", number))
             .toList();
 
-    assertThat(told(many)).hasSize(ConnectionMetrics.MOST_LINES);
-    assertThat(leftOut(many)).isEqualTo(3);
-    assertThat(leftOut(many.subList(3, many.size()))).isZero();
+    assertThat(series(many)).hasSize(ConnectionMetrics.MAX_SERIES);
+    assertThat(omittedCount(many)).isEqualTo(3);
+    assertThat(omittedCount(many.subList(3, many.size()))).isZero();
   }
 }

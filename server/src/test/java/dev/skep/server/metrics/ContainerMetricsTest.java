@@ -2,9 +2,9 @@ package dev.skep.server.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.agent.usage.ContainerCount;
-import dev.skep.agent.usage.HostCount;
-import dev.skep.agent.usage.NodeCount;
+import dev.skep.agent.usage.ContainerCounters;
+import dev.skep.agent.usage.HostCounters;
+import dev.skep.agent.usage.NodeCounters;
 import dev.skep.api.Id;
 import dev.skep.api.session.AssignedTask;
 import dev.skep.api.state.Samples;
@@ -31,32 +31,35 @@ class ContainerMetricsTest {
         "");
   }
 
-  private static ContainerCount seconds(long cpu) {
-    return new ContainerCount(cpu * 1_000_000_000, 0, null, 0, 0);
+  private static ContainerCounters seconds(long cpu) {
+    return new ContainerCounters(cpu * 1_000_000_000, 0, null, 0, 0);
   }
 
-  /** Processor time by slot. */
-  private static Map<String, Double> told(Map<Id, ContainerCount> counts, AssignedTask... tasks) {
-    NodeCount counted = new NodeCount(new HostCount(2, 0, 0, 0), counts);
-    return ContainerMetrics.of(counted, List.of(tasks)).stream()
+  /** Returns the exported CPU time by slot. */
+  private static Map<String, Double> cpuSecondsBySlot(
+      Map<Id, ContainerCounters> counts, AssignedTask... tasks) {
+    NodeCounters nodeCounters = new NodeCounters(new HostCounters(2, 0, 0, 0), counts);
+    return ContainerMetrics.of(nodeCounters, List.of(tasks)).stream()
         .filter(each -> each.getMetadata().getName().equals("skep_container_cpu_seconds"))
         .flatMap(each -> ((CounterSnapshot) each).getDataPoints().stream())
-        .collect(Collectors.toMap(line -> line.getLabels().get("slot"), line -> line.getValue()));
+        .collect(
+            Collectors.toMap(point -> point.getLabels().get("slot"), point -> point.getValue()));
   }
 
   @Test
-  void theCountOfASlotIsTheOldTasksUntilThatIsGone() {
+  void reportsOldTaskForSlotUntilItsContainerExits() {
     AssignedTask old = task(1, 1, TaskState.RUNNING);
     AssignedTask next = task(2, 1, TaskState.RUNNING);
     AssignedTask other = task(3, 2, TaskState.RUNNING);
-    Map<Id, ContainerCount> both =
+    Map<Id, ContainerCounters> both =
         Map.of(old.id(), seconds(36_000), next.id(), seconds(3), other.id(), seconds(7));
 
-    assertThat(told(both, old, next, other)).isEqualTo(Map.of("1", 36_000.0, "2", 7.0));
-    assertThat(told(both, next, old, other)).isEqualTo(Map.of("1", 36_000.0, "2", 7.0));
-    assertThat(told(both, task(1, 1, TaskState.SHUTDOWN), next))
-        .as("while it stops")
+    assertThat(cpuSecondsBySlot(both, old, next, other)).isEqualTo(Map.of("1", 36_000.0, "2", 7.0));
+    assertThat(cpuSecondsBySlot(both, next, old, other)).isEqualTo(Map.of("1", 36_000.0, "2", 7.0));
+    assertThat(cpuSecondsBySlot(both, task(1, 1, TaskState.SHUTDOWN), next))
+        .as("while the old task is stopping")
         .isEqualTo(Map.of("1", 36_000.0));
-    assertThat(told(Map.of(next.id(), seconds(9)), old, next)).isEqualTo(Map.of("1", 9.0));
+    assertThat(cpuSecondsBySlot(Map.of(next.id(), seconds(9)), old, next))
+        .isEqualTo(Map.of("1", 9.0));
   }
 }

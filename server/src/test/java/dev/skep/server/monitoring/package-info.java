@@ -1,4 +1,4 @@
-/** Tests of {@link dev.skep.server.monitoring}. */
+/** Tests for {@link dev.skep.server.monitoring}. */
 @NullMarked
 package dev.skep.server.monitoring;
 

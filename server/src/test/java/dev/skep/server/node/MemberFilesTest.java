@@ -7,10 +7,10 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node.Role;
 import dev.skep.api.session.SessionMessage.ManagerAddress;
 import dev.skep.server.ca.Credentials;
-import dev.skep.server.ca.TestAuthority;
+import dev.skep.server.ca.TestCertificateAuthority;
 import dev.skep.server.keys.ClusterKey;
 import dev.skep.server.node.MemberRecord.RaftPeer;
-import dev.skep.server.node.enrolment.MemberAddresses;
+import dev.skep.server.node.enrollment.MemberAddresses;
 import dev.skep.server.session.HostPort;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,7 +37,7 @@ class MemberFilesTest {
   private final Path data;
   private final MemberFiles files;
   private final Credentials credentials =
-      new TestAuthority(new Id(3, 4)).credentials(NODE, Role.MANAGER);
+      new TestCertificateAuthority(new Id(3, 4)).credentials(NODE, Role.MANAGER);
   private final ClusterKey key = ClusterKey.generate(new SecureRandom());
 
   MemberFilesTest(@TempDir Path data) {
@@ -46,48 +46,48 @@ class MemberFilesTest {
   }
 
   @BeforeEach
-  void begin() throws IOException {
-    files.tidy();
+  void cleanUp() throws IOException {
+    files.cleanUp();
   }
 
   @Test
-  void aLinkLeadsToTheMembershipAndIsMadeAnewWithEachStart() throws IOException {
+  void linkPointsToMemberDirectoryAndCanBeRecreated() throws IOException {
     files.create(RECORD, credentials, key, null);
     Path link = data.resolve("identity");
-    files.linkFrom(link);
-    files.linkFrom(link);
+    files.createLink(link);
+    files.createLink(link);
     assertThat(link.resolve("node.pem")).exists();
     files.remove();
     assertThat(link.resolve("node.pem")).doesNotExist();
   }
 
   @Test
-  void whatIsWrittenIsReadAgain() throws IOException {
+  void readsBackWrittenFiles() throws IOException {
     files.create(RECORD, credentials, key, null);
 
-    MemberFiles later = new MemberFiles(data);
-    later.tidy();
-    assertThat(later.isMember()).isTrue();
-    assertThat(later.record()).isEqualTo(RECORD);
-    assertThat(later.credentials()).isEqualTo(credentials);
-    assertThat(later.clusterKey()).isEqualTo(key);
-    assertThat(later.founding()).isEmpty();
+    MemberFiles reopened = new MemberFiles(data);
+    reopened.cleanUp();
+    assertThat(reopened.isMember()).isTrue();
+    assertThat(reopened.record()).isEqualTo(RECORD);
+    assertThat(reopened.credentials()).isEqualTo(credentials);
+    assertThat(reopened.clusterKey()).isEqualTo(key);
+    assertThat(reopened.bootstrapRecord()).isEmpty();
   }
 
   @Test
-  void whatACrashLeftHalfDoneIsRemoved() throws IOException {
+  void cleanUpRemovesDirectoriesLeftByCrash() throws IOException {
     Files.createDirectories(data.resolve("member.next/store"));
-    Files.createDirectories(data.resolve("member.left.7/store"));
-    Files.writeString(data.resolve("member.left.7/store/log"), "old");
+    Files.createDirectories(data.resolve("member.removed.7/store"));
+    Files.writeString(data.resolve("member.removed.7/store/log"), "old");
 
-    files.tidy();
+    files.cleanUp();
 
     assertThat(files.isMember()).isFalse();
     assertThat(data).isEmptyDirectory();
   }
 
   @Test
-  void leavingLeavesNothing() throws IOException {
+  void removeDeletesAllFiles() throws IOException {
     files.create(RECORD, credentials, key, null);
 
     files.remove();
@@ -97,22 +97,22 @@ class MemberFilesTest {
   }
 
   @Test
-  void aJoinThatHasBegunIsRememberedUntilItEnds() throws IOException {
+  void persistsJoinAttemptUntilJoinCompletes() throws IOException {
     JoinAttempt attempt = JoinAttempt.of(JoinRequest.of("10.0.0.9", "token"));
     files.save(attempt);
 
-    assertThat(new MemberFiles(data).joining()).contains(attempt);
+    assertThat(new MemberFiles(data).joinAttempt()).contains(attempt);
     assertThat(attempt.toString()).doesNotContain("token").doesNotContain("PRIVATE");
     files.create(RECORD, credentials, null, null);
-    assertThat(files.joining()).isEmpty();
+    assertThat(files.joinAttempt()).isEmpty();
   }
 
   @Test
-  void aFormerManagerKeepsNothingOfTheStore() throws IOException {
+  void deletingManagerFilesRemovesStoreAndClusterKey() throws IOException {
     files.create(RECORD, credentials, key, null);
     Files.createDirectories(files.store());
 
-    files.forgetManager();
+    files.deleteManagerFiles();
 
     assertThat(files.store()).doesNotExist();
     assertThatThrownBy(files::clusterKey).isInstanceOf(IOException.class);
@@ -120,16 +120,16 @@ class MemberFilesTest {
   }
 
   private interface Damage {
-    void to(Path file, byte[] content) throws IOException;
+    void applyTo(Path file, byte[] content) throws IOException;
   }
 
-  private interface Read {
-    Object from(MemberFiles files) throws IOException;
+  private interface FileLoader {
+    Object load(MemberFiles files) throws IOException;
   }
 
   @Test
-  void aFileThatIsGoneOrDamagedIsNamed() throws IOException {
-    Map<String, Read> reads =
+  void errorIdentifiesMissingOrCorruptFile() throws IOException {
+    Map<String, FileLoader> loaders =
         Map.of(
             "node.json", MemberFiles::record,
             "node.pem", MemberFiles::credentials,
@@ -147,18 +147,18 @@ class MemberFilesTest {
                   Files.write(file, content);
                 });
     files.create(RECORD, credentials, key, null);
-    for (String name : reads.keySet()) {
+    for (String name : loaders.keySet()) {
       Path file = data.resolve("member").resolve(name);
       byte[] good = Files.readAllBytes(file);
       for (Map.Entry<String, Damage> damage : damages.entrySet()) {
-        damage.getValue().to(file, good.clone());
-        assertThatThrownBy(() -> reads.get(name).from(files))
+        damage.getValue().applyTo(file, good.clone());
+        assertThatThrownBy(() -> loaders.get(name).load(files))
             .as(name + " " + damage.getKey())
             .isInstanceOf(IOException.class)
             .hasMessageMatching("(?s).*" + name + " .{10,}");
       }
       Files.write(file, good);
-      assertThat(reads.get(name).from(files)).isNotNull();
+      assertThat(loaders.get(name).load(files)).isNotNull();
     }
   }
 }

@@ -8,7 +8,7 @@ import com.sun.net.httpserver.HttpServer;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
-import dev.skep.api.model.Meta;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Notification;
 import dev.skep.api.model.Secret;
 import dev.skep.api.state.Mutation;
@@ -20,7 +20,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.server.access.StoreAccess;
 import dev.skep.server.keys.ClusterKey;
-import dev.skep.server.keys.Envelope;
+import dev.skep.server.keys.EnvelopeCipher;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -42,7 +42,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Two managers of one cluster, one of which leads, and a receiver. */
+/** Tests webhook delivery with two managers of one cluster, one of which is the leader. */
 class NotifierTest {
   private static final String KEY = "0123456789abcdef";
 
@@ -53,15 +53,20 @@ class NotifierTest {
       new InMemoryStore(Samples.id("n"), InstantSource.system(), Runnable::run);
   private final StoreAccess access =
       new StoreAccess(
-          store, new Envelope(ClusterKey.generate(random), random), InstantSource.system(), random);
+          store,
+          new EnvelopeCipher(ClusterKey.generate(random), random),
+          InstantSource.system(),
+          random);
   private final Vertx vertx = Vertx.vertx();
   private final WebhookClient client = new WebhookClient(vertx);
   private final BlockingQueue<Received> received = new LinkedBlockingQueue<>();
 
-  /** So many requests are answered with an error first. */
-  private final AtomicInteger refused = new AtomicInteger();
+  /** The number of upcoming requests that the webhook receiver responds to with an error. */
+  private final AtomicInteger failuresRemaining = new AtomicInteger();
 
-  /** One passes whenever somebody looks at the clock, so no pause is waited for. */
+  /**
+   * The fake clock advances by an hour on every read, so the tests never wait for a retry delay.
+   */
   private final AtomicLong hours = new AtomicLong();
 
   private volatile int leader = 1;
@@ -82,8 +87,9 @@ class NotifierTest {
     try (request) {
       String body = new String(request.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
       boolean unreadable = body.contains("unreadable");
-      boolean takes = !unreadable && refused.getAndUpdate(left -> Math.max(0, left - 1)) == 0;
-      if (takes) {
+      boolean accepted =
+          !unreadable && failuresRemaining.getAndUpdate(left -> Math.max(0, left - 1)) == 0;
+      if (accepted) {
         received.add(
             new Received(
                 request.getRequestHeaders().getFirst("Skep-Event"),
@@ -91,7 +97,7 @@ class NotifierTest {
                 request.getRequestHeaders().getFirst("Skep-Timestamp"),
                 body));
       }
-      request.sendResponseHeaders(takes ? 204 : unreadable ? 400 : 500, -1);
+      request.sendResponseHeaders(accepted ? 204 : unreadable ? 400 : 500, -1);
     }
   }
 
@@ -117,19 +123,19 @@ class NotifierTest {
         .join();
   }
 
-  private void happens(String message) {
+  private void emitEvent(String message) {
     commit(
-        new Mutation.Emit(
+        new Mutation.EmitEvent(
             Event.of("test", Kind.SERVICE, Samples.id("web"), "web", "Tested", message)));
   }
 
-  private void tell(String name, String url, String key) {
-    Notification.Spec spec = DeliveryTest.spec(url).withSigningKey(key);
-    Meta meta = Meta.of(Samples.id(name), name, Map.of());
+  private void createNotification(String name, String url, String key) {
+    Notification.Spec spec = DeliveryStateTest.spec(url).withSigningKey(key);
+    Metadata meta = Metadata.of(Samples.id(name), name, Map.of());
     commit(new Mutation.Put(new Notification(meta, spec, 0, "")));
   }
 
-  private String hook() {
+  private String hookUrl() {
     return "http://127.0.0.1:" + receiver.getAddress().getPort() + "/hook";
   }
 
@@ -140,7 +146,7 @@ class NotifierTest {
   }
 
   @Test
-  void eventsArriveSignedInOrderAndAgainAfterAnError() throws Exception {
+  void deliversSignedEventsInOrderAndRetriesAfterError() throws Exception {
     PayloadVersion key =
         access
             .stage("test", Bytes.utf8(KEY + "\n"))
@@ -148,17 +154,17 @@ class NotifierTest {
             .get(60, TimeUnit.SECONDS);
     commit(
         new Mutation.Put(
-            new Secret(Meta.of(Samples.id("key"), "key", Map.of()), List.of(key), "")));
-    refused.set(1);
-    tell("chat", hook(), "key");
-    happens("one");
-    happens("two");
-    happens("three");
+            new Secret(Metadata.of(Samples.id("key"), "key", Map.of()), List.of(key), "")));
+    failuresRemaining.set(1);
+    createNotification("chat", hookUrl(), "key");
+    emitEvent("one");
+    emitEvent("two");
+    emitEvent("three");
     for (String message : List.of("one", "two", "three")) {
       Received next = next();
       assertThat(next.body()).isEqualTo("{\"text\":\"" + message + "\"}");
       Notification.Spec same =
-          DeliveryTest.spec(hook()).withBody(next.body()).withSigningKey("key");
+          DeliveryStateTest.spec(hookUrl()).withBody(next.body()).withSigningKey("key");
       assertThat(next.signature())
           .isEqualTo(
               WebhookMessage.of(
@@ -172,22 +178,22 @@ class NotifierTest {
   }
 
   @Test
-  void anEventThatIsRefusedForGoodIsPassedOverAndToldOf() throws Exception {
-    tell("chat", hook(), "");
-    happens("unreadable");
-    happens("two");
+  void skipsAndReportsPermanentlyRejectedEvent() throws Exception {
+    createNotification("chat", hookUrl(), "");
+    emitEvent("unreadable");
+    emitEvent("two");
     assertThat(next().body()).contains("two");
-    assertThat(next().body()).contains("answers 400; passed over event 1");
+    assertThat(next().body()).contains("responded with status 400; skipped event 1");
   }
 
   @Test
-  void aNewLeaderGoesOnAndLeavesNothingOut() throws Exception {
-    tell("chat", hook(), "");
-    happens("one");
+  void newLeaderResumesWithoutLosingEvents() throws Exception {
+    createNotification("chat", hookUrl(), "");
+    emitEvent("one");
     assertThat(next().event()).isEqualTo("1");
     leader = 0;
-    happens("two");
-    happens("three");
+    emitEvent("two");
+    emitEvent("three");
     leader = 2;
     Received next = next();
     while (next.event().equals("1")) {
@@ -200,50 +206,50 @@ class NotifierTest {
   private String problem(String name) {
     return store
         .state()
-        .named(Kind.NOTIFICATION, name)
+        .idByName(Kind.NOTIFICATION, name)
         .flatMap(id -> store.state().resource(Kind.NOTIFICATION, id))
         .map(found -> ((Notification) found).problem())
         .orElseThrow();
   }
 
-  private void awaitProblem(String words) {
+  private void awaitProblem(String expected) {
     await()
         .atMost(Duration.ofMinutes(1))
-        .untilAsserted(() -> assertThat(problem("chat")).contains(words));
+        .untilAsserted(() -> assertThat(problem("chat")).contains(expected));
   }
 
   @Test
-  void aReceiverThatIsDownAndThenSomebodyElseGetsAllWhenItIsBack() throws Exception {
+  void deliversAllEventsAfterOutageAndHostnameMismatch() throws Exception {
     int port;
     try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = free.getLocalPort();
     }
     Notification.Spec spec =
-        DeliveryTest.spec("https://127.0.0.1:" + port + "/hook").withCa(TlsReceiver.ca());
+        DeliveryStateTest.spec("https://127.0.0.1:" + port + "/hook").withCa(TlsReceiver.ca());
     commit(
         new Mutation.Put(
-            new Notification(Meta.of(Samples.id("chat"), "chat", Map.of()), spec, 0, "")));
-    happens("one");
-    happens("two");
-    awaitProblem("https://127.0.0.1:" + port + " cannot be reached");
+            new Notification(Metadata.of(Samples.id("chat"), "chat", Map.of()), spec, 0, "")));
+    emitEvent("one");
+    emitEvent("two");
+    awaitProblem("https://127.0.0.1:" + port + " is unreachable");
     try (TlsReceiver other = TlsReceiver.named(port, "hooks.example.com", this::receive)) {
-      awaitProblem(other.address() + " " + Distrust.OTHER_NAME.words());
+      awaitProblem(other.address() + " " + TlsFailure.HOSTNAME_MISMATCH.description());
       assertThat(received).isEmpty();
     }
-    try (TlsReceiver back = TlsReceiver.named(port, "127.0.0.1", this::receive)) {
-      assertThat(next().body()).as("at %s", back.address()).contains("one");
+    try (TlsReceiver recovered = TlsReceiver.named(port, "127.0.0.1", this::receive)) {
+      assertThat(next().body()).as("at %s", recovered.address()).contains("one");
       assertThat(next().body()).contains("two");
       await().atMost(Duration.ofMinutes(1)).until(() -> problem("chat").isEmpty());
     }
   }
 
   @Test
-  void whoNeverAnswersKeepsNobodyElseWaiting() throws Exception {
-    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      tell("silent", "http://127.0.0.1:" + silent.getLocalPort() + "/", "");
-      happens("one");
-      silent.accept().getInputStream().read();
-      tell("chat", hook(), "");
+  void unresponsiveReceiverDoesNotBlockOthers() throws Exception {
+    try (ServerSocket unresponsive = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      createNotification("silent", "http://127.0.0.1:" + unresponsive.getLocalPort() + "/", "");
+      emitEvent("one");
+      unresponsive.accept().getInputStream().read();
+      createNotification("chat", hookUrl(), "");
       assertThat(next().event()).isEqualTo("1");
     }
   }

@@ -25,12 +25,15 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 
-/** A receiver of a company that has an authority of its own. */
+/** An HTTPS webhook receiver whose certificate is signed by a private CA. */
 final class TlsReceiver implements AutoCloseable {
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  /** Any authority will do; the cluster's own can be had here. */
-  private static final ClusterCa COMPANY = ClusterCa.create(Instant.now(), RANDOM);
+  /**
+   * The private CA that signs the receiver's certificate. It reuses the cluster CA class for
+   * convenience.
+   */
+  private static final ClusterCa PRIVATE_CA = ClusterCa.create(Instant.now(), RANDOM);
 
   private final HttpsServer server;
 
@@ -46,40 +49,42 @@ final class TlsReceiver implements AutoCloseable {
   }
 
   /**
-   * @param port 0 for any
-   * @param name for which its certificate is
+   * Starts a receiver with a valid certificate.
+   *
+   * @param port the port to listen on, or 0 for any free port
+   * @param name the hostname or IP address in the certificate
    */
   static TlsReceiver named(int port, String name, HttpHandler handler) {
     return new TlsReceiver(port, new HttpsConfigurator(context(name, Instant.now())), handler);
   }
 
-  /** One that nobody looks after. */
+  /** Starts a receiver whose certificate has expired. */
   static TlsReceiver expired(HttpHandler handler) {
-    Instant certified = Instant.now().minus(Duration.ofDays(9));
-    return new TlsReceiver(0, new HttpsConfigurator(context("127.0.0.1", certified)), handler);
+    Instant issuedAt = Instant.now().minus(Duration.ofDays(9));
+    return new TlsReceiver(0, new HttpsConfigurator(context("127.0.0.1", issuedAt)), handler);
   }
 
-  /** One that wants to know who its clients are. */
-  static TlsReceiver demanding(HttpHandler handler) {
+  /** Starts a receiver that requires a client certificate. */
+  static TlsReceiver requiringClientCertificate(HttpHandler handler) {
     SSLContext context = context("127.0.0.1", Instant.now());
-    HttpsConfigurator demanding =
+    HttpsConfigurator requiringClientCertificate =
         new HttpsConfigurator(context) {
           @Override
           public void configure(HttpsParameters parameters) {
-            SSLParameters wanted = context.getDefaultSSLParameters();
-            wanted.setNeedClientAuth(true);
-            parameters.setSSLParameters(wanted);
+            SSLParameters sslParameters = context.getDefaultSSLParameters();
+            sslParameters.setNeedClientAuth(true);
+            parameters.setSSLParameters(sslParameters);
           }
         };
-    return new TlsReceiver(0, demanding, handler);
+    return new TlsReceiver(0, requiringClientCertificate, handler);
   }
 
-  private static SSLContext context(String name, Instant certified) {
+  private static SSLContext context(String name, Instant issuedAt) {
     KeyPair pair = EcKeys.generate();
     NodeIdentity identity = new NodeIdentity(new Id(0, 1), new Id(0, 2), Node.Role.WORKER);
     Certificate certificate =
-        COMPANY.certify(
-            pair.getPublic(), identity, List.of(name), certified, Duration.ofDays(1), RANDOM);
+        PRIVATE_CA.issueCertificate(
+            pair.getPublic(), identity, List.of(name), issuedAt, Duration.ofDays(1), RANDOM);
     try {
       KeyStore store = KeyStore.getInstance("PKCS12");
       store.load(null, null);
@@ -96,9 +101,12 @@ final class TlsReceiver implements AutoCloseable {
     }
   }
 
-  /** The company's certificate, which its people give to whoever shall trust it. */
+  /**
+   * Returns the PEM certificate of the private CA, which clients need in order to trust the
+   * receiver.
+   */
   static String ca() {
-    return Pem.of(COMPANY.root());
+    return Pem.of(PRIVATE_CA.root());
   }
 
   String address() {

@@ -48,7 +48,7 @@ class WebhookClientTest {
   }
 
   @Test
-  void aRedirectIsNotFollowedAndNoComplaintHasThePath() throws Exception {
+  void doesNotFollowRedirectAndOmitsPathFromErrors() throws Exception {
     AtomicInteger followed = new AtomicInteger();
     receiver.createContext(
         "/secret",
@@ -67,7 +67,8 @@ class WebhookClientTest {
     assertThat(send("/secret"))
         .isEqualTo(
             new DeliveryResult.Failed(
-                address + " answers 302, and redirects are not followed: give the new address"));
+                address
+                    + " responded with status 302; redirects are not followed, so update the URL"));
     assertThat(followed).hasValue(0);
     receiver.stop(0);
     assertThat(send("/secret").toString()).contains(address).doesNotContain("secret");
@@ -75,16 +76,16 @@ class WebhookClientTest {
 
   @ParameterizedTest
   @CsvSource({
-    "204, Taken",
-    "400, Refused",
-    "413, Refused",
-    "422, Refused",
+    "204, Delivered",
+    "400, Rejected",
+    "413, Rejected",
+    "422, Rejected",
     "404, Failed",
     "410, Failed",
     "429, Failed",
     "500, Failed"
   })
-  void theStatusSaysWhetherTheMessageIsAtFault(int status, String result) throws Exception {
+  void classifiesResultByStatusCode(int status, String result) throws Exception {
     receiver.createContext(
         "/",
         request -> {
@@ -95,7 +96,7 @@ class WebhookClientTest {
   }
 
   @Test
-  void whatCannotEvenBeginIsAFailureToo() throws Exception {
+  void invalidUrlIsReportedAsFailure() throws Exception {
     assertThat(sendTo("http://127.0.0.1:80800/secret"))
         .isInstanceOfSatisfying(
             DeliveryResult.Failed.class,
@@ -103,7 +104,7 @@ class WebhookClientTest {
   }
 
   @Test
-  void anAnswerWithoutEndIsOne() throws Exception {
+  void reportsDeliveryWhenSuccessResponseBodyNeverEnds() throws Exception {
     receiver.createContext(
         "/",
         request -> {
@@ -113,9 +114,9 @@ class WebhookClientTest {
               body.write(new byte[10_000]);
             }
           } catch (IOException e) {
-            // The client has heard enough.
+            // The client closed the connection.
           }
         });
-    assertThat(send("/")).isEqualTo(new DeliveryResult.Taken());
+    assertThat(send("/")).isEqualTo(new DeliveryResult.Delivered());
   }
 }

@@ -18,7 +18,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WebhookMessageTest {
   private static final Event EVENT =
       Event.of("test", Kind.NODE, Samples.id("n"), "n", "NodeDown", "says \"no\"\n{{name}}");
-  private static final Notification.Spec SPEC = DeliveryTest.spec("https://chat.example.com/hook");
+  private static final Notification.Spec SPEC =
+      DeliveryStateTest.spec("https://chat.example.com/hook");
 
   private static WebhookMessage message(Notification.Spec spec, String secret) {
     return message(spec, Bytes.utf8(secret));
@@ -29,12 +30,12 @@ class WebhookMessageTest {
   }
 
   @Test
-  void whatAnEventSaysIsTextAndNothingElse() {
+  void escapesEventMessageWithoutExpandingItsPlaceholders() {
     assertThat(message(SPEC, "").body()).isEqualTo("{\"text\":\"says \\\"no\\\"\\n{{name}}\"}");
   }
 
   @Test
-  void aSignatureCoversTheTimeAndTheBody() {
+  void signatureCoversTimestampAndBody() {
     WebhookMessage signed =
         message(SPEC.withBody("{\"a\":\"{{name}}\"}").withSigningKey("key"), "0123456789abcdef");
     // printf '1700000000.{"a":"n"}' | openssl dgst -sha256 -hmac 0123456789abcdef
@@ -46,14 +47,14 @@ class WebhookMessageTest {
   }
 
   @Test
-  void whoSaysWhomToTrustIsNotToldInClearText() {
-    Notification.Spec trusting = SPEC.withUrl("{{secret:hook}}").withCa("of ours");
-    assertThat(message(trusting, "https://a/").url()).hasToString("https://a/");
-    assertThatThrownBy(() -> message(trusting, "http://a/")).hasMessageContaining("'ca'");
+  void rejectsPlainHttpUrlWhenCaIsSet() {
+    Notification.Spec withCa = SPEC.withUrl("{{secret:hook}}").withCa("of ours");
+    assertThat(message(withCa, "https://a/").url()).hasToString("https://a/");
+    assertThatThrownBy(() -> message(withCa, "http://a/")).hasMessageContaining("'ca'");
   }
 
   @Test
-  void anyBytesAreAKeyButNoText() {
+  void acceptsBinarySecretAsSigningKeyButNotInBody() {
     Bytes binary = Bytes.of(new byte[] {0, (byte) 0xff, (byte) 0x80, (byte) 0xfe, '\n'});
     // printf '1700000000.{"a":"n"}' | openssl dgst -sha256 -mac hmac -macopt hexkey:00ff80fe0a
     assertThat(
@@ -62,11 +63,11 @@ class WebhookMessageTest {
             "Skep-Signature",
             "sha256=716f0013232fd26f6ae851cfa400a934948bb0dee5f7537ec16d5f3fb636e658");
     assertThatThrownBy(() -> message(SPEC.withBody("{\"a\":\"{{secret:key}}\"}"), binary))
-        .hasMessage("the secret key is no text");
+        .hasMessage("secret key is not valid UTF-8 text");
   }
 
   @Test
-  void lineBreaksAroundATextAreLeftOut() {
+  void stripsLineBreaksAroundSecret() {
     Notification.Spec spec = SPEC.withHeaders(Map.of("X-Key", "{{secret:key}}"));
     assertThat(message(spec, "\r\n top\r\n\n").headers()).containsEntry("X-Key", " top");
     Notification.Spec signed = SPEC.withSigningKey("key");
@@ -77,11 +78,11 @@ class WebhookMessageTest {
   @CsvSource({
     "https://chat.example.com/hooks/{{secret:a}}, https://chat.example.com",
     "http://10.0.0.1:8080?key={{secret:a}}, http://10.0.0.1:8080",
-    "https://{{secret:a}}/hook, its receiver",
-    "https://chat.{{secret:a}}/hook, its receiver",
-    "https://chat.example.com{{secret:a}}, its receiver"
+    "https://{{secret:a}}/hook, the receiver",
+    "https://chat.{{secret:a}}/hook, the receiver",
+    "https://chat.example.com{{secret:a}}, the receiver"
   })
-  void onlyAnAddressWithoutSecretsIsTold(String url, String receiver) {
+  void revealsReceiverAddressOnlyIfItHasNoSecrets(String url, String receiver) {
     assertThat(message(SPEC.withUrl(url), "top").receiver()).isEqualTo(receiver);
   }
 
@@ -95,7 +96,7 @@ class WebhookMessageTest {
         "https://top:80800/",
         ""
       })
-  void whatSecretsHoldIsInNoComplaint(String secret) {
+  void errorsDoNotContainSecretValues(String secret) {
     Notification.Spec spec = SPEC.withUrl("{{secret:hook}}");
     assertThatThrownBy(() -> message(spec, secret))
         .isInstanceOf(IllegalStateException.class)
@@ -105,10 +106,10 @@ class WebhookMessageTest {
   }
 
   @Test
-  void aSecretMakesNoSecondHeader() {
+  void preventsHeaderInjectionThroughSecret() {
     Notification.Spec spec = SPEC.withHeaders(Map.of("X-Key", "{{secret:key}}"));
     assertThat(message(spec, "top").headers()).containsEntry("X-Key", "top");
     assertThatThrownBy(() -> message(spec, "top\r\nX-More: 1"))
-        .hasMessage("the header X-Key would have several lines");
+        .hasMessage("header X-Key would contain a line break or another control character");
   }
 }

@@ -27,145 +27,149 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Receivers of a company with an authority of its own, by HTTPS. */
+/** Tests HTTPS delivery to receivers that use a private CA. */
 class WebhookTlsTest {
-  private static final DeliveryResult TAKEN = new DeliveryResult.Taken();
+  private static final DeliveryResult DELIVERED = new DeliveryResult.Delivered();
 
   private final Vertx vertx = Vertx.vertx();
-  private final AtomicInteger taken = new AtomicInteger();
+  private final AtomicInteger received = new AtomicInteger();
 
   @AfterEach
   void stop() {
     vertx.close().toCompletionStage().toCompletableFuture().join();
   }
 
-  private void take(HttpExchange request) throws IOException {
-    taken.incrementAndGet();
+  private void accept(HttpExchange request) throws IOException {
+    received.incrementAndGet();
     request.sendResponseHeaders(204, -1);
     request.close();
   }
 
-  private DeliveryResult send(Optional<Path> ofHost, Duration patience, String url, String ca)
+  private DeliveryResult send(Optional<Path> hostBundle, Duration timeout, String url, String ca)
       throws Exception {
-    try (WebhookClient client = new WebhookClient(vertx, new KnownAuthorities(ofHost), patience)) {
+    try (WebhookClient client =
+        new WebhookClient(vertx, new TrustedCertificateAuthorities(hostBundle), timeout)) {
       return client
-          .send(new WebhookMessage("it", URI.create(url), Map.of(), "{}", ca))
+          .send(new WebhookMessage("receiver", URI.create(url), Map.of(), "{}", ca))
           .toCompletableFuture()
           .get(60, TimeUnit.SECONDS);
     }
   }
 
   private DeliveryResult send(TlsReceiver to, String ca) throws Exception {
-    return send(Optional.empty(), WebhookClient.PATIENCE, to.address(), ca);
+    return send(Optional.empty(), WebhookClient.REQUEST_TIMEOUT, to.address(), ca);
   }
 
-  private static DeliveryResult failed(String words) {
-    return new DeliveryResult.Failed("it " + words);
+  private static DeliveryResult failed(String problem) {
+    return new DeliveryResult.Failed("receiver " + problem);
   }
 
   @Test
-  void theCompanysAuthorityIsTrustedWhereTheNotificationOrTheHostHasIt(@TempDir Path folder)
-      throws Exception {
-    Path bundle = Files.writeString(folder.resolve("bundle.crt"), TlsReceiver.ca());
-    try (TlsReceiver receiver = TlsReceiver.named(0, "127.0.0.1", this::take)) {
-      assertThat(send(receiver, "")).isEqualTo(failed(Distrust.STRANGER.words()));
-      assertThat(taken).hasValue(0);
+  void trustsPrivateCaFromNotificationOrHostBundle(@TempDir Path directory) throws Exception {
+    Path bundle = Files.writeString(directory.resolve("bundle.crt"), TlsReceiver.ca());
+    try (TlsReceiver receiver = TlsReceiver.named(0, "127.0.0.1", this::accept)) {
+      assertThat(send(receiver, "")).isEqualTo(failed(TlsFailure.UNKNOWN_AUTHORITY.description()));
+      assertThat(received).hasValue(0);
 
-      assertThat(send(receiver, TlsReceiver.ca())).isEqualTo(TAKEN);
-      assertThat(send(Optional.of(bundle), WebhookClient.PATIENCE, receiver.address(), ""))
-          .isEqualTo(TAKEN);
-      Files.writeString(bundle, "spoilt");
-      assertThat(send(Optional.of(bundle), WebhookClient.PATIENCE, receiver.address(), ""))
-          .isEqualTo(failed(Distrust.STRANGER.words()));
-      assertThat(taken).hasValue(2);
+      assertThat(send(receiver, TlsReceiver.ca())).isEqualTo(DELIVERED);
+      assertThat(send(Optional.of(bundle), WebhookClient.REQUEST_TIMEOUT, receiver.address(), ""))
+          .isEqualTo(DELIVERED);
+      Files.writeString(bundle, "corrupt");
+      assertThat(send(Optional.of(bundle), WebhookClient.REQUEST_TIMEOUT, receiver.address(), ""))
+          .isEqualTo(failed(TlsFailure.UNKNOWN_AUTHORITY.description()));
+      assertThat(received).hasValue(2);
     }
   }
 
   @Test
-  void anotherAuthorityThanCaIsNotTrustedAndTheWayOutIsTold() throws Exception {
+  void rejectsCertificateNotSignedByConfiguredCa() throws Exception {
     String other = Pem.of(ClusterCa.create(Instant.now(), new SecureRandom()).root());
-    try (TlsReceiver receiver = TlsReceiver.named(0, "127.0.0.1", this::take)) {
-      assertThat(send(receiver, other)).isEqualTo(failed(Distrust.NOT_VOUCHED_FOR.words()));
+    try (TlsReceiver receiver = TlsReceiver.named(0, "127.0.0.1", this::accept)) {
+      assertThat(send(receiver, other))
+          .isEqualTo(failed(TlsFailure.NOT_SIGNED_BY_CA.description()));
     }
-    assertThat(taken).hasValue(0);
+    assertThat(received).hasValue(0);
   }
 
   @Test
-  void whoWantsACertificateOfItsClientsIsToldFromAStranger() throws Exception {
-    try (TlsReceiver receiver = TlsReceiver.demanding(this::take)) {
+  void reportsThatClientCertificateIsRequired() throws Exception {
+    try (TlsReceiver receiver = TlsReceiver.requiringClientCertificate(this::accept)) {
       assertThat(send(receiver, TlsReceiver.ca()))
-          .isEqualTo(failed(Distrust.CERTIFICATE_WANTED.words()));
+          .isEqualTo(failed(TlsFailure.CLIENT_CERTIFICATE_REQUIRED.description()));
     }
-    assertThat(taken).hasValue(0);
+    assertThat(received).hasValue(0);
   }
 
   @Test
-  void whoIsSomebodyElseGetsNothing(@TempDir Path folder) throws Exception {
-    Path bundle = Files.writeString(folder.resolve("bundle.crt"), TlsReceiver.ca());
-    try (TlsReceiver other = TlsReceiver.named(0, "hooks.example.com", this::take);
-        TlsReceiver expired = TlsReceiver.expired(this::take)) {
-      assertThat(send(other, TlsReceiver.ca())).isEqualTo(failed(Distrust.OTHER_NAME.words()));
-      assertThat(send(Optional.of(bundle), WebhookClient.PATIENCE, other.address(), ""))
-          .as("nor if the host knows the authority")
-          .isEqualTo(failed(Distrust.OTHER_NAME.words()));
-      assertThat(send(expired, TlsReceiver.ca())).isEqualTo(failed(Distrust.EXPIRED.words()));
+  void rejectsWrongHostnameAndExpiredCertificate(@TempDir Path directory) throws Exception {
+    Path bundle = Files.writeString(directory.resolve("bundle.crt"), TlsReceiver.ca());
+    try (TlsReceiver other = TlsReceiver.named(0, "hooks.example.com", this::accept);
+        TlsReceiver expired = TlsReceiver.expired(this::accept)) {
+      assertThat(send(other, TlsReceiver.ca()))
+          .isEqualTo(failed(TlsFailure.HOSTNAME_MISMATCH.description()));
+      assertThat(send(Optional.of(bundle), WebhookClient.REQUEST_TIMEOUT, other.address(), ""))
+          .as("also fails if the host trusts the CA")
+          .isEqualTo(failed(TlsFailure.HOSTNAME_MISMATCH.description()));
+      assertThat(send(expired, TlsReceiver.ca()))
+          .isEqualTo(failed(TlsFailure.EXPIRED.description()));
     }
-    assertThat(taken).hasValue(0);
+    assertThat(received).hasValue(0);
   }
 
   @Test
-  void whoSpeaksNoTlsIsToldFromAStranger() throws Exception {
+  void reportsHandshakeFailureForPlainHttpServer() throws Exception {
     try (ServerSocket plain = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      Thread.ofVirtual().start(() -> answerPlainly(plain));
+      Thread.ofVirtual().start(() -> respondInPlainHttp(plain));
       assertThat(
               send(
                   Optional.empty(),
-                  WebhookClient.PATIENCE,
+                  WebhookClient.REQUEST_TIMEOUT,
                   "https://127.0.0.1:" + plain.getLocalPort(),
                   ""))
-          .isEqualTo(failed(Distrust.NO_TLS.words()));
+          .isEqualTo(failed(TlsFailure.HANDSHAKE_FAILED.description()));
     }
   }
 
-  /** As web servers do that take the first bytes of TLS for a strange request. */
-  private static void answerPlainly(ServerSocket server) {
+  /** Responds like a plain HTTP server that treats the TLS handshake as a malformed request. */
+  private static void respondInPlainHttp(ServerSocket server) {
     try (Socket client = server.accept()) {
       int ignored = client.getInputStream().read();
       client.getOutputStream().write("HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(US_ASCII));
       client.getInputStream().transferTo(OutputStream.nullOutputStream());
     } catch (IOException e) {
-      // The client has heard enough.
+      // The client closed the connection.
     }
   }
 
   @Test
-  void aRedirectIsNotFollowed() throws Exception {
-    try (TlsReceiver end = TlsReceiver.named(0, "127.0.0.1", this::take);
+  void doesNotFollowRedirect() throws Exception {
+    try (TlsReceiver target = TlsReceiver.named(0, "127.0.0.1", this::accept);
         TlsReceiver receiver =
             TlsReceiver.named(
                 0,
                 "127.0.0.1",
                 request -> {
-                  request.getResponseHeaders().add("Location", end.address());
+                  request.getResponseHeaders().add("Location", target.address());
                   request.sendResponseHeaders(308, -1);
                   request.close();
                 })) {
       assertThat(send(receiver, TlsReceiver.ca()))
-          .isEqualTo(failed("answers 308, and redirects are not followed: give the new address"));
+          .isEqualTo(
+              failed("responded with status 308; redirects are not followed, so update the URL"));
     }
-    assertThat(taken).hasValue(0);
+    assertThat(received).hasValue(0);
   }
 
   @Test
-  void aSlowReceiverIsGivenUpAndSaidToBeSlow() throws Exception {
-    CountDownLatch enough = new CountDownLatch(1);
+  void reportsTimeoutForSlowReceiver() throws Exception {
+    CountDownLatch release = new CountDownLatch(1);
     try (TlsReceiver receiver =
         TlsReceiver.named(
             0,
             "127.0.0.1",
             request -> {
               try {
-                enough.await();
+                release.await();
               } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
               }
@@ -174,9 +178,9 @@ class WebhookTlsTest {
       try {
         assertThat(
                 send(Optional.empty(), Duration.ofSeconds(2), receiver.address(), TlsReceiver.ca()))
-            .isEqualTo(failed("does not answer within 2 s"));
+            .isEqualTo(failed("did not respond within 2 s"));
       } finally {
-        enough.countDown();
+        release.countDown();
       }
     }
   }

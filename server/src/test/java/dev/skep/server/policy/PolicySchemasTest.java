@@ -2,7 +2,7 @@ package dev.skep.server.policy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.policy.SchemaCheck.Mismatch;
+import dev.skep.admission.policy.SchemaValidator.Mismatch;
 import dev.skep.api.tree.JsonReader;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -19,7 +19,7 @@ class PolicySchemasTest {
   private final PolicySchemas schemas = new PolicySchemas();
 
   private List<String> problems(String schema, String service) {
-    return schemas.check(schema, JsonReader.read(service)).stream()
+    return schemas.validate(schema, JsonReader.read(service)).stream()
         .map(PolicySchemasTest::text)
         .toList();
   }
@@ -37,47 +37,48 @@ class PolicySchemasTest {
           `{"properties": {"image": {"pattern": "^web"}}}`         | ``
           `{"properties": {"image": {"pattern": "^our/"}}}`        | `image does not match the pattern ^our/`
           `{"properties": {"privileged": {"const": false}}}`       | `privileged must be false`
-          `{"properties": {"privileged": false}}`                  | `privileged must not be there`
+          `{"properties": {"privileged": false}}`                  | `privileged is not allowed`
           `{"properties": {"deploy": {"properties": {"resources": {"properties": {"limits": {"required": ["memory"]}}}}}}}` | `deploy.resources.limits.memory is missing`
           `{"properties": {"cap_add": {"items": {"enum": ["NET_ADMIN"]}}}}` | `cap_add.1 must be one of ["NET_ADMIN"]`
           `{"properties": {"deploy": {"properties": {"replicas": {"minimum": 4}}}}}` | `deploy.replicas must be at least 4`
           `{"$ref": "#/$defs/a", "$defs": {"a": {"required": ["user"]}}}` | `user is missing`
-          `{"anyOf": [{"required": ["user"]}, {"required": ["init"]}]}`   | ` must be otherwise in one of these: user is missing; init is missing`
-          `{"properties": {"image": {"anyOf": [{"pattern": "^a/"}, {"pattern": "^b/"}]}}}` | `image must be otherwise in one of these: does not match the pattern ^a/; does not match the pattern ^b/`
-          `{"properties": {"cap_add": {"items": {"oneOf": [{"const": "NET_ADMIN"}, {"const": "CHOWN"}]}}}}` | `cap_add.1 must be otherwise in one of these: must be valid to one and only one schema, but 0 are valid; must be NET_ADMIN; must be CHOWN`
+          `{"anyOf": [{"required": ["user"]}, {"required": ["init"]}]}`   | ` must satisfy one of these alternatives: user is missing; init is missing`
+          `{"properties": {"image": {"anyOf": [{"pattern": "^a/"}, {"pattern": "^b/"}]}}}` | `image must satisfy one of these alternatives: does not match the pattern ^a/; does not match the pattern ^b/`
+          `{"properties": {"cap_add": {"items": {"oneOf": [{"const": "NET_ADMIN"}, {"const": "CHOWN"}]}}}}` | `cap_add.1 must satisfy one of these alternatives: must be valid to one and only one schema, but 0 are valid; must be NET_ADMIN; must be CHOWN`
           `{"$schema": "http://json-schema.org/draft-07/schema#", "required": ["user"]}` | `user is missing`
           """)
-  void aProblemNamesThePartOfTheService(String schema, String problem) {
+  void problemIncludesFieldPath(String schema, String problem) {
     assertThat(problems(schema, SERVICE))
         .isEqualTo(problem == null || problem.isEmpty() ? List.of() : List.of(problem));
   }
 
   @Test
-  void aPatternThatTriesEverythingGivesUp() {
+  void abortsCatastrophicBacktracking() {
     String service = "{\"image\": \"" + "a".repeat(60) + "!\"}";
     String slow = "{\"pattern\": \"^(a*)*\\\\1b$\"}";
     assertThat(problems("{\"properties\": {\"image\": " + slow + "}}", service))
-        .containsExactly(" cannot be checked: the pattern ^(a*)*\\1b$ takes too long on a value");
-    // Also where not to match is what is wanted.
+        .containsExactly(
+            " cannot be checked: the pattern ^(a*)*\\1b$ takes too long to match a value");
+    // The check also fails when the schema requires the pattern not to match.
     assertThat(problems("{\"properties\": {\"image\": {\"not\": " + slow + "}}}", service))
         .hasSize(1);
   }
 
   @Test
-  void anHonestPatternHasTimeForLongValues() {
+  void ordinaryPatternHandlesLongValues() {
     String service = "{\"image\": \"" + "a".repeat(5_000) + "\"}";
     String schema = "{\"properties\": {\"image\": {\"not\": {\"pattern\": \".*password.*\"}}}}";
     assertThat(problems(schema, service)).isEmpty();
   }
 
   @Test
-  void allPatternsTogetherGiveUp() {
+  void matchingBudgetIsSharedByAllValues() {
     String value = "\"" + "a".repeat(5_000) + "\"";
     String service = "{\"command\": [" + (value + ", ").repeat(20) + value + "]}";
     String schema = "{\"properties\": {\"command\": {\"items\": {\"pattern\": \".*b|a\"}}}}";
     assertThat(problems(schema, service)).isEmpty();
     assertThat(problems(schema.replace("|a", "|c"), service))
-        .containsExactly(" cannot be checked: the pattern .*b|c takes too long on a value");
+        .containsExactly(" cannot be checked: the pattern .*b|c takes too long to match a value");
   }
 
   @ParameterizedTest
@@ -92,19 +93,19 @@ class PolicySchemasTest {
           [{9}(]\\{9}\\x{99}\\Q(a){9}\\E{2}     | 2
           []{9}]{3}                           | 3
           """)
-  void repetitionsMultiply(String pattern, double most) {
-    assertThat(Repetitions.most(pattern)).isEqualTo(most);
+  void multipliesNestedRepetitionCounts(String pattern, double expected) {
+    assertThat(RegexRepetitionBound.max(pattern)).isEqualTo(expected);
   }
 
   @Test
-  void aPatternThatNeedsTheWholeStackGivesUp() {
+  void handlesPatternThatOverflowsStack() {
     String service = "{\"image\": \"" + "ab".repeat(100_000) + "\"}";
     assertThat(problems("{\"properties\": {\"image\": {\"pattern\": \"^(a|b)*$\"}}}", service))
         .hasSizeLessThan(2);
   }
 
   @Test
-  void referencesThatMultiplyAreCutShort() {
+  void abortsExponentialReferenceExpansion() {
     StringBuilder schema =
         new StringBuilder(
             "{\"$ref\": \"#/$defs/a20\", \"$defs\": {\"a0\": {\"required\": [\"x\"]}");
@@ -113,6 +114,6 @@ class PolicySchemasTest {
       schema.append(", \"a" + i + "\": {\"anyOf\": [" + before + ", " + before + "]}");
     }
     assertThat(problems(schema.append("}}").toString(), SERVICE))
-        .containsExactly(" cannot be checked: the schema takes too many steps");
+        .containsExactly(" cannot be checked: evaluating the schema takes too many steps");
   }
 }

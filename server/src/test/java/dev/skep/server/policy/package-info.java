@@ -1,4 +1,4 @@
-/** Tests of JSON Schema as policies use it, hostile schemas included. */
+/** Tests for JSON Schema validation in policies, including malicious schemas. */
 @NullMarked
 package dev.skep.server.policy;
 

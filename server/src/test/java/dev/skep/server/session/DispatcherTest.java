@@ -1,7 +1,7 @@
 package dev.skep.server.session;
 
-import static dev.skep.server.session.World.M1;
-import static dev.skep.server.session.World.M2;
+import static dev.skep.server.session.ClusterFixture.M1;
+import static dev.skep.server.session.ClusterFixture.M2;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Bytes;
@@ -13,31 +13,31 @@ import dev.skep.api.model.Task;
 import dev.skep.api.session.AssignedTask;
 import dev.skep.api.session.AssignedTask.NetworkAddress;
 import dev.skep.api.session.NetworkEdit;
-import dev.skep.api.session.NetworkLine;
+import dev.skep.api.session.NetworkStateLine;
 import dev.skep.api.session.NodeNetworks.Backend;
 import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.session.SessionMessage;
-import dev.skep.api.session.SessionMessage.Acknowledged;
-import dev.skep.api.session.SessionMessage.Asked;
 import dev.skep.api.session.SessionMessage.Assignments;
-import dev.skep.api.session.SessionMessage.ConnectBack;
+import dev.skep.api.session.SessionMessage.ConnectEngine;
 import dev.skep.api.session.SessionMessage.ConnectPort;
 import dev.skep.api.session.SessionMessage.ContainerPort;
-import dev.skep.api.session.SessionMessage.Granted;
+import dev.skep.api.session.SessionMessage.EngineTunnelRequest;
 import dev.skep.api.session.SessionMessage.Heartbeat;
 import dev.skep.api.session.SessionMessage.Hello;
-import dev.skep.api.session.SessionMessage.ImagesInQuestion;
-import dev.skep.api.session.SessionMessage.ImagesUnneeded;
+import dev.skep.api.session.SessionMessage.ImageUsageRequest;
+import dev.skep.api.session.SessionMessage.LeaseGrant;
+import dev.skep.api.session.SessionMessage.LeaseRequest;
 import dev.skep.api.session.SessionMessage.ManagerAddress;
 import dev.skep.api.session.SessionMessage.Managers;
 import dev.skep.api.session.SessionMessage.Networks;
 import dev.skep.api.session.SessionMessage.Payload;
-import dev.skep.api.session.SessionMessage.PortWanted;
+import dev.skep.api.session.SessionMessage.PortTunnelRequest;
 import dev.skep.api.session.SessionMessage.Redirect;
 import dev.skep.api.session.SessionMessage.Reports;
+import dev.skep.api.session.SessionMessage.ReportsAck;
 import dev.skep.api.session.SessionMessage.TaskReport;
-import dev.skep.api.session.SessionMessage.TunnelRefused;
-import dev.skep.api.session.SessionMessage.TunnelWanted;
+import dev.skep.api.session.SessionMessage.TunnelRejected;
+import dev.skep.api.session.SessionMessage.UnusedImages;
 import dev.skep.api.session.SessionMessage.Welcome;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -58,20 +58,26 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class DispatcherTest {
-  private final World world = new World();
-  private final ElectedStore store = new ElectedStore(world.memory, ElectedStore.leads(M1));
+  private final ClusterFixture fixture = new ClusterFixture();
+  private final ControllableStore store =
+      new ControllableStore(fixture.store, ControllableStore.leaderView(M1));
   private volatile Observations observed = Observations.none();
 
-  /** So many contents cannot be opened, for no reason that anybody has thought of. */
-  private final AtomicInteger faults = new AtomicInteger();
+  /** Number of upcoming payload decryptions that fail with an unexpected exception. */
+  private final AtomicInteger decryptFailures = new AtomicInteger();
 
   private final Dispatcher dispatcher =
       new Dispatcher(
-          M1, store, this::open, news -> observed = news, InstantSource.system(), new Random(2));
+          M1,
+          store,
+          this::open,
+          update -> observed = update,
+          InstantSource.system(),
+          new Random(2));
 
   private Bytes open(PayloadVersion version) {
-    if (faults.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
-      throw new IllegalArgumentException("a fault of the test");
+    if (decryptFailures.getAndUpdate(remaining -> Math.max(0, remaining - 1)) > 0) {
+      throw new IllegalArgumentException("injected failure");
     }
     return Bytes.utf8("content of " + version.digest());
   }
@@ -82,33 +88,33 @@ class DispatcherTest {
   }
 
   @Test
-  void aNodeIsWelcomedWithItsCompleteSetFirst() {
-    Id mine = world.assign(1, M2);
-    world.assign(2, M1);
+  void sendsWelcomeFollowedByCompleteAssignments() {
+    Id task = fixture.assign(1, M2);
+    fixture.assign(2, M1);
 
     FakeChannel channel = connect(M2);
 
-    Welcome welcome = channel.awaits(Welcome.class, 0);
-    assertThat(welcome.lease()).isEqualTo(World.LEASE);
+    Welcome welcome = channel.awaitMessage(Welcome.class, 0);
+    assertThat(welcome.lease()).isEqualTo(ClusterFixture.LEASE);
     assertThat(welcome.managers()).hasSize(2);
-    Assignments all = channel.awaits(Assignments.class, 0);
+    Assignments all = channel.awaitMessage(Assignments.class, 0);
     assertThat(all.number()).isEqualTo(1);
     assertThat(all.complete()).isTrue();
-    assertThat(all.put()).extracting(AssignedTask::id).containsExactly(mine);
+    assertThat(all.put()).extracting(AssignedTask::id).containsExactly(task);
     assertThat(channel.sent.getFirst()).isInstanceOf(Welcome.class);
   }
 
   @Test
-  void laterChangesFollowAsIncrementsWithoutGaps() {
+  void sendsChangesAsConsecutiveIncrements() {
     FakeChannel channel = connect(M2);
-    channel.awaits(Assignments.class, 0);
+    channel.awaitMessage(Assignments.class, 0);
 
-    Id task = world.assign(1, M2);
-    Assignments placed = channel.awaits(Assignments.class, 1);
-    world.commit(new Mutation.DesireTask(task, TaskState.SHUTDOWN));
-    Assignments stopped = channel.awaits(Assignments.class, 2);
-    world.commit(new Mutation.Delete(Kind.TASK, task));
-    Assignments removed = channel.awaits(Assignments.class, 3);
+    Id task = fixture.assign(1, M2);
+    Assignments placed = channel.awaitMessage(Assignments.class, 1);
+    fixture.commit(new Mutation.SetDesiredState(task, TaskState.SHUTDOWN));
+    Assignments stopped = channel.awaitMessage(Assignments.class, 2);
+    fixture.commit(new Mutation.Delete(Kind.TASK, task));
+    Assignments removed = channel.awaitMessage(Assignments.class, 3);
 
     assertThat(placed.complete()).isFalse();
     assertThat(placed.put().getFirst().desired()).isEqualTo(TaskState.RUNNING);
@@ -119,13 +125,13 @@ class DispatcherTest {
   }
 
   @Test
-  void oneIncrementHasAtMostAHundredChanges() {
+  void incrementContainsAtMost100Changes() {
     FakeChannel channel = connect(M2);
-    channel.awaits(Assignments.class, 0);
+    channel.awaitMessage(Assignments.class, 0);
 
-    List<Id> tasks = world.assign(1, 250, M2);
+    List<Id> tasks = fixture.assign(1, 250, M2);
 
-    // How many increments these become is a matter of timing; that none is too large is not.
+    // The number of increments depends on timing, but none of them may exceed the limit.
     Eventually.holds(
         "all tasks to be sent",
         () -> increments(channel).stream().mapToInt(a -> a.put().size()).sum() == 250);
@@ -135,25 +141,27 @@ class DispatcherTest {
   }
 
   @Test
-  void moreNodesThanARoundHasRoomForAreToldInTurns() {
-    OpenSessions sessions = new OpenSessions();
+  void servesNodesFairlyWhenRoundLimitIsExceeded() {
+    SessionRegistry sessions = new SessionRegistry();
     List<FakeChannel> channels =
-        IntStream.rangeClosed(0, OpenSessions.NODES_IN_A_ROUND)
+        IntStream.rangeClosed(0, SessionRegistry.MAX_NODES_PER_ROUND)
             .mapToObj(number -> new FakeChannel(Samples.id("n" + number), Role.WORKER))
             .toList();
     for (FakeChannel channel : channels) {
-      SessionConnection connection = dispatcher.connected(channel);
+      SessionConnection connection = dispatcher.onConnected(channel);
       connection.open();
       sessions.open(connection);
       sessions.mark(connection);
     }
     assertThat(sessions.sendMarked(store::state, this::open)).isTrue();
-    assertThat(channels).filteredOn(each -> each.sent(Assignments.class).isEmpty()).hasSize(1);
+    assertThat(channels)
+        .filteredOn(candidate -> candidate.sent(Assignments.class).isEmpty())
+        .hasSize(1);
 
-    // Who has had a turn does not get another before the last one.
+    // A node that was already served must not be served again before the remaining one.
     sessions.markAll(store.state().revision());
     sessions.sendMarked(store::state, this::open);
-    assertThat(channels).noneMatch(each -> each.sent(Assignments.class).isEmpty());
+    assertThat(channels).noneMatch(candidate -> candidate.sent(Assignments.class).isEmpty());
   }
 
   private static List<Assignments> increments(FakeChannel channel) {
@@ -161,12 +169,12 @@ class DispatcherTest {
   }
 
   @Test
-  void aContentIsCarriedOnceInASession() {
-    world.assign(1, M2);
+  void sendsEachPayloadOncePerSession() {
+    fixture.assign(1, M2);
     FakeChannel channel = connect(M2);
-    Assignments first = channel.awaits(Assignments.class, 0);
-    world.assign(2, M2);
-    Assignments second = channel.awaits(Assignments.class, 1);
+    Assignments first = channel.awaitMessage(Assignments.class, 0);
+    fixture.assign(2, M2);
+    Assignments second = channel.awaitMessage(Assignments.class, 1);
 
     assertThat(first.payloads()).hasSize(1);
     assertThat(first.payloads().getFirst().content()).isEqualTo(Bytes.utf8("content of d1"));
@@ -174,100 +182,100 @@ class DispatcherTest {
   }
 
   @Test
-  void aLoginGoesToTheNodesThatHaveTasksOfItsService() {
-    Service web = world.memory.state().serviceNamed("web").orElseThrow();
+  void sendsRegistryLoginOnlyToNodesWithTasksOfService() {
+    Service web = fixture.store.state().serviceByName("web").orElseThrow();
     PayloadVersion login = new PayloadVersion("login", Samples.id("blob"), 5);
-    world.commit(
+    fixture.commit(
         new Mutation.Put(web.withLogins(List.of(new RegistryLogin("docker.io/web", login)))));
-    world.assign(1, M2);
+    fixture.assign(1, M2);
 
-    Assignments here = connect(M2).awaits(Assignments.class, 0);
-    Assignments elsewhere = connect(M1).awaits(Assignments.class, 0);
+    Assignments withTask = connect(M2).awaitMessage(Assignments.class, 0);
+    Assignments elsewhere = connect(M1).awaitMessage(Assignments.class, 0);
 
-    assertThat(here.put()).extracting(AssignedTask::login).containsExactly("login");
-    assertThat(here.payloads()).extracting(Payload::digest).contains("login");
+    assertThat(withTask.put()).extracting(AssignedTask::login).containsExactly("login");
+    assertThat(withTask.payloads()).extracting(Payload::digest).contains("login");
     assertThat(elsewhere.payloads()).isEmpty();
   }
 
   @Test
-  void aNodeHearsWhichImagesNoServiceNeeds() {
+  void reportsImagesThatNoServiceUses() {
     FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
-    SessionConnection connection = hello(channel);
-    channel.awaits(Assignments.class, 0);
+    SessionConnection connection = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
 
-    connection.received(new ImagesInQuestion(List.of("web:1", "old:1")));
+    connection.onMessage(new ImageUsageRequest(List.of("web:1", "old:1")));
 
-    assertThat(channel.awaits(ImagesUnneeded.class, 0).images()).containsExactly("old:1");
+    assertThat(channel.awaitMessage(UnusedImages.class, 0).images()).containsExactly("old:1");
   }
 
   @Test
-  void aFaultWhileTellingANodeIsMadeUpFor() {
-    faults.set(1);
-    Id task = world.assign(1, M2);
+  void retriesAssignmentsAfterInternalError() {
+    decryptFailures.set(1);
+    Id task = fixture.assign(1, M2);
 
     FakeChannel channel = connect(M2);
 
-    assertThat(channel.awaits(Assignments.class, 0).put())
+    assertThat(channel.awaitMessage(Assignments.class, 0).put())
         .extracting(AssignedTask::id)
         .containsExactly(task);
   }
 
   @Test
-  void aSlowNodeIsToldTheNewestStateOnly() {
+  void slowNodeReceivesOnlyLatestState() {
     FakeChannel channel = connect(M2);
-    channel.awaits(Assignments.class, 0);
+    channel.awaitMessage(Assignments.class, 0);
     channel.full = true;
-    Id task = world.assign(1, M2);
-    world.commit(new Mutation.DesireTask(task, TaskState.SHUTDOWN));
+    Id task = fixture.assign(1, M2);
+    fixture.commit(new Mutation.SetDesiredState(task, TaskState.SHUTDOWN));
     channel.full = false;
 
-    Assignments increment = channel.awaits(Assignments.class, 1);
+    Assignments increment = channel.awaitMessage(Assignments.class, 1);
 
     assertThat(increment.put()).hasSize(1);
     assertThat(increment.put().getFirst().desired()).isEqualTo(TaskState.SHUTDOWN);
   }
 
   @Test
-  void aNodeIsToldWhatChangesOfItsNetworks() {
+  void sendsNetworkChangesAsDiffs() {
     FakeChannel channel = connect(M2);
-    Networks none = channel.awaits(Networks.class, 0);
-    Id task = world.assignOnNetwork("front", M2);
-    List<Overlay> told = networksOf(channel, "front with 1 tasks, AWAY");
-    Assignments assigned = channel.awaits(Assignments.class, 1);
+    Networks none = channel.awaitMessage(Networks.class, 0);
+    Id task = fixture.assignOnNetwork("front", M2);
+    List<Overlay> overlays = awaitNetworks(channel, "front with 1 tasks, UNAVAILABLE");
+    Assignments assigned = channel.awaitMessage(Assignments.class, 1);
 
     assertThat(none.number()).isEqualTo(1);
     assertThat(none.edits()).isEmpty();
     assertThat(assigned.put().getFirst().addresses())
         .containsExactly(
             new NetworkAddress(
-                told.getFirst().id(),
+                overlays.getFirst().id(),
                 "front",
-                told.getFirst().services().getFirst().tasks().getFirst().address()));
+                overlays.getFirst().services().getFirst().tasks().getFirst().address()));
 
-    world.commit(new Mutation.ReportTask(task, M2, Task.Status.of(TaskState.RUNNING, "started")));
-    networksOf(channel, "front with 1 tasks, SERVES");
+    fixture.commit(new Mutation.ReportTask(task, M2, Task.Status.of(TaskState.RUNNING, "started")));
+    awaitNetworks(channel, "front with 1 tasks, SERVING");
     assertThat(channel.sent(Networks.class).getLast().edits())
         .satisfiesExactly(edit -> assertThat(edit.add()).hasSize(1));
     assertThat(channel.sent(Networks.class).getLast().revision())
-        .isEqualTo(world.memory.state().revision().value());
+        .isEqualTo(fixture.store.state().revision().value());
   }
 
-  /** Waits until a node that was told all this has just these networks. */
-  private static List<Overlay> networksOf(FakeChannel channel, String expected) {
-    return Eventually.becomes(
+  /** Waits until applying all messages sent on the channel yields exactly the expected network. */
+  private static List<Overlay> awaitNetworks(FakeChannel channel, String expected) {
+    return Eventually.present(
         expected,
         () -> {
-          List<NetworkLine> lines = List.of();
+          List<NetworkStateLine> lines = List.of();
           for (Networks message : channel.sent(Networks.class)) {
             lines = NetworkEdit.apply(lines, message.edits());
           }
-          List<Overlay> overlays = NetworkLine.overlays(lines);
-          List<String> found = overlays.stream().map(DispatcherTest::words).toList();
+          List<Overlay> overlays = NetworkStateLine.overlays(lines);
+          List<String> found = overlays.stream().map(DispatcherTest::describe).toList();
           return found.equals(List.of(expected)) ? Optional.of(overlays) : Optional.empty();
         });
   }
 
-  private static String words(Overlay overlay) {
+  private static String describe(Overlay overlay) {
     List<Backend> tasks =
         overlay.services().stream().flatMap(service -> service.tasks().stream()).toList();
     return overlay.name()
@@ -278,112 +286,113 @@ class DispatcherTest {
   }
 
   @Test
-  void onlyWhatIsWantedThereIsGrantedAndOnlyByALeaderThatReachesOthers() {
-    Id wanted = world.assign(1, M2);
-    Id elsewhere = world.assign(2, M1);
+  void grantsLeasesOnlyForDesiredTasksAndOnlyWithQuorum() {
+    Id desired = fixture.assign(1, M2);
+    Id elsewhere = fixture.assign(2, M1);
     FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
-    SessionConnection session = hello(channel);
-    channel.awaits(Assignments.class, 0);
+    SessionConnection session = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
 
-    session.received(new Asked(1, List.of(wanted, elsewhere)));
-    assertThat(channel.awaits(Granted.class, 0)).isEqualTo(new Granted(1, List.of(wanted)));
+    session.onMessage(new LeaseRequest(1, List.of(desired, elsewhere)));
+    assertThat(channel.awaitMessage(LeaseGrant.class, 0))
+        .isEqualTo(new LeaseGrant(1, List.of(desired)));
 
-    store.reachesOthers = false;
-    session.received(new Asked(2, List.of(wanted)));
-    session.received(new Reports(1, List.of(running(wanted))));
-    channel.awaits(SessionMessage.Acknowledged.class, 0);
-    assertThat(channel.sent(Granted.class)).hasSize(1);
+    store.hasQuorum = false;
+    session.onMessage(new LeaseRequest(2, List.of(desired)));
+    session.onMessage(new Reports(1, List.of(running(desired))));
+    channel.awaitMessage(SessionMessage.ReportsAck.class, 0);
+    assertThat(channel.sent(LeaseGrant.class)).hasSize(1);
 
-    store.reachesOthers = true;
-    world.commit(new Mutation.DesireTask(wanted, TaskState.SHUTDOWN));
-    session.received(new Asked(3, List.of(wanted)));
-    assertThat(channel.awaits(Granted.class, 1)).isEqualTo(new Granted(3, List.of()));
+    store.hasQuorum = true;
+    fixture.commit(new Mutation.SetDesiredState(desired, TaskState.SHUTDOWN));
+    session.onMessage(new LeaseRequest(3, List.of(desired)));
+    assertThat(channel.awaitMessage(LeaseGrant.class, 1)).isEqualTo(new LeaseGrant(3, List.of()));
   }
 
   @Test
-  void reportsAreAcknowledgedWhenTheyAreInTheStore() {
-    Id task = world.assign(1, M2);
+  void acknowledgesReportsAfterCommit() {
+    Id task = fixture.assign(1, M2);
     FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
-    SessionConnection session = hello(channel);
-    channel.awaits(Assignments.class, 0);
+    SessionConnection session = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
 
-    session.received(new Reports(1, List.of(running(task))));
+    session.onMessage(new Reports(1, List.of(running(task))));
 
-    assertThat(channel.awaits(Acknowledged.class, 0).number()).isEqualTo(1);
-    assertThat(world.stateOf(task)).isEqualTo(TaskState.RUNNING);
+    assertThat(channel.awaitMessage(ReportsAck.class, 0).number()).isEqualTo(1);
+    assertThat(fixture.stateOf(task)).isEqualTo(TaskState.RUNNING);
   }
 
   @Test
-  void reportsOfManyNodesShareATransaction() {
-    List<Id> tasks = world.assign(1, 40, M2);
+  void batchesReportsIntoSharedTransactions() {
+    List<Id> tasks = fixture.assign(1, 40, M2);
     FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
-    SessionConnection session = hello(channel);
-    channel.awaits(Assignments.class, 0);
+    SessionConnection session = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
     int before = store.commits.get();
     CompletableFuture<Void> flushed = new CompletableFuture<>();
-    store.mayCommit = flushed;
+    store.commitGate = flushed;
 
     for (int i = 0; i < 20; i++) {
-      session.received(
+      session.onMessage(
           new Reports(i + 1, List.of(running(tasks.get(i)), running(tasks.get(20 + i)))));
     }
 
     flushed.complete(null);
 
-    channel.awaits(Acknowledged.class, 19);
-    assertThat(tasks).allMatch(task -> world.stateOf(task) == TaskState.RUNNING);
+    channel.awaitMessage(ReportsAck.class, 19);
+    assertThat(tasks).allMatch(task -> fixture.stateOf(task) == TaskState.RUNNING);
     assertThat(store.commits.get() - before)
-        .as("those that came first, and all that came meanwhile")
+        .as("one commit for the first reports and one for those that arrived in the meantime")
         .isLessThanOrEqualTo(2);
   }
 
   @Test
-  void aReportWhoseOutcomeIsUnknownIsRepeatedBeforeItIsAcknowledged() {
-    Id task = world.assign(1, M2);
+  void retriesCommitWithUnknownOutcomeBeforeAcknowledging() {
+    Id task = fixture.assign(1, M2);
     FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
-    SessionConnection session = hello(channel);
-    channel.awaits(Assignments.class, 0);
+    SessionConnection session = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
     store.unknownOutcomes.set(1);
     int before = store.commits.get();
 
-    session.received(new Reports(1, List.of(running(task))));
+    session.onMessage(new Reports(1, List.of(running(task))));
 
-    channel.awaits(Acknowledged.class, 0);
+    channel.awaitMessage(ReportsAck.class, 0);
     assertThat(store.commits.get() - before).isEqualTo(2);
   }
 
   @Test
-  void aReportThatTellsNothingNewCostsNoCommit() {
-    Id task = world.assign(1, M2);
+  void duplicateReportCausesNoCommit() {
+    Id task = fixture.assign(1, M2);
     FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
-    SessionConnection session = hello(channel);
-    channel.awaits(Assignments.class, 0);
-    session.received(new Reports(1, List.of(running(task))));
-    channel.awaits(Acknowledged.class, 0);
+    SessionConnection session = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
+    session.onMessage(new Reports(1, List.of(running(task))));
+    channel.awaitMessage(ReportsAck.class, 0);
     int before = store.commits.get();
 
-    session.received(new Reports(2, List.of(running(task))));
+    session.onMessage(new Reports(2, List.of(running(task))));
 
-    channel.awaits(Acknowledged.class, 1);
+    channel.awaitMessage(ReportsAck.class, 1);
     assertThat(store.commits.get()).isEqualTo(before);
   }
 
   @Test
-  void heartbeatsExtendTheLeaseInMemoryOnly() {
+  void heartbeatsExtendLeaseWithoutCommit() {
     FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
-    SessionConnection session = hello(channel);
-    channel.awaits(Assignments.class, 0);
+    SessionConnection session = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
     Eventually.holds("an observation", () -> observed.node(M2).isPresent());
     var first = observed.node(M2).orElseThrow();
     int commits = store.commits.get();
 
     Eventually.holds(
-        "a longer lease",
+        "the lease to be extended",
         () -> {
-          session.received(new Heartbeat(7));
+          session.onMessage(new Heartbeat(7));
           return observed
               .node(M2)
-              .filter(now -> now.leaseEnds().isAfter(first.leaseEnds()))
+              .filter(now -> now.leaseExpiry().isAfter(first.leaseExpiry()))
               .filter(now -> now.networkRevision() == 7)
               .isPresent();
         });
@@ -394,168 +403,172 @@ class DispatcherTest {
   }
 
   @Test
-  void aNodeThatWentIsObservedAsDisconnectedAtOnce() {
+  void closedSessionMarksNodeDisconnectedImmediately() {
     FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
-    SessionConnection session = hello(channel);
-    channel.awaits(Assignments.class, 0);
+    SessionConnection session = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
 
-    session.closed();
+    session.onClosed();
 
     Eventually.holds(
-        "disconnected", () -> observed.node(M2).filter(node -> !node.connected()).isPresent());
+        "the node to be observed as disconnected",
+        () -> observed.node(M2).filter(node -> !node.connected()).isPresent());
   }
 
   @Test
-  void aLeaderThatCannotTellWhetherItStillLeadsTellsANodeNothing() {
-    store.reachesOthers = false;
+  void closesSessionWithBusyCodeWhenLeaderHasNoQuorum() {
+    store.hasQuorum = false;
 
     FakeChannel channel = connect(M2);
 
-    assertThat(channel.awaitsEnd()).isEqualTo(SessionEnd.BUSY);
+    assertThat(channel.awaitClose()).isEqualTo(SessionCloseCode.BUSY);
     assertThat(channel.sent).isEmpty();
   }
 
   @Test
-  void aStrangerIsSentAway() {
+  void rejectsSessionOfUnknownNode() {
     FakeChannel channel = connect(Samples.id("stranger"));
 
-    assertThat(channel.awaitsEnd()).isEqualTo(SessionEnd.REMOVED);
+    assertThat(channel.awaitClose()).isEqualTo(SessionCloseCode.REMOVED);
   }
 
   @Test
-  void aNodeThatIsRemovedLosesItsSession() {
+  void closesSessionWhenNodeIsRemoved() {
     FakeChannel channel = connect(M2);
-    channel.awaits(Assignments.class, 0);
+    channel.awaitMessage(Assignments.class, 0);
 
-    world.commit(new Mutation.Delete(Kind.NODE, M2));
+    fixture.commit(new Mutation.Delete(Kind.NODE, M2));
 
-    assertThat(channel.awaitsEnd()).isEqualTo(SessionEnd.REMOVED);
+    assertThat(channel.awaitClose()).isEqualTo(SessionCloseCode.REMOVED);
   }
 
   @Test
-  void nobodyCanSpeakForAnotherNode() {
+  void rejectsHelloWithIdOfAnotherNode() {
     FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
-    dispatcher.connected(channel).received(new Hello(M1, Node.Description.unknown("liar"), null));
+    dispatcher
+        .onConnected(channel)
+        .onMessage(new Hello(M1, Node.Description.unknown("liar"), null));
 
-    assertThat(channel.awaitsEnd()).isEqualTo(SessionEnd.MALFORMED);
+    assertThat(channel.awaitClose()).isEqualTo(SessionCloseCode.MALFORMED);
   }
 
   @Test
-  void nothingButAHelloIsTakenFirst() {
+  void rejectsSessionThatDoesNotStartWithHello() {
     FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
-    dispatcher.connected(channel).received(new Reports(1, List.of()));
+    dispatcher.onConnected(channel).onMessage(new Reports(1, List.of()));
 
-    assertThat(channel.awaitsEnd()).isEqualTo(SessionEnd.MALFORMED);
+    assertThat(channel.awaitClose()).isEqualTo(SessionCloseCode.MALFORMED);
   }
 
   @Test
-  void theNewestSessionOfANodeWins() {
+  void newSessionReplacesPreviousOne() {
     FakeChannel first = connect(M2);
-    first.awaits(Assignments.class, 0);
+    first.awaitMessage(Assignments.class, 0);
     FakeChannel second = connect(M2);
-    second.awaits(Assignments.class, 0);
+    second.awaitMessage(Assignments.class, 0);
 
-    assertThat(first.awaitsEnd()).isEqualTo(SessionEnd.REPLACED);
-    Id task = world.assign(1, M2);
-    assertThat(second.awaits(Assignments.class, 1).put().getFirst().id()).isEqualTo(task);
+    assertThat(first.awaitClose()).isEqualTo(SessionCloseCode.REPLACED);
+    Id task = fixture.assign(1, M2);
+    assertThat(second.awaitMessage(Assignments.class, 1).put().getFirst().id()).isEqualTo(task);
   }
 
   @Test
-  void aNodeWhoseRoleChangedIsAskedToRenewItsCertificate() {
+  void requestsCertificateRenewalWhenRoleChanged() {
     FakeChannel channel = new FakeChannel(M2, Role.WORKER);
-    hello(channel);
+    sendHello(channel);
 
-    assertThat(channel.awaitsEnd()).isEqualTo(SessionEnd.RENEW);
+    assertThat(channel.awaitClose()).isEqualTo(SessionCloseCode.RENEW);
   }
 
   @Test
-  void aFollowerRedirectsToTheLeader() {
-    store.elect(ElectedStore.follows(M2));
+  void followerRedirectsToLeader() {
+    store.setView(ControllableStore.followerView(M2));
 
     FakeChannel channel = connect(M1);
 
-    assertThat(channel.awaits(Redirect.class, 0).leaderAddress()).isEqualTo("10.0.0.1:2377");
-    assertThat(channel.awaitsEnd()).isEqualTo(SessionEnd.REDIRECTED);
+    assertThat(channel.awaitMessage(Redirect.class, 0).leaderAddress()).isEqualTo("10.0.0.1:2377");
+    assertThat(channel.awaitClose()).isEqualTo(SessionCloseCode.REDIRECTED);
   }
 
   @Test
-  void aNodeThatComesDuringAnElectionWaitsForItsEnd() {
-    store.elect(Leadership.View.none());
+  void sessionOpenedDuringElectionWaitsForLeader() {
+    store.setView(Leadership.View.none());
     FakeChannel channel = connect(M2);
 
-    store.elect(ElectedStore.leads(M1));
+    store.setView(ControllableStore.leaderView(M1));
 
-    channel.awaits(Welcome.class, 0);
-    assertThat(channel.end).isEmpty();
+    channel.awaitMessage(Welcome.class, 0);
+    assertThat(channel.closeCode).isEmpty();
   }
 
   @Test
-  void aLeaderThatIsOneNoLongerSendsItsNodesToTheNext() {
+  void formerLeaderRedirectsNodesToNewLeader() {
     FakeChannel channel = connect(M2);
-    channel.awaits(Assignments.class, 0);
+    channel.awaitMessage(Assignments.class, 0);
 
-    store.elect(ElectedStore.follows(M2));
+    store.setView(ControllableStore.followerView(M2));
 
-    channel.awaits(Redirect.class, 0);
-    assertThat(channel.awaitsEnd()).isEqualTo(SessionEnd.REDIRECTED);
-    Eventually.holds("nothing observed", () -> observed.nodes().isEmpty());
+    channel.awaitMessage(Redirect.class, 0);
+    assertThat(channel.awaitClose()).isEqualTo(SessionCloseCode.REDIRECTED);
+    Eventually.holds("the observations to be cleared", () -> observed.nodes().isEmpty());
   }
 
   @Test
-  void nodesHearOfNewManagers() {
+  void notifiesNodesOfNewManagers() {
     FakeChannel channel = connect(M2);
-    channel.awaits(Assignments.class, 0);
+    channel.awaitMessage(Assignments.class, 0);
 
-    world.commit(new Mutation.Put(Samples.node("m3")));
+    fixture.commit(new Mutation.Put(Samples.node("m3")));
 
-    assertThat(channel.awaits(Managers.class, 0).managers()).hasSize(3);
+    assertThat(channel.awaitMessage(Managers.class, 0).managers()).hasSize(3);
   }
 
   @Test
-  void aNodeIsToldToConnectToTheManagerThatWantsIt() {
+  void relaysTunnelRequestsToTargetNode() {
     FakeChannel node = connect(M2);
-    node.awaits(Welcome.class, 0);
+    node.awaitMessage(Welcome.class, 0);
     FakeChannel manager = new FakeChannel(M1, Role.MANAGER);
-    SessionConnection session = hello(manager);
-    manager.awaits(Welcome.class, 0);
+    SessionConnection session = sendHello(manager);
+    manager.awaitMessage(Welcome.class, 0);
 
-    session.received(new TunnelWanted("t1", M2));
-    assertThat(node.awaits(ConnectBack.class, 0))
-        .isEqualTo(new ConnectBack("t1", new ManagerAddress(M1, "10.0.0.1:2377")));
+    session.onMessage(new EngineTunnelRequest("t1", M2));
+    assertThat(node.awaitMessage(ConnectEngine.class, 0))
+        .isEqualTo(new ConnectEngine("t1", new ManagerAddress(M1, "10.0.0.1:2377")));
 
     ContainerPort port = new ContainerPort("c", 80);
-    session.received(new PortWanted("t3", M2, port));
-    assertThat(node.awaits(ConnectPort.class, 0))
-        .as("a type of its own, so that nobody takes it for the engine")
+    session.onMessage(new PortTunnelRequest("t3", M2, port));
+    assertThat(node.awaitMessage(ConnectPort.class, 0))
+        .as("a separate message type, so that it cannot be mistaken for an engine tunnel")
         .isEqualTo(new ConnectPort("t3", new ManagerAddress(M1, "10.0.0.1:2377"), port));
 
-    session.received(new TunnelWanted("t2", Samples.id("m3")));
-    assertThat(manager.awaits(TunnelRefused.class, 0).token()).isEqualTo("t2");
+    session.onMessage(new EngineTunnelRequest("t2", Samples.id("m3")));
+    assertThat(manager.awaitMessage(TunnelRejected.class, 0).token()).isEqualTo("t2");
   }
 
   @Test
-  void workersConnectToNobody() {
+  void rejectsTunnelRequestFromWorker() {
     FakeChannel node = connect(M2);
-    node.awaits(Welcome.class, 0);
+    node.awaitMessage(Welcome.class, 0);
     FakeChannel worker = new FakeChannel(M1, Role.WORKER);
-    SessionConnection session = hello(worker);
-    worker.awaits(Welcome.class, 0);
+    SessionConnection session = sendHello(worker);
+    worker.awaitMessage(Welcome.class, 0);
 
-    session.received(new TunnelWanted("t1", M2));
+    session.onMessage(new EngineTunnelRequest("t1", M2));
 
-    assertThat(worker.awaits(TunnelRefused.class, 0).reason()).contains("only managers");
-    assertThat(node.sent(ConnectBack.class)).isEmpty();
+    assertThat(worker.awaitMessage(TunnelRejected.class, 0).reason()).contains("only managers");
+    assertThat(node.sent(ConnectEngine.class)).isEmpty();
   }
 
   private FakeChannel connect(Id node) {
     FakeChannel channel = new FakeChannel(node, Role.MANAGER);
-    hello(channel);
+    sendHello(channel);
     return channel;
   }
 
-  private SessionConnection hello(FakeChannel channel) {
-    SessionConnection connection = dispatcher.connected(channel);
-    connection.received(new Hello(channel.peer().node(), Node.Description.unknown("a host"), null));
+  private SessionConnection sendHello(FakeChannel channel) {
+    SessionConnection connection = dispatcher.onConnected(channel);
+    connection.onMessage(
+        new Hello(channel.peer().node(), Node.Description.unknown("a host"), null));
     return connection;
   }
 

@@ -5,28 +5,31 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Waits for what other threads do. */
+/** Polls for conditions that depend on other threads. */
 final class Eventually {
-  /** On a busy machine; a test that needs it all has failed. */
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  /**
+   * Maximum time to wait for a condition. It is long enough for a busy machine, so a timeout
+   * indicates a real failure.
+   */
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  /** Long enough to leave the processors to those who are waited for. */
-  private static final Duration PERIOD = Duration.ofMillis(1);
+  /** Poll interval that is long enough to leave CPU time for the other threads. */
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(1);
 
   private Eventually() {}
 
-  static void holds(String what, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
+  static void holds(String description, BooleanSupplier condition) {
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadline > 0) {
-        throw new AssertionError("waited in vain: " + what);
+        throw new AssertionError("timed out waiting for " + description);
       }
-      LockSupport.parkNanos(PERIOD.toNanos());
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
     }
   }
 
-  static <T> T becomes(String what, Supplier<java.util.Optional<T>> source) {
-    holds(what, () -> source.get().isPresent());
+  static <T> T present(String description, Supplier<java.util.Optional<T>> source) {
+    holds(description, () -> source.get().isPresent());
     return source.get().orElseThrow();
   }
 }

@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** A connection that only remembers. */
+/** A session channel that records the sent messages and the close code. */
 final class FakeChannel implements SessionChannel {
   final List<SessionMessage> sent = new CopyOnWriteArrayList<>();
-  volatile Optional<SessionEnd> end = Optional.empty();
+  volatile Optional<SessionCloseCode> closeCode = Optional.empty();
   volatile boolean full;
   private final NodeIdentity peer;
 
@@ -23,14 +23,14 @@ final class FakeChannel implements SessionChannel {
     return sent.stream().filter(type::isInstance).map(type::cast).toList();
   }
 
-  <M extends SessionMessage> M awaits(Class<M> type, int index) {
+  <M extends SessionMessage> M awaitMessage(Class<M> type, int index) {
     Eventually.holds(
         type.getSimpleName() + " " + index + " in " + sent, () -> sent(type).size() > index);
     return sent(type).get(index);
   }
 
-  SessionEnd awaitsEnd() {
-    return Eventually.becomes("an end", () -> end);
+  SessionCloseCode awaitClose() {
+    return Eventually.present("the channel to close", () -> closeCode);
   }
 
   @Override
@@ -54,9 +54,9 @@ final class FakeChannel implements SessionChannel {
   }
 
   @Override
-  public void close(SessionEnd reason) {
-    if (end.isEmpty()) {
-      end = Optional.of(reason);
+  public void close(SessionCloseCode reason) {
+    if (closeCode.isEmpty()) {
+      closeCode = Optional.of(reason);
     }
   }
 }

@@ -19,22 +19,22 @@ class HostPortTest {
     "[fd00::1]:99, [fd00::1]:99",
     "[fd00::1], [fd00::1]:2377"
   })
-  void anAddressMayLeaveOutItsPort(String text, String expected) {
-    HostPort read = HostPort.parse(text, 2377);
+  void parsesAddressWithOptionalPort(String text, String expected) {
+    HostPort parsed = HostPort.parse(text, 2377);
 
-    assertThat(read).hasToString(expected);
-    assertThat(HostPort.parse(read.toString(), 1)).isEqualTo(read);
+    assertThat(parsed).hasToString(expected);
+    assertThat(HostPort.parse(parsed.toString(), 1)).isEqualTo(parsed);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", ":1", "host:", "host:x", "host:70000", "[fd00::1", "[fd00::1]1"})
-  void anythingElseIsRefused(String text) {
+  void rejectsMalformedAddress(String text) {
     assertThatThrownBy(() -> HostPort.parse(text, 2377))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
-  void theDefaultMayLeaveThePortToTheSystem() {
+  void allowsZeroAsDefaultPort() {
     assertThat(HostPort.parse("127.0.0.1", 0).port()).isZero();
   }
 }

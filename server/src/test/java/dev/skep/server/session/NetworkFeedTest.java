@@ -8,30 +8,31 @@ import org.junit.jupiter.api.Test;
 
 class NetworkFeedTest {
   @Test
-  void aSlowNodeCostsNothingUntilItTakesMore() {
-    FakeChannel channel = new FakeChannel(World.M2, Role.WORKER);
+  void doesNotComputeNetworksWhileChannelIsFull() {
+    FakeChannel channel = new FakeChannel(ClusterFixture.M2, Role.WORKER);
     channel.full = true;
 
-    boolean waits =
+    boolean pending =
         new NetworkFeed(channel)
             .send(
                 0,
                 () -> {
-                  throw new AssertionError("nobody has to know them yet");
+                  throw new AssertionError(
+                      "networks must not be computed while the channel is full");
                 });
 
-    assertThat(waits).isTrue();
+    assertThat(pending).isTrue();
   }
 
-  /** It goes on with what it was told in the session before. */
+  /** A node keeps the networks that it received in its previous session. */
   @Test
-  void aNodeMayHaveNetworksUntilItHasHeardThatThereAreNone() {
-    NetworkFeed feed = new NetworkFeed(new FakeChannel(World.M2, Role.WORKER));
-    assertThat(feed.isUsed()).isTrue();
+  void assumesNodeHasNetworksUntilEmptySetIsSent() {
+    NetworkFeed feed = new NetworkFeed(new FakeChannel(ClusterFixture.M2, Role.WORKER));
+    assertThat(feed.mayHaveNetworks()).isTrue();
 
-    boolean waits = feed.send(0, () -> ClusterNetworks.of(new World().memory.state()));
+    boolean pending = feed.send(0, () -> ClusterNetworks.of(new ClusterFixture().store.state()));
 
-    assertThat(waits).isFalse();
-    assertThat(feed.isUsed()).isFalse();
+    assertThat(pending).isFalse();
+    assertThat(feed.mayHaveNetworks()).isFalse();
   }
 }

@@ -21,65 +21,71 @@ class ObservedNodesTest {
   private Instant now = NOON;
   private final ObservedNodes observed = new ObservedNodes(() -> now);
 
-  private Instant leaseEnds() {
-    return observed.observations().node(NODE).orElseThrow().leaseEnds();
+  private Instant leaseExpiry() {
+    return observed.observations().node(NODE).orElseThrow().leaseExpiry();
   }
 
   private void open() {
-    observed.opened(NODE, "10.0.0.1", Node.Description.unknown("n"), LEASE);
+    observed.onSessionOpened(NODE, "10.0.0.1", Node.Description.unknown("n"), LEASE);
   }
 
   @Test
-  void heartbeatProlongsTheLease() {
+  void heartbeatExtendsLease() {
     open();
     now = NOON.plusSeconds(2);
-    observed.heard(NODE, new Heartbeat(0), LEASE);
-    assertThat(leaseEnds()).isEqualTo(now.plus(LEASE));
+    observed.recordHeartbeat(NODE, new Heartbeat(0), LEASE);
+    assertThat(leaseExpiry()).isEqualTo(now.plus(LEASE));
   }
 
   @Test
-  void aHeartbeatTellsWhichPublishedPortsOtherProgramsHave() {
+  void heartbeatReportsConflictingPorts() {
     open();
-    List<Node.Port> taken = List.of(new Node.Port(Protocol.TCP, 80));
-    observed.heard(NODE, new Heartbeat(0, taken), LEASE);
-    assertThat(observed.observations().node(NODE).orElseThrow().description().takenPorts())
-        .isEqualTo(taken);
+    List<Node.Port> conflicting = List.of(new Node.Port(Protocol.TCP, 80));
+    observed.recordHeartbeat(NODE, new Heartbeat(0, conflicting), LEASE);
+    assertThat(observed.observations().node(NODE).orElseThrow().description().conflictingPorts())
+        .isEqualTo(conflicting);
   }
 
   @Test
-  void connectionClosedInTimeGivesTheDaemonTimeToComeBack() {
+  void grantsRestartGracePeriodWhenSessionClosesBeforeLeaseExpiry() {
     open();
     now = NOON.plusSeconds(1);
-    observed.closed(NODE);
-    assertThat(leaseEnds()).isEqualTo(now.plus(ObservedNodes.RESTART_GRACE));
+    observed.onSessionClosed(NODE);
+    assertThat(leaseExpiry()).isEqualTo(now.plus(ObservedNodes.RESTART_GRACE));
     assertThat(observed.observations().node(NODE).orElseThrow().connected()).isFalse();
   }
 
   @Test
-  void connectionGivenUpAfterTheLeaseProlongsNothing() {
+  void doesNotExtendExpiredLeaseWhenSessionCloses() {
     open();
     now = NOON.plus(LEASE);
-    observed.closed(NODE);
-    assertThat(leaseEnds()).isEqualTo(NOON.plus(LEASE));
+    observed.onSessionClosed(NODE);
+    assertThat(leaseExpiry()).isEqualTo(NOON.plus(LEASE));
   }
 
-  private long inForce(Node.State state) {
+  private long appliedRevision(Node.State state) {
     Node member = Samples.node("n").withStatus(new Node.Status(state, "", ""));
-    return observed.networksInForce(Stream.of(member), any -> true);
+    return observed.appliedNetworkRevision(Stream.of(member), any -> true);
   }
 
   @Test
-  void networksAreInForceOnceEveryNodeThatMayBeAliveHasThem() {
-    assertThat(inForce(Node.State.READY)).as("not heard of by this leader").isZero();
-    assertThat(inForce(Node.State.UNKNOWN)).as("nor for a while").isZero();
-    assertThat(inForce(Node.State.DOWN)).isEqualTo(Long.MAX_VALUE);
+  void waitsForAllPotentiallyLiveNodesToApplyNetworkRevision() {
+    assertThat(appliedRevision(Node.State.READY))
+        .as("ready node that has not connected to this leader")
+        .isZero();
+    assertThat(appliedRevision(Node.State.UNKNOWN))
+        .as("node in unknown state that has not connected to this leader")
+        .isZero();
+    assertThat(appliedRevision(Node.State.DOWN)).isEqualTo(Long.MAX_VALUE);
 
     open();
-    assertThat(inForce(Node.State.READY)).isZero();
-    observed.heard(NODE, new Heartbeat(7), LEASE);
-    assertThat(inForce(Node.State.READY)).isEqualTo(7);
+    assertThat(appliedRevision(Node.State.READY)).isZero();
+    observed.recordHeartbeat(NODE, new Heartbeat(7), LEASE);
+    assertThat(appliedRevision(Node.State.READY)).isEqualTo(7);
 
     now = NOON.plus(LEASE);
-    assertThat(inForce(Node.State.READY)).as("silent").isEqualTo(Long.MAX_VALUE);
+    assertThat(appliedRevision(Node.State.READY))
+        .as("node whose lease has expired")
+        .isEqualTo(Long.MAX_VALUE);
   }
 }

@@ -1,7 +1,7 @@
 package dev.skep.server.session;
 
-import static dev.skep.server.session.World.M1;
-import static dev.skep.server.session.World.M2;
+import static dev.skep.server.session.ClusterFixture.M1;
+import static dev.skep.server.session.ClusterFixture.M2;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -22,23 +22,24 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class ReportBatcherTest {
-  private final World world = new World();
-  private final ElectedStore store = new ElectedStore(world.memory, ElectedStore.leads(M1));
-  private final ByHand executor = new ByHand();
+  private final ClusterFixture fixture = new ClusterFixture();
+  private final ControllableStore store =
+      new ControllableStore(fixture.store, ControllableStore.leaderView(M1));
+  private final ManualExecutor executor = new ManualExecutor();
   private final ReportBatcher batcher = new ReportBatcher(store, executor, new Random(1));
   private final List<Id> acknowledged = new ArrayList<>();
 
-  /** What it shall run later runs when the test says so. */
-  private static final class ByHand extends ScheduledThreadPoolExecutor {
-    private final Deque<Runnable> due = new ArrayDeque<>();
+  /** An executor whose scheduled tasks run only when the test triggers them. */
+  private static final class ManualExecutor extends ScheduledThreadPoolExecutor {
+    private final Deque<Runnable> scheduled = new ArrayDeque<>();
 
-    ByHand() {
+    ManualExecutor() {
       super(0);
     }
 
     @Override
     public ScheduledFuture<?> schedule(Runnable command, long delay, TimeUnit unit) {
-      due.add(command);
+      scheduled.add(command);
       return super.schedule(() -> {}, 1, TimeUnit.DAYS);
     }
 
@@ -53,28 +54,31 @@ class ReportBatcherTest {
     executor.shutdownNow();
   }
 
-  private void reportThatItRuns(Id task) {
+  private void reportRunning(Id task) {
     TaskReport report = new TaskReport(task, Task.Status.of(TaskState.RUNNING, "started"));
     batcher.offer(M2, new Reports(1, List.of(report)), () -> acknowledged.add(task));
   }
 
-  /** An update waits for the next report, and only so many runs follow each other at once. */
+  /**
+   * Only a limited number of flushes may run back to back, so a redundant flush would delay the
+   * next report and any rolling update that is waiting for it.
+   */
   @Test
-  void whatComesDuringACommitAsksForOneRunWhenItIsDone() {
-    List<Id> tasks = world.assign(1, 3, M2);
+  void schedulesOneFlushForReportsReceivedDuringCommit() {
+    List<Id> tasks = fixture.assign(1, 3, M2);
     CompletableFuture<Void> flushed = new CompletableFuture<>();
-    store.mayCommit = flushed;
-    reportThatItRuns(tasks.get(0));
-    executor.due.remove().run();
+    store.commitGate = flushed;
+    reportRunning(tasks.get(0));
+    executor.scheduled.remove().run();
     assertThat(store.commits).hasValue(1);
 
-    reportThatItRuns(tasks.get(1));
-    reportThatItRuns(tasks.get(2));
-    assertThat(executor.due).isEmpty();
+    reportRunning(tasks.get(1));
+    reportRunning(tasks.get(2));
+    assertThat(executor.scheduled).isEmpty();
 
     flushed.complete(null);
-    assertThat(executor.due).hasSize(1);
-    executor.due.remove().run();
+    assertThat(executor.scheduled).hasSize(1);
+    executor.scheduled.remove().run();
     assertThat(store.commits).hasValue(2);
     assertThat(acknowledged).containsExactlyElementsOf(tasks);
   }

@@ -1,7 +1,7 @@
 package dev.skep.server.session;
 
-import static dev.skep.server.session.World.M1;
-import static dev.skep.server.session.World.M2;
+import static dev.skep.server.session.ClusterFixture.M1;
+import static dev.skep.server.session.ClusterFixture.M2;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Bytes;
@@ -11,17 +11,17 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Role;
 import dev.skep.api.model.Task;
 import dev.skep.api.session.SessionMessage;
-import dev.skep.api.session.SessionMessage.Asked;
 import dev.skep.api.session.SessionMessage.Assignments;
-import dev.skep.api.session.SessionMessage.Granted;
 import dev.skep.api.session.SessionMessage.Heartbeat;
 import dev.skep.api.session.SessionMessage.Hello;
+import dev.skep.api.session.SessionMessage.LeaseGrant;
+import dev.skep.api.session.SessionMessage.LeaseRequest;
 import dev.skep.api.session.SessionMessage.ManagerAddress;
 import dev.skep.api.session.SessionMessage.Networks;
 import dev.skep.api.session.SessionMessage.Reports;
 import dev.skep.api.session.SessionMessage.TaskReport;
-import dev.skep.api.session.SessionMessage.TunnelOrder;
-import dev.skep.api.session.SessionMessage.TunnelRefused;
+import dev.skep.api.session.SessionMessage.TunnelCommand;
+import dev.skep.api.session.SessionMessage.TunnelRejected;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.Kind;
@@ -29,11 +29,11 @@ import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Observations;
 import dev.skep.server.ca.ClusterTls;
 import dev.skep.server.ca.Credentials;
-import dev.skep.server.ca.TestAuthority;
+import dev.skep.server.ca.TestCertificateAuthority;
 import dev.skep.server.session.client.KnownManagers;
 import dev.skep.server.session.client.SessionAgent;
 import dev.skep.server.session.client.SessionClient;
-import dev.skep.server.session.client.TunnelOrders;
+import dev.skep.server.session.client.TunnelRequestListener;
 import dev.skep.server.session.client.WebSocketConnector;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -58,33 +58,38 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A dispatcher and a client on loopback, over real mutual TLS. */
+/** Tests a dispatcher and a session client with real mutual TLS over loopback. */
 class SessionTlsTest {
-  /** Longer than the time in which a host that is not there is given up. */
+  /** Response delay of a busy manager. It exceeds the connect timeout for an unreachable host. */
   private static final long BUSY_MILLIS = 1_500;
 
   private final Vertx vertx = Vertx.vertx();
-  private final TestAuthority authority = new TestAuthority(Samples.id("cluster"));
-  private final World world = new World();
-  private final ElectedStore store = new ElectedStore(world.memory, ElectedStore.leads(M1));
+  private final TestCertificateAuthority authority =
+      new TestCertificateAuthority(Samples.id("cluster"));
+  private final ClusterFixture fixture = new ClusterFixture();
+  private final ControllableStore store =
+      new ControllableStore(fixture.store, ControllableStore.leaderView(M1));
   private volatile Observations observed = Observations.none();
   private final Dispatcher dispatcher =
       new Dispatcher(
           M1,
           store,
           version -> Bytes.utf8("hello"),
-          news -> observed = news,
+          update -> observed = update,
           InstantSource.system(),
           new Random(2));
   private final FakeAgent agent = new FakeAgent();
   private Optional<SessionClient> client = Optional.empty();
-  private final List<String> told = new CopyOnWriteArrayList<>();
+  private final List<String> events = new CopyOnWriteArrayList<>();
 
-  /** What must live as long as its connections: the garbage collector closes them otherwise. */
-  private final List<WebSocketClient> openers = new ArrayList<>();
+  /**
+   * Strong references to the clients, whose connections would be closed if they were
+   * garbage-collected.
+   */
+  private final List<WebSocketClient> webSocketClients = new ArrayList<>();
 
-  /** What a newer peer says besides what is known here. */
-  private final Buffer unknown =
+  /** A message of an unknown type, as a newer peer might send. */
+  private final Buffer unknownMessage =
       Buffer.buffer(
           new String(SessionCodec.encode(new Heartbeat(1)), StandardCharsets.ISO_8859_1)
               .replace("heartbeat", "breathing"),
@@ -100,85 +105,86 @@ class SessionTlsTest {
   }
 
   @Test
-  void tasksGoThereAndReportsComeBack() throws Exception {
+  void deliversAssignmentsAndReports() throws Exception {
     connect(serve());
-    Eventually.holds("the complete set", () -> !agent.assigned.isEmpty());
+    Eventually.holds("the complete assignments", () -> !agent.assigned.isEmpty());
 
-    Id task = world.assign(1, M2);
+    Id task = fixture.assign(1, M2);
     Eventually.holds("an increment", () -> agent.assigned.size() > 1);
     agent.report(task, TaskState.RUNNING);
 
-    Eventually.holds("running", () -> world.stateOf(task) == TaskState.RUNNING);
-    Eventually.holds("an acknowledgement", () -> agent.acknowledged.get() > 0);
+    Eventually.holds("the task to be running", () -> fixture.stateOf(task) == TaskState.RUNNING);
+    Eventually.holds("an acknowledgment", () -> agent.acknowledged.get() > 0);
     assertThat(agent.assigned.get(1).payloads().getFirst().content())
         .isEqualTo(Bytes.utf8("hello"));
     Eventually.holds(
-        "its address",
+        "the node's address to be observed",
         () -> observed.node(M2).filter(n -> n.address().equals("127.0.0.1")).isPresent());
-    assertThat(told).contains("served");
+    assertThat(events).contains("established");
   }
 
   @Test
-  void aLostConnectionIsMadeAgainAndReportsAreRepeated() throws Exception {
+  void reconnectsAndResendsReportsAfterConnectionLoss() throws Exception {
     HttpServer first = serve();
     int port = first.actualPort();
     connect(first);
-    Eventually.holds("the complete set", () -> !agent.assigned.isEmpty());
-    Id task = world.assign(1, M2);
+    Eventually.holds("the complete assignments", () -> !agent.assigned.isEmpty());
+    Id task = fixture.assign(1, M2);
 
     first.close().toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
-    Eventually.holds("the agent knows that it is alone", () -> agent.ended.get() == 1);
+    Eventually.holds("the agent to detect the end of the session", () -> agent.ended.get() == 1);
     agent.report(task, TaskState.RUNNING);
     serve(port);
 
-    Eventually.holds("running", () -> world.stateOf(task) == TaskState.RUNNING);
+    Eventually.holds("the task to be running", () -> fixture.stateOf(task) == TaskState.RUNNING);
     Eventually.holds("a second session", () -> agent.sessions.get() >= 2);
   }
 
   @Test
-  void assignmentsThatDoNotFollowBeginANewSession() throws Exception {
+  void startsNewSessionWhenAssignmentsAreOutOfSequence() throws Exception {
     connect(serve());
-    Eventually.holds("the complete set", () -> !agent.assigned.isEmpty());
-    agent.refusals.set(1);
+    Eventually.holds("the complete assignments", () -> !agent.assigned.isEmpty());
+    agent.rejections.set(1);
 
-    world.assign(1, M2);
+    fixture.assign(1, M2);
 
     Eventually.holds("a second session", () -> agent.sessions.get() >= 2);
-    Eventually.holds("the complete set again", () -> agent.assigned.getLast().put().size() == 1);
+    Eventually.holds(
+        "the complete assignments to be resent", () -> agent.assigned.getLast().put().size() == 1);
   }
 
   @Test
-  void aRemovedNodeEndsItsTasks() throws Exception {
-    world.assign(1, M2);
+  void removedNodeStopsItsTasks() throws Exception {
+    fixture.assign(1, M2);
     connect(serve());
-    Eventually.holds("the complete set", () -> !agent.assigned.isEmpty());
-    world
-        .memory
+    Eventually.holds("the complete assignments", () -> !agent.assigned.isEmpty());
+    fixture
+        .store
         .state()
         .tasksOnNode(M2)
         .map(Task::id)
         .toList()
-        .forEach(task -> world.commit(new Mutation.Delete(Kind.TASK, task)));
+        .forEach(task -> fixture.commit(new Mutation.Delete(Kind.TASK, task)));
 
-    world.commit(new Mutation.Delete(Kind.NODE, M2));
+    fixture.commit(new Mutation.Delete(Kind.NODE, M2));
 
-    Eventually.holds("removed", () -> told.contains("removed"));
+    Eventually.holds("the removal notification", () -> events.contains("removed"));
     Assignments last = agent.assigned.getLast();
     assertThat(last.complete()).isTrue();
     assertThat(last.put()).isEmpty();
   }
 
   @Test
-  void aNodeWithTheWrongRoleRenewsItsCertificate() throws Exception {
+  void nodeWithOutdatedRoleRenewsCertificate() throws Exception {
     connect(serve(), Role.WORKER);
 
-    Eventually.holds("renewed", () -> told.contains("renew"));
+    Eventually.holds("the certificate renewal", () -> events.contains("renew"));
   }
 
   @Test
-  void aManagerThatIsBusyIsGivenTimeToAnswer() throws Exception {
+  void waitsForSlowManagerToRespond() throws Exception {
     HttpServer busy = serve();
-    NetServer late =
+    NetServer delayingProxy =
         vertx
             .createNetServer()
             .connectHandler(node -> {
@@ -190,56 +196,59 @@ class SessionTlsTest {
             .toCompletableFuture()
             .get(60, TimeUnit.SECONDS);
 
-    connect("127.0.0.1:" + late.actualPort(), Role.MANAGER);
+    connect("127.0.0.1:" + delayingProxy.actualPort(), Role.MANAGER);
 
-    Eventually.holds("the complete set", () -> !agent.assigned.isEmpty());
+    Eventually.holds("the complete assignments", () -> !agent.assigned.isEmpty());
   }
 
   @Test
-  void aNodeStaysWithAManagerThatSaysWhatItDoesNotKnow() throws Exception {
+  void nodeIgnoresUnknownMessageFromNewerManager() throws Exception {
     managerIsNewer = true;
     connect(serve());
-    Eventually.holds("the complete set", () -> !agent.assigned.isEmpty());
-    world.assign(1, M2);
+    Eventually.holds("the complete assignments", () -> !agent.assigned.isEmpty());
+    fixture.assign(1, M2);
     Eventually.holds("an increment", () -> agent.assigned.size() > 1);
     assertThat(agent.sessions).hasValue(1);
   }
 
   @Test
-  void aManagerKeepsANodeThatSaysWhatItDoesNotKnow() throws Exception {
-    Id task = world.assign(1, M2);
+  void managerIgnoresUnknownMessageFromNewerNode() throws Exception {
+    Id task = fixture.assign(1, M2);
     HttpServer server = serve();
-    List<SessionMessage> answers = new CopyOnWriteArrayList<>();
+    List<SessionMessage> responses = new CopyOnWriteArrayList<>();
     WebSocketClientOptions options = new WebSocketClientOptions().setVerifyHost(false);
-    openers.add(vertx.createWebSocketClient(authority.tls(M2, Role.MANAGER).client(options)));
+    webSocketClients.add(
+        vertx.createWebSocketClient(authority.tls(M2, Role.MANAGER).configureClient(options)));
     ClientWebSocket node =
-        openers
+        webSocketClients
             .getFirst()
             .webSocket()
-            .binaryMessageHandler(bytes -> answers.add(SessionCodec.decode(bytes.getBytes())));
+            .binaryMessageHandler(bytes -> responses.add(SessionCodec.decode(bytes.getBytes())));
     node.connect(server.actualPort(), "127.0.0.1", SessionSocket.PATH)
         .toCompletionStage()
         .toCompletableFuture()
         .get(60, TimeUnit.SECONDS);
 
-    node.writeBinaryMessage(unknown);
+    node.writeBinaryMessage(unknownMessage);
     node.writeBinaryMessage(bytes(new Hello(M2, Node.Description.unknown("m2"), null)));
-    node.writeBinaryMessage(unknown);
-    Eventually.holds("a welcome", () -> !answers.isEmpty());
-    node.writeBinaryMessage(unknown);
-    node.writeBinaryMessage(bytes(new Asked(1, List.of(task))));
+    node.writeBinaryMessage(unknownMessage);
+    Eventually.holds("a welcome message", () -> !responses.isEmpty());
+    node.writeBinaryMessage(unknownMessage);
+    node.writeBinaryMessage(bytes(new LeaseRequest(1, List.of(task))));
 
-    Eventually.holds("an answer", () -> answers.contains(new Granted(1, List.of(task))));
+    Eventually.holds("a lease grant", () -> responses.contains(new LeaseGrant(1, List.of(task))));
   }
 
   @Test
-  void aRenewedCertificateIsShownAtTheNextConnection() throws Exception {
+  void presentsRenewedCertificateOnNextConnection() throws Exception {
     List<Role> seen = new CopyOnWriteArrayList<>();
     HttpServer server =
         vertx
-            .createHttpServer(authority.tls(M1, Role.MANAGER).server(new HttpServerOptions()))
+            .createHttpServer(
+                authority.tls(M1, Role.MANAGER).configureServer(new HttpServerOptions()))
             .requestHandler(request -> {
-              seen.add(ClusterTls.peer(request.connection().sslSession()).orElseThrow().role());
+              seen.add(
+                  ClusterTls.peerIdentity(request.connection().sslSession()).orElseThrow().role());
               request.toWebSocket();
             })
             .listen(0, "127.0.0.1")
@@ -280,14 +289,15 @@ class SessionTlsTest {
     ClusterTls tls = authority.tls(M1, Role.MANAGER);
     HttpServer server =
         vertx
-            .createHttpServer(tls.server(SessionSocket.bounded(new HttpServerOptions())))
+            .createHttpServer(
+                tls.configureServer(SessionSocket.applyLimits(new HttpServerOptions())))
             .requestHandler(request -> {
-              var peer = ClusterTls.peer(request.connection().sslSession()).orElseThrow();
+              var peer = ClusterTls.peerIdentity(request.connection().sslSession()).orElseThrow();
               request
                   .toWebSocket()
                   .onSuccess(socket -> {
                     if (managerIsNewer) {
-                      socket.writeBinaryMessage(unknown);
+                      socket.writeBinaryMessage(unknownMessage);
                     }
                     SessionSocket.serve(peer, socket, dispatcher);
                   });
@@ -297,8 +307,8 @@ class SessionTlsTest {
             .toCompletableFuture()
             .get(60, TimeUnit.SECONDS);
     for (String name : List.of("m1", "m2")) {
-      Node.Manager here = new Node.Manager(address(server), "127.0.0.1:1");
-      world.commit(new Mutation.Put(Samples.node(name).withManager(here)));
+      Node.Manager managerAddresses = new Node.Manager(address(server), "127.0.0.1:1");
+      fixture.commit(new Mutation.Put(Samples.node(name).withManager(managerAddresses)));
     }
     return server;
   }
@@ -314,55 +324,55 @@ class SessionTlsTest {
   private void connect(String address, Role role) {
     Random random = new Random(3);
     List<ManagerAddress> managers = List.of(new ManagerAddress(M1, address));
-    SessionClient begun =
+    SessionClient sessionClient =
         new SessionClient(
             M2,
             agent,
             new KnownManagers(managers, changed -> {}, random),
             new WebSocketConnector(vertx, authority.tls(M2, role)),
-            new Told(),
+            new RecordingMembershipListener(),
             new NoTunnels(),
             random);
-    agent.available = begun::reportsAvailable;
-    client = Optional.of(begun);
-    begun.start();
+    agent.available = sessionClient::reportsAvailable;
+    client = Optional.of(sessionClient);
+    sessionClient.start();
   }
 
   private static String address(HttpServer server) {
     return "127.0.0.1:" + server.actualPort();
   }
 
-  private final class Told implements SessionClient.Membership {
+  private final class RecordingMembershipListener implements SessionClient.MembershipListener {
     @Override
-    public void renew() throws IOException {
-      told.add("renew");
+    public void renewCertificate() throws IOException {
+      events.add("renew");
     }
 
     @Override
-    public void copied() {
-      throw new AssertionError("there is one of each");
+    public void onDuplicateIdentity() {
+      throw new AssertionError("unexpected duplicate identity");
     }
 
     @Override
-    public void removed() {
-      told.add("removed");
+    public void onRemoved() {
+      events.add("removed");
     }
 
     @Override
-    public void served() {
-      told.add("served");
+    public void onSessionEstablished() {
+      events.add("established");
     }
   }
 
-  private static final class NoTunnels implements TunnelOrders {
+  private static final class NoTunnels implements TunnelRequestListener {
     @Override
-    public void connectBack(TunnelOrder order) {
-      throw new AssertionError("nobody asks for one");
+    public void connectBack(TunnelCommand command) {
+      throw new AssertionError("unexpected tunnel command");
     }
 
     @Override
-    public void refused(TunnelRefused refusal) {
-      throw new AssertionError("nobody asks for one");
+    public void onRejected(TunnelRejected rejection) {
+      throw new AssertionError("unexpected tunnel rejection");
     }
   }
 
@@ -370,16 +380,16 @@ class SessionTlsTest {
     final List<Assignments> assigned = new CopyOnWriteArrayList<>();
     final AtomicInteger sessions = new AtomicInteger();
     final AtomicInteger ended = new AtomicInteger();
-    final AtomicInteger refusals = new AtomicInteger();
+    final AtomicInteger rejections = new AtomicInteger();
     final AtomicInteger acknowledged = new AtomicInteger();
     volatile Runnable available = () -> {};
-    private final List<TaskReport> waiting = new ArrayList<>();
+    private final List<TaskReport> pending = new ArrayList<>();
     private final List<TaskReport> sent = new ArrayList<>();
     private long number;
 
     void report(Id task, TaskState state) {
       synchronized (this) {
-        waiting.add(new TaskReport(task, Task.Status.of(state, "started")));
+        pending.add(new TaskReport(task, Task.Status.of(state, "started")));
       }
       available.run();
     }
@@ -390,7 +400,7 @@ class SessionTlsTest {
     }
 
     @Override
-    public boolean networks(Networks change) {
+    public boolean applyNetworks(Networks change) {
       return true;
     }
 
@@ -400,29 +410,30 @@ class SessionTlsTest {
     }
 
     @Override
-    public synchronized void sessionBegins() {
+    public synchronized void onSessionStart() {
       sessions.incrementAndGet();
       number = 0;
-      waiting.addAll(0, sent);
+      pending.addAll(0, sent);
       sent.clear();
     }
 
     @Override
-    public void sessionEnds() {
+    public void onSessionEnd() {
       ended.incrementAndGet();
     }
 
     @Override
-    public List<SessionMessage> questions(boolean due) {
+    public List<SessionMessage> pendingRequests(boolean due) {
       return List.of();
     }
 
     @Override
-    public void answered(SessionMessage answer) {}
+    public void onResponse(SessionMessage response) {}
 
     @Override
     public boolean assign(Assignments assignments) {
-      if (!assignments.complete() && refusals.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+      if (!assignments.complete()
+          && rejections.getAndUpdate(remaining -> Math.max(0, remaining - 1)) > 0) {
         return false;
       }
       assigned.add(assignments);
@@ -431,16 +442,16 @@ class SessionTlsTest {
 
     @Override
     public synchronized Optional<Reports> nextReports() {
-      if (waiting.isEmpty()) {
+      if (pending.isEmpty()) {
         return Optional.empty();
       }
-      sent.addAll(waiting);
-      waiting.clear();
+      sent.addAll(pending);
+      pending.clear();
       return Optional.of(new Reports(++number, sent));
     }
 
     @Override
-    public synchronized void acknowledged(long upTo) {
+    public synchronized void onAcknowledged(long upTo) {
       acknowledged.incrementAndGet();
       sent.clear();
     }

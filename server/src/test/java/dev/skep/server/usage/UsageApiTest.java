@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.skep.api.Id;
-import dev.skep.api.http.ErrorBody;
+import dev.skep.api.http.ErrorResponse;
 import dev.skep.api.http.ServiceView;
 import dev.skep.api.http.TaskUsageView;
 import dev.skep.api.http.UsageView;
@@ -13,10 +13,10 @@ import dev.skep.api.model.Task;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.server.docker.proxy.EngineAddress;
+import dev.skep.server.http.InMemoryManager;
 import dev.skep.server.http.NativeApi;
-import dev.skep.server.http.OneManager;
 import dev.skep.server.http.UnixListener;
-import dev.skep.server.images.ImageSearch;
+import dev.skep.server.images.ImageLookup;
 import dev.skep.server.node.InitRequest;
 import dev.skep.server.tunnel.UnreachableException;
 import io.vertx.core.Vertx;
@@ -34,27 +34,30 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A manager that reaches itself and not the other node, with a task on each. */
+/**
+ * Tests the usage API with a manager that can reach itself but not the other node. Each node runs
+ * one task.
+ */
 class UsageApiTest {
   private final Vertx vertx = Vertx.vertx();
-  private final OneManager manager = new OneManager();
-  private final AtomicInteger asked = new AtomicInteger();
+  private final InMemoryManager manager = new InMemoryManager();
+  private final AtomicInteger requestCount = new AtomicInteger();
   private final Path socket;
   private final DaemonClient client;
-  private final Path silent;
+  private final Path hangingSocket;
   private boolean hangs;
   private Instant now = Instant.now();
 
   UsageApiTest(@TempDir Path files) {
     socket = files.resolve("skep.sock");
-    silent = files.resolve("silent.sock");
+    hangingSocket = files.resolve("hanging.sock");
     client = new DaemonClient(socket);
   }
 
   @BeforeEach
   void start() {
     Router router =
-        new NativeApi(vertx, manager, ImageSearch.none(), OneManager.noLogs(vertx)).router();
+        new NativeApi(vertx, manager, ImageLookup.none(), InMemoryManager.noLogs(vertx)).router();
     new UsageApi(vertx, manager, this::daemon, () -> now).addTo(router);
     UnixListener.listen(vertx, socket, router).await();
   }
@@ -66,20 +69,21 @@ class UsageApiTest {
   }
 
   private CompletionStage<EngineAddress> daemon(Id node) {
-    asked.incrementAndGet();
-    if (hangs && !node.equals(OneManager.SELF)) {
-      return CompletableFuture.completedStage(EngineAddress.parse("unix://" + silent));
+    requestCount.incrementAndGet();
+    if (hangs && !node.equals(InMemoryManager.SELF)) {
+      return CompletableFuture.completedStage(EngineAddress.parse("unix://" + hangingSocket));
     }
-    return node.equals(OneManager.SELF)
+    return node.equals(InMemoryManager.SELF)
         ? CompletableFuture.completedStage(EngineAddress.parse("unix://" + socket))
-        : CompletableFuture.failedStage(new UnreachableException("node node-2 is away"));
+        : CompletableFuture.failedStage(new UnreachableException("node node-2 is unreachable"));
   }
 
-  private void runsEverywhere() {
+  private void startGlobalService() {
     manager.init(InitRequest.defaults()).toCompletableFuture().join();
     client.post(
         "/services",
-        new ServiceView.New("web:1", List.of(), Map.of("mode", List.of("global")), List.of()));
+        new ServiceView.CreateRequest(
+            "web:1", List.of(), Map.of("mode", List.of("global")), List.of()));
     await()
         .atMost(Duration.ofSeconds(60))
         .until(() ->
@@ -97,8 +101,8 @@ class UsageApiTest {
   }
 
   @Test
-  void aManagerShowsWhatNodesTellAndWhoDoesNot() {
-    runsEverywhere();
+  void reportsUsageAndListsUnreachableNodes() {
+    startGlobalService();
     UsageView usage = client.get("/usage", UsageView.class);
 
     assertThat(usage.nodes()).hasSize(1);
@@ -109,21 +113,22 @@ class UsageApiTest {
     assertThat(node.tasks())
         .containsExactly(
             new UsageView.Task(
-                taskOn(OneManager.SELF).id().toString(), 0.25, 10_000_000, null, 1000, 0));
+                taskOn(InMemoryManager.SELF).id().toString(), 0.25, 10_000_000, null, 1000, 0));
     assertThat(usage.missing())
         .containsExactly(
-            new UsageView.Missing(OneManager.OTHER.toString(), "node-2", "node node-2 is away"));
+            new UsageView.UnresponsiveNode(
+                InMemoryManager.OTHER.toString(), "node-2", "node node-2 is unreachable"));
   }
 
   @Test
-  void aNodeThatStopsInTheMiddleOfItsAnswerKeepsNobodyWaiting() {
-    runsEverywhere();
+  void timesOutNodeThatStallsMidResponse() {
+    startGlobalService();
     UnixListener.listen(
             vertx,
-            silent,
+            hangingSocket,
             request -> {
               request.response().setChunked(true).write("{");
-              // Whoever trickles is never idle.
+              // Trickle data so that an idle timeout never fires.
               vertx.setPeriodic(500, _ -> request.response().write(" "));
             })
         .await();
@@ -131,45 +136,46 @@ class UsageApiTest {
     UsageView usage = client.get("/usage", UsageView.class);
     assertThat(usage.nodes()).extracting(UsageView.Node::name).containsExactly("node-1");
     assertThat(usage.missing())
-        .extracting(UsageView.Missing::reason)
-        .containsExactly("it does not tell in 5 s what it uses");
+        .extracting(UsageView.UnresponsiveNode::reason)
+        .containsExactly("the node did not report its resource usage within 5 s");
   }
 
   @Test
-  void howeverManyLookNodesAreAskedOnceInSomeSeconds() {
-    runsEverywhere();
+  void cachesNodeUsageAcrossRequests() {
+    startGlobalService();
     for (int i = 0; i < 10; i++) {
       client.get("/usage", UsageView.class);
     }
-    assertThat(asked).hasValue(2);
+    assertThat(requestCount).hasValue(2);
     now = now.plusSeconds(5);
     client.get("/usage", UsageView.class);
-    assertThat(asked).hasValue(4);
+    assertThat(requestCount).hasValue(4);
   }
 
   @Test
-  void theLastHourOfATaskComesFromItsNode() {
-    runsEverywhere();
+  void fetchesTaskHistoryFromItsNode() {
+    startGlobalService();
     client.get("/usage", UsageView.class);
-    String here = taskOn(OneManager.SELF).id().toString();
-    TaskUsageView usage = client.get("/tasks/" + here + "/usage", TaskUsageView.class);
-    assertThat(usage.task()).isEqualTo(here);
-    assertThat(usage.everySeconds()).isEqualTo(10);
+    String localTask = taskOn(InMemoryManager.SELF).id().toString();
+    TaskUsageView usage = client.get("/tasks/" + localTask + "/usage", TaskUsageView.class);
+    assertThat(usage.task()).isEqualTo(localTask);
+    assertThat(usage.intervalSeconds()).isEqualTo(10);
     assertThat(usage.samples()).extracting(TaskUsageView.Sample::cpu).containsOnly(0.25);
 
-    refused("/tasks/" + taskOn(OneManager.OTHER).id() + "/usage", ErrorBody.NODE_UNREACHABLE);
-    refused("/tasks/x/usage", ErrorBody.NOT_FOUND);
+    assertError(
+        "/tasks/" + taskOn(InMemoryManager.OTHER).id() + "/usage", ErrorResponse.NODE_UNREACHABLE);
+    assertError("/tasks/x/usage", ErrorResponse.NOT_FOUND);
   }
 
-  private void refused(String path, String code) {
+  private void assertError(String path, String code) {
     assertThatThrownBy(() -> client.get(path))
         .isInstanceOfSatisfying(
             DaemonException.class, failure -> assertThat(failure.error().code()).isEqualTo(code));
   }
 
   @Test
-  void outsideAClusterNothingIsMeasured() {
-    refused("/usage", ErrorBody.NOT_MANAGER);
-    refused("/node/usage", ErrorBody.NOT_MANAGER);
+  void rejectsUsageRequestsWhenNodeIsNotInCluster() {
+    assertError("/usage", ErrorResponse.NOT_MANAGER);
+    assertError("/node/usage", ErrorResponse.NOT_MANAGER);
   }
 }

@@ -1,4 +1,4 @@
-/** Tests of {@link dev.skep.server.usage}. */
+/** Tests for {@link dev.skep.server.usage}. */
 @NullMarked
 package dev.skep.server.usage;
 

@@ -1,10 +1,10 @@
-# Read by promtool: what each alert says to a course of figures. alerts.yml lies beside it.
+# promtool unit tests for the example alerting rules. alerts.yml must be copied to the same directory.
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 
 tests:
-  # The leader is a; it goes on, but Prometheus does not reach it any more.
-  - name: only the leader is not scraped
+  # Node a is the leader. It keeps running, but Prometheus can no longer reach it.
+  - name: only the leader cannot be scraped
     interval: 1m
     input_series:
       - series: up{job="skep", instance="a"}
@@ -19,14 +19,14 @@ tests:
       - eval_time: 15m
         alertname: NoQuorum
       - eval_time: 10m
-        alertname: NoFigures
+        alertname: MetricsMissing
       - eval_time: 11m
-        alertname: NoFigures
+        alertname: MetricsMissing
         exp_alerts:
           - exp_labels: {severity: warning, job: skep, instance: a}
             exp_annotations:
-              summary: a tells Prometheus nothing, so no other alert speaks of it.
-              action: "If 'skep node ls' has it as ready, look at metrics-addr in its /etc/skep/skepd.yml, and at firewalls."
+              summary: Prometheus cannot scrape node a, so alerts based on its metrics cannot fire.
+              action: "If 'skep node ls' shows the node as ready, check metrics-addr in its /etc/skep/skepd.yml and the firewall rules."
 
   - name: managers without a leader
     interval: 1m
@@ -41,10 +41,10 @@ tests:
         exp_alerts: &noQuorum
           - exp_labels: {severity: critical}
             exp_annotations:
-              summary: Too few managers are there. Containers run on, but nothing can be changed.
-              action: "On any manager, 'skep info' says which ones are missing."
+              summary: The cluster has lost quorum. Containers keep running, but the cluster cannot accept changes.
+              action: "Run 'skep info' on any manager to see which managers are unreachable."
 
-  - name: no manager tells anything
+  - name: no manager exports metrics
     interval: 1m
     input_series:
       - series: skep_store_has_leader{instance="b"}
@@ -54,7 +54,7 @@ tests:
         alertname: NoQuorum
         exp_alerts: *noQuorum
 
-  - name: an update that stops tasks first takes its time, and another one is stuck
+  - name: a stop-first update triggers an alert only when it is stuck
     interval: 1m
     input_series:
       - series: skep_service_replicas_desired{instance="a", stack="shop", service="shop_web", mode="replicated"}
@@ -73,8 +73,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, stack: shop, service: shop_web}
             exp_annotations:
-              summary: For half an hour shop_web has had too few tasks that run; now 2.
-              action: "'skep service ps shop_web' says why, and 'skep service inspect --pretty shop_web' where its update stands."
+              summary: Service shop_web has had too few running tasks for 30 minutes (2 running).
+              action: "Run 'skep service ps shop_web' to find the cause, and 'skep service inspect --pretty shop_web' to check the update status."
 
   - name: a service loses a task
     interval: 1m
@@ -93,8 +93,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, stack: shop, service: shop_web}
             exp_annotations:
-              summary: shop_web has only 2 tasks that run.
-              action: "'skep service ps shop_web' says why."
+              summary: Service shop_web has too few running tasks (2 running).
+              action: "Run 'skep service ps shop_web' to find the cause."
 
   - name: a disk fills up
     interval: 1m
@@ -111,10 +111,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, disk: state}
             exp_annotations:
-              summary: Less than a tenth of the disk for state is free on a.
-              action: A manager whose disk is full writes nothing any more. Free space there.
+              summary: The state disk on node a has less than 10% free space.
+              action: Free up disk space on the node. A manager with a full disk cannot store changes.
 
-  # Good for 100 minutes; renewed, if at all, when 20 are left.
+  # The certificate is valid for 100 minutes and is due for renewal when 20 minutes remain.
   - name: a node does not renew its certificate
     interval: 1m
     input_series:
@@ -134,10 +134,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a, certificate: node}
             exp_annotations:
-              summary: The certificate of the node on a expires soon.
-              action: The log of skepd there says why it was not renewed.
+              summary: The node certificate on a expires soon.
+              action: Check the skepd log on the node to find out why the certificate was not renewed.
 
-  - name: failures stop an update
+  - name: task failures pause an update
     interval: 1m
     input_series:
       - series: skep_service_update_paused{instance="a", stack="shop", service="shop_web", mode="replicated"}
@@ -150,8 +150,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, stack: shop, service: shop_web}
             exp_annotations:
-              summary: Failures have stopped the update of shop_web.
-              action: "'skep service inspect --pretty shop_web' says which. Correct it, or roll back."
+              summary: The update of service shop_web is paused because of task failures.
+              action: "Run 'skep service inspect --pretty shop_web' for details. Fix the cause, or roll back the service."
 
   - name: tasks fail every minute
     interval: 1m
@@ -168,10 +168,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, service: shop_web}
             exp_annotations:
-              summary: Tasks of shop_web fail again and again.
-              action: "'skep service ps shop_web' and 'skep logs shop_web' say why."
+              summary: Tasks of service shop_web are failing repeatedly.
+              action: "Run 'skep service ps shop_web' and 'skep logs shop_web' to find the cause."
 
-  - name: the engine of a node is away
+  - name: the Docker Engine on a node is unavailable
     interval: 1m
     input_series:
       - series: skep_agent_ready{instance="a"}
@@ -184,5 +184,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
-              summary: a cannot run tasks.
-              action: "The log of skepd there says why: most often its container engine does not answer."
+              summary: Node a cannot run tasks.
+              action: "Check the skepd log on the node. The most common cause is an unresponsive Docker Engine."

@@ -4,10 +4,10 @@ import dev.skep.api.Id;
 import dev.skep.api.codec.StoreCodec;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LogEntry;
-import dev.skep.api.state.Outcome;
 import dev.skep.api.state.Revision;
 import dev.skep.api.state.Transaction;
-import dev.skep.api.store.Committed;
+import dev.skep.api.state.TransactionOutcome;
+import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
@@ -19,7 +19,7 @@ import dev.skep.store.atomix.raft.LeaderView;
 import dev.skep.store.atomix.raft.MemberStatus;
 import dev.skep.store.atomix.raft.RaftListener;
 import dev.skep.store.atomix.raft.RaftNode;
-import dev.skep.store.atomix.raft.Start;
+import dev.skep.store.atomix.raft.StartMode;
 import dev.skep.store.atomix.transport.PeerTransport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -42,26 +42,26 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The {@link Store} of a manager, replicated by Raft. */
+/** A manager's {@link Store}, replicated with Raft. */
 public final class AtomixStore implements Store {
   private static final Logger LOG = LoggerFactory.getLogger(AtomixStore.class);
 
-  /** How soon troubles are noticed, and their end. */
-  private static final Duration LOOK_INTERVAL = Duration.ofMillis(500);
+  /** Interval between checks for raised and cleared alarms. */
+  private static final Duration ALARM_CHECK_INTERVAL = Duration.ofMillis(500);
 
   private final StoreSettings settings;
   private final InstantSource clock;
   private final Executor callbacks;
-  private final ScheduledExecutorService serial;
-  private final LeadershipHub leadership;
+  private final ScheduledExecutorService serialExecutor;
+  private final LeadershipNotifier leadership;
   private final PendingCommits pending;
-  private final StoreMachine machine;
+  private final StoreStateMachine machine;
   private final PeerTransport transport;
   private final RaftNode raft;
-  private final StoreTerms terms;
-  private final LeaderCalls leader;
-  private final Troubles troubles;
-  private final PeerGreetings greetings;
+  private final TermTracker terms;
+  private final LeaderRpc leader;
+  private final ManagerAlarms alarms;
+  private final PeerHealthExchange healthExchange;
   private volatile boolean closed;
 
   private AtomixStore(
@@ -70,53 +70,56 @@ public final class AtomixStore implements Store {
     this.settings = settings;
     this.clock = clock;
     this.callbacks = callbacks;
-    this.serial =
+    this.serialExecutor =
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("store").factory());
-    this.leadership = new LeadershipHub(this::onSerial);
-    OwnEntries own = new OwnEntries();
+    this.leadership = new LeadershipNotifier(this::executeSerially);
+    LocalEntryCache localEntries = new LocalEntryCache();
     this.pending = new PendingCommits(callbacks);
-    this.machine = new StoreMachine(callbacks, own, pending);
+    this.machine = new StoreStateMachine(callbacks, localEntries, pending);
     this.transport = PeerTransport.open(settings.peers());
     try {
-      this.raft = RaftNode.open(settings.raft(), transport, machine, new Events(listener));
+      this.raft =
+          RaftNode.open(settings.raft(), transport, machine, new RaftEventHandler(listener));
     } catch (IOException | RuntimeException e) {
       transport.close();
-      serial.shutdown();
+      serialExecutor.shutdown();
       throw e;
     }
-    this.terms = new StoreTerms(settings.self(), clock, serial, raft::propose, leadership);
+    this.terms = new TermTracker(settings.self(), clock, serialExecutor, raft::propose, leadership);
     this.leader =
-        new LeaderCalls(
+        new LeaderRpc(
             settings.self(),
             clock,
             transport,
             raft,
             machine,
-            own,
+            localEntries,
             leadership::view,
-            this::obstacle,
+            this::notReadyReason,
             callbacks);
-    leader.serve();
-    this.troubles = new Troubles(settings.self(), settings.name(), raft::trouble, System::nanoTime);
-    // What is under way when trouble begins may wait for ever: this manager may not get the log.
-    this.greetings =
-        new PeerGreetings(
+    leader.registerHandlers();
+    this.alarms =
+        new ManagerAlarms(settings.self(), settings.name(), raft::alarmMessage, System::nanoTime);
+    // Fail pending commits when an alarm blocks this manager. It may no longer receive Raft log
+    // entries, so the commits could otherwise wait forever.
+    this.healthExchange =
+        new PeerHealthExchange(
             transport,
             raft::members,
-            troubles,
-            reason -> pending.failAll(Asking.unconfirmed(Optional.of(reason))));
+            alarms,
+            reason -> pending.failAll(LeaderRetry.outcomeUnknown(Optional.of(reason))));
   }
 
   /**
    * Opens a manager's store.
    *
-   * @param clock stamps commits while this manager leads
-   * @param callbacks calls watchers and completes what this store returns; more than one thread, or
-   *     callers must not block in it
-   * @param listener told when the store ends by itself
-   * @throws IOException if files or address cannot be used
-   * @throws dev.skep.store.atomix.log.DamagedLogException if the files cannot be trusted
+   * @param clock the clock that timestamps commits while this manager is the leader
+   * @param callbacks the executor that notifies watchers and completes the futures returned by this
+   *     store; callbacks must not block unless it has more than one thread
+   * @param listener notified when the manager is removed or the store fails
+   * @throws IOException if the store's files or listen address cannot be used
+   * @throws dev.skep.store.atomix.log.CorruptLogException if the store's files are corrupt
    */
   public static AtomixStore open(
       StoreSettings settings, InstantSource clock, Executor callbacks, MemberListener listener)
@@ -125,69 +128,74 @@ public final class AtomixStore implements Store {
   }
 
   /**
-   * Makes a manager, whose store is not open, the only one; see {@link RaftNode#forceNewCluster}.
+   * Makes this manager the only member of its cluster. The store must not be open. See {@link
+   * RaftNode#forceNewCluster}.
    */
   public static void forceNewCluster(StoreSettings settings) throws IOException {
     RaftNode.forceNewCluster(settings.raft());
   }
 
   /**
-   * Enters the cluster, or returns to it.
+   * Bootstraps, joins or rejoins the cluster.
    *
-   * @return completes when this manager is in the cluster and applies its log; {@link #latest}
-   *     tells when it has caught up
+   * @return a stage that completes when this manager is a member and is applying its Raft log; use
+   *     {@link #latest} to wait until it has caught up
    */
-  public CompletionStage<Void> start(Start how) {
-    serial.scheduleWithFixedDelay(
-        greetings::look, 0, LOOK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-    return raft.start(how).minimalCompletionStage();
+  public CompletionStage<Void> start(StartMode mode) {
+    serialExecutor.scheduleWithFixedDelay(
+        healthExchange::checkAlarms, 0, ALARM_CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+    return raft.start(mode).minimalCompletionStage();
   }
 
-  /** Allows a node to become a manager; on the leader only. */
+  /** Allows a node to join as a manager. Must be called on the leader. */
   public CompletionStage<Void> addMember(Id node) {
-    return decided(raft.addMember(node.toString()));
+    return translateErrors(raft.addMember(node.toString()));
   }
 
   /**
-   * Ends that a node is a manager, dead or alive; on the leader only. A leader that removes itself
-   * hands over first. The last manager cannot be removed.
+   * Removes a manager from the Raft cluster, whether or not it is reachable. Must be called on the
+   * leader. A leader that removes itself transfers leadership first. The last manager cannot be
+   * removed.
    */
   public CompletionStage<Void> removeMember(Id node) {
-    return decided(raft.removeMember(node.toString()));
+    return translateErrors(raft.removeMember(node.toString()));
   }
 
-  private CompletionStage<Void> decided(CompletableFuture<Void> change) {
+  private CompletionStage<Void> translateErrors(CompletableFuture<Void> change) {
     return change.exceptionally(error -> {
-      throw switch (ProposalException.cause(error)) {
+      throw switch (ProposalException.unwrap(error)) {
         case ProposalException.OutcomeUnknown unknown ->
-            new StoreException.OutcomeUnknown(LeaderCalls.message(unknown));
-        case ProposalException.NoQuorum ignored -> troubles.noQuorum();
-        case Throwable other -> new StoreException.NotLeader(LeaderCalls.message(other));
+            new StoreException.OutcomeUnknown(LeaderRpc.message(unknown));
+        case ProposalException.NoQuorum ignored -> alarms.noQuorum();
+        case Throwable other -> new StoreException.NotLeader(LeaderRpc.message(other));
       };
     });
   }
 
-  /** The managers, as Raft has them at present. */
+  /** Returns the managers in the current Raft configuration. */
   public List<MemberStatus> managers() {
     return raft.members();
   }
 
-  /** How many entries of the log each other manager lacks, by its id; on the leader only. */
+  /**
+   * Returns the number of Raft log entries by which each follower lags, keyed by node ID. Must be
+   * called on the leader.
+   */
   public CompletionStage<Map<String, Long>> logLag() {
     return raft.logLag().minimalCompletionStage();
   }
 
-  /** What keeps managers from their work, as far as this one knows. */
-  public Troubles troubles() {
-    return troubles;
+  /** Returns the alarms of all managers, as last reported to this manager. */
+  public ManagerAlarms alarms() {
+    return alarms;
   }
 
-  /** Asks the verifier of peers again about every connection. */
+  /** Verifies the peer of every open connection again. */
   public void recheckPeers() {
     transport.recheckPeers();
   }
 
-  /** A text for people who look for the reason of a fault. */
+  /** Returns a diagnostic summary of the store for troubleshooting. */
   public CompletionStage<String> describe() {
     return raft.describe()
         .thenApply(text ->
@@ -195,7 +203,10 @@ public final class AtomixStore implements Store {
                 .formatted(text, leadership.view(), state().revision(), pending));
   }
 
-  /** SHA-256 of the state here; equal on all managers at equal revisions. Takes its time. */
+  /**
+   * Returns the SHA-256 digest of the local state, which is identical on all managers at the same
+   * revision. This operation is slow.
+   */
   public String digest() {
     return StoreCodec.digest(machine.state());
   }
@@ -211,12 +222,12 @@ public final class AtomixStore implements Store {
   }
 
   @Override
-  public Subscription watch(Revision after, Consumer<Committed> each) {
-    return machine.watches().watch(after, each);
+  public Subscription watch(Revision after, Consumer<CommitResult> watcher) {
+    return machine.watches().watch(after, watcher);
   }
 
   @Override
-  public CompletionStage<Committed> commit(Transaction transaction) {
+  public CompletionStage<CommitResult> commit(Transaction transaction) {
     LogEntry entry = new LogEntry(transaction, clock.instant());
     byte[] encoded = StoreCodec.encode(entry);
     try {
@@ -225,82 +236,88 @@ public final class AtomixStore implements Store {
       return CompletableFuture.failedStage(e);
     }
     Id id = transaction.id();
-    PendingCommits.Entered entered = pending.enter(id, encoded.length);
-    if (entered.isNew()) {
-      Optional<Outcome> known = machine.state().outcomeOf(id);
+    PendingCommits.Registration registration = pending.register(id, encoded.length);
+    if (registration.isNew()) {
+      Optional<TransactionOutcome> known = machine.state().outcomeOf(id);
       if (known.isPresent()) {
-        pending.told(id, known.get(), machine.state());
+        pending.onOutcomeKnown(id, known.get(), machine.state());
       } else {
-        new Asking(
-                serial,
-                directions(() -> terms.leaderlessFor(settings.electionPatience())),
+        new LeaderRetry(
+                serialExecutor,
+                leaderStatusSupplier(() -> terms.isLeaderlessFor(settings.leaderWaitTimeout())),
                 () -> leader.commit(entry, encoded),
-                body -> pending.told(id, StoreCodec.decodeOutcome(body), machine.state()),
+                body -> pending.onOutcomeKnown(id, StoreCodec.decodeOutcome(body), machine.state()),
                 error -> pending.fail(id, error),
-                entered.result()::isDone,
-                deadline() + RaftSettings.allowance(encoded.length).toNanos())
-            .ask();
+                registration.result()::isDone,
+                deadline() + RaftSettings.extraTimeoutFor(encoded.length).toNanos())
+            .run();
       }
     }
-    return entered.result().minimalCompletionStage();
+    return registration.result().minimalCompletionStage();
   }
 
   @Override
   public CompletionStage<ClusterState> latest() {
     CompletableFuture<ClusterState> result = new CompletableFuture<>();
-    Consumer<StoreException> failed =
-        error -> callbacks.execute(() -> result.completeExceptionally(readError(error)));
-    new Asking(
-            serial,
-            // How long there has been no leader says nothing: the managers may just be back.
-            directions(() -> false),
+    Consumer<StoreException> onFailure =
+        error -> callbacks.execute(() -> result.completeExceptionally(toReadError(error)));
+    new LeaderRetry(
+            serialExecutor,
+            // Do not fail fast even if the cluster has long been without a leader, because the
+            // other managers may have just come back online.
+            leaderStatusSupplier(() -> false),
             leader::barrier,
             body ->
-                raft.applied(ByteBuffer.wrap(body).getLong())
+                raft.awaitApplied(ByteBuffer.wrap(body).getLong())
                     .thenRun(() -> callbacks.execute(() -> result.complete(state()))),
-            failed,
+            onFailure,
             result::isDone,
             deadline())
-        .ask();
-    greetings.rollCall().watch(result, () -> failed.accept(troubles.noQuorum()));
+        .run();
+    healthExchange.quorumProbe().watch(result, () -> onFailure.accept(alarms.noQuorum()));
     return result.minimalCompletionStage();
   }
 
   @Override
-  public CompletionStage<ClusterState> latestOfTerm() {
-    if (raft.isSettled()) {
+  public CompletionStage<ClusterState> latestInTerm() {
+    if (raft.isDrained()) {
       return CompletableFuture.completedStage(state());
     }
-    return raft.settled()
+    return raft.awaitDrained()
         .handleAsync(
             (_, error) -> error == null ? CompletableFuture.completedStage(state()) : latest(),
             callbacks)
         .thenCompose(Function.identity());
   }
 
-  /** A read changes nothing, so its outcome is never in doubt. */
-  private StoreException readError(StoreException error) {
-    return error instanceof StoreException.OutcomeUnknown ? troubles.noQuorum() : error;
+  /**
+   * Converts an unknown outcome to a quorum error. A read changes nothing, so its outcome is never
+   * uncertain.
+   */
+  private StoreException toReadError(StoreException error) {
+    return error instanceof StoreException.OutcomeUnknown ? alarms.noQuorum() : error;
   }
 
-  private String obstacle() {
+  private String notReadyReason() {
     LeaderView view = raft.leader();
-    boolean waits = !view.ready() && view.leader().equals(Optional.of(settings.self().toString()));
-    return waits ? raft.obstacle() : terms.obstacle();
+    boolean electedButNotReady =
+        !view.ready() && view.leader().equals(Optional.of(settings.self().toString()));
+    return electedButNotReady ? raft.notReadyReason() : terms.notReadyReason();
   }
 
   private long deadline() {
-    return System.nanoTime() + settings.commitDeadline().toNanos();
+    return System.nanoTime() + settings.commitTimeout().toNanos();
   }
 
-  private Supplier<Asking.Direction> directions(BooleanSupplier hopeless) {
+  private Supplier<LeaderRetry.LeaderStatus> leaderStatusSupplier(
+      BooleanSupplier electionTimedOut) {
     long since = System.nanoTime();
     return () -> {
-      Optional<Id> leads = leadership.view().leader();
-      return new Asking.Direction(
-          leads,
-          closed || hopeless.getAsBoolean(),
-          troubles.against(leads, Duration.ofNanos(System.nanoTime() - since)));
+      Optional<Id> leaderId = leadership.view().leader();
+      return new LeaderRetry.LeaderStatus(
+          leaderId,
+          closed || electionTimedOut.getAsBoolean(),
+          alarms.blockingReason(leaderId, Duration.ofNanos(System.nanoTime() - since)));
     };
   }
 
@@ -311,38 +328,39 @@ public final class AtomixStore implements Store {
     transport.close();
     machine.watches().close();
     pending.failAll(new StoreException.OutcomeUnknown("this manager's store was closed"));
-    serial.shutdown();
+    serialExecutor.shutdown();
   }
 
-  private void onSerial(Runnable step) {
+  private void executeSerially(Runnable task) {
     try {
-      serial.execute(step);
+      serialExecutor.execute(task);
     } catch (RejectedExecutionException e) {
-      LOG.debug("Not told: the store has been closed");
+      LOG.debug("dropping a task because the store is closed");
     }
   }
 
-  private final class Events implements RaftListener {
+  private final class RaftEventHandler implements RaftListener {
     private final MemberListener listener;
 
-    Events(MemberListener listener) {
+    RaftEventHandler(MemberListener listener) {
       this.listener = listener;
     }
 
     @Override
-    public void leaderChanged(LeaderView view) {
-      onSerial(() -> terms.follow(view));
+    public void onLeaderChanged(LeaderView view) {
+      executeSerially(() -> terms.onLeaderChanged(view));
     }
 
     @Override
-    public void removed() {
-      listener.removed();
+    public void onRemoved() {
+      listener.onRemoved();
     }
 
     @Override
-    public void failed(Throwable cause) {
-      onSerial(() -> terms.follow(new LeaderView(raft.leader().term(), Optional.empty(), false)));
-      listener.failed(cause);
+    public void onFailed(Throwable cause) {
+      executeSerially(() ->
+          terms.onLeaderChanged(new LeaderView(raft.leader().term(), Optional.empty(), false)));
+      listener.onFailed(cause);
     }
   }
 }

@@ -1,13 +1,19 @@
 package dev.skep.store.atomix;
 
-/** Told when a manager's store ends by itself. Must not block. */
+/**
+ * Receives notifications when a manager is removed from the cluster or its store fails.
+ * Implementations must not block.
+ */
 public interface MemberListener {
-  /** This manager was removed from the cluster: close its store and delete the files. */
-  void removed();
+  /**
+   * Called when this manager has been removed from the cluster. The listener should close the store
+   * and delete its files.
+   */
+  void onRemoved();
 
   /**
-   * This manager's store has stopped, because it cannot go on: its disk failed, or it met something
-   * that a newer build wrote. The message is for the operator.
+   * Called when the store has stopped after a fatal error, such as a disk failure or data written
+   * by a newer version of skep. The exception message is written for operators.
    */
-  void failed(Throwable cause);
+  void onFailed(Throwable cause);
 }

@@ -2,9 +2,9 @@ package dev.skep.store.atomix;
 
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.Outcome;
 import dev.skep.api.state.Transaction;
-import dev.skep.api.store.Committed;
+import dev.skep.api.state.TransactionOutcome;
+import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.StoreException;
 import java.util.List;
 import java.util.Map;
@@ -15,92 +15,104 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commits that callers of this manager wait for. They are completed when their transaction is
- * applied here, whoever proposed it, so a leader's answer that got lost is no loss.
+ * Tracks the commits that local callers are waiting for. A commit completes when its transaction is
+ * applied locally, regardless of which manager proposed it, so a lost response from the leader is
+ * harmless.
  */
 final class PendingCommits {
-  /** As many as the log takes; a manager that cannot reach the leader must not collect more. */
-  private static final int MOST = 50_000;
+  /**
+   * Maximum number of pending commits, which matches the limit of the proposal queue. It bounds the
+   * backlog on a manager that cannot reach the leader.
+   */
+  private static final int MAX_PENDING = 50_000;
 
-  private static final long MOST_BYTES = 128L << 20;
+  private static final long MAX_PENDING_BYTES = 128L << 20;
 
-  private record Pending(CompletableFuture<Committed> result, int bytes) {}
+  private record PendingCommit(CompletableFuture<CommitResult> result, int bytes) {}
 
-  private final Map<Id, Pending> pending = new ConcurrentHashMap<>();
+  private final Map<Id, PendingCommit> pending = new ConcurrentHashMap<>();
   private final AtomicLong pendingBytes = new AtomicLong();
   private final Executor callbacks;
 
   /**
-   * @param callbacks completes results; the thread that applies must not run callers' code
+   * Creates an empty tracker.
+   *
+   * @param callbacks the executor that completes the results, so that caller code never runs on the
+   *     state machine thread
    */
   PendingCommits(Executor callbacks) {
     this.callbacks = callbacks;
   }
 
   /**
-   * A transaction that is wanted now.
+   * The result of registering a transaction.
    *
-   * @param result of it, shared by all that want it
-   * @param isNew whether nobody wanted it before
+   * @param result the transaction's result, shared by all callers that submitted it
+   * @param isNew whether this is the first registration of the transaction
    */
-  record Entered(CompletableFuture<Committed> result, boolean isNew) {}
+  record Registration(CompletableFuture<CommitResult> result, boolean isNew) {}
 
   /**
-   * Enters a transaction; refused when too many wait.
+   * Registers a transaction. Returns a failed result if too many commits are pending.
    *
-   * @param bytes its size
+   * @param bytes the encoded size of the transaction
    */
-  Entered enter(Id transaction, int bytes) {
-    if (pending.size() >= MOST || pendingBytes.get() + bytes > MOST_BYTES) {
-      return new Entered(
+  Registration register(Id transaction, int bytes) {
+    if (pending.size() >= MAX_PENDING || pendingBytes.get() + bytes > MAX_PENDING_BYTES) {
+      return new Registration(
           CompletableFuture.failedFuture(
-              new StoreException.NotLeader(
-                  "too many commits wait for the managers; try again later")),
+              new StoreException.NotLeader("too many commits are pending; try again later")),
           false);
     }
-    CompletableFuture<Committed> mine = new CompletableFuture<>();
-    Pending other = pending.putIfAbsent(transaction, new Pending(mine, bytes));
-    if (other != null) {
-      return new Entered(other.result, false);
+    CompletableFuture<CommitResult> created = new CompletableFuture<>();
+    PendingCommit existing = pending.putIfAbsent(transaction, new PendingCommit(created, bytes));
+    if (existing != null) {
+      return new Registration(existing.result, false);
     }
     pendingBytes.addAndGet(bytes);
-    return new Entered(mine, true);
+    return new Registration(created, true);
   }
 
   /**
-   * A transaction was applied here; called by the thread that applies.
+   * Completes the commit for a transaction that was applied locally. Called on the state machine
+   * thread.
    *
-   * @param committed what happened if it was accepted; without changes if it was a repetition
+   * @param committed the result if the transaction was accepted; it contains no changes if the
+   *     transaction was a duplicate
    */
-  void applied(Transaction transaction, Outcome outcome, Committed committed) {
+  void onApplied(Transaction transaction, TransactionOutcome outcome, CommitResult committed) {
     finish(transaction.id(), outcome, committed);
   }
 
-  /** The state was replaced by a later one. */
-  void jumped(ClusterState state) {
+  /** Completes the pending commits whose transactions are included in a restored snapshot. */
+  void onSnapshotRestored(ClusterState state) {
     for (Id id : pending.keySet()) {
-      state.outcomeOf(id).ifPresent(outcome -> told(id, outcome, state));
+      state.outcomeOf(id).ifPresent(outcome -> onOutcomeKnown(id, outcome, state));
     }
   }
 
-  /** An outcome became known another way than by applying it now. */
-  void told(Id transaction, Outcome outcome, ClusterState state) {
-    if (outcome instanceof Outcome.Accepted accepted
+  /**
+   * Handles a transaction outcome that was reported by the leader or is already recorded in the
+   * cluster state.
+   */
+  void onOutcomeKnown(Id transaction, TransactionOutcome outcome, ClusterState state) {
+    if (outcome instanceof TransactionOutcome.Accepted accepted
         && state.revision().compareTo(accepted.revision()) < 0) {
-      // It will be applied here soon, and that completes it.
+      // The transaction will soon be applied locally, which completes the commit.
       return;
     }
-    finish(transaction, outcome, StoreMachine.committed(transaction, outcome, state, List.of()));
+    finish(
+        transaction, outcome, StoreStateMachine.committed(transaction, outcome, state, List.of()));
   }
 
-  private void finish(Id transaction, Outcome outcome, Committed committed) {
-    Pending finished = remove(transaction);
+  private void finish(Id transaction, TransactionOutcome outcome, CommitResult committed) {
+    PendingCommit finished = remove(transaction);
     if (finished == null) {
       return;
     }
-    CompletableFuture<Committed> result = finished.result;
+    CompletableFuture<CommitResult> result = finished.result;
     callbacks.execute(() -> {
-      if (outcome instanceof Outcome.Accepted) {
+      if (outcome instanceof TransactionOutcome.Accepted) {
         result.complete(committed);
       } else {
         result.completeExceptionally(StoreException.of(outcome));
@@ -109,14 +121,14 @@ final class PendingCommits {
   }
 
   void fail(Id transaction, StoreException error) {
-    Pending failed = remove(transaction);
+    PendingCommit failed = remove(transaction);
     if (failed != null) {
       callbacks.execute(() -> failed.result.completeExceptionally(error));
     }
   }
 
-  private @Nullable Pending remove(Id transaction) {
-    Pending removed = pending.remove(transaction);
+  private @Nullable PendingCommit remove(Id transaction) {
+    PendingCommit removed = pending.remove(transaction);
     if (removed != null) {
       pendingBytes.addAndGet(-removed.bytes);
     }

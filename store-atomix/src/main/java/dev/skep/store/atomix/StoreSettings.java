@@ -8,16 +8,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * How a manager's store runs.
+ * Settings for a manager's store.
  *
- * @param self this manager's node id
- * @param name what users call this manager: its host's name
- * @param raft files and timing
- * @param peers how to reach the other managers; its node id is the text of {@code self}
- * @param commitDeadline after which a commit fails that nobody has answered; longer than an
- *     election, so that a change of leaders is not seen by users; a large one has its {@link
- *     RaftSettings#allowance} in addition
- * @param electionPatience how long a commit waits while there is no leader at all
+ * @param self this manager's node ID
+ * @param name this manager's display name, which is its hostname
+ * @param raft the Raft storage and timing settings
+ * @param peers the transport settings; their node ID must be the string form of {@code self}
+ * @param commitTimeout the timeout for a commit; it should be longer than an election so that
+ *     leader changes are transparent to users, and it is extended by {@link
+ *     RaftSettings#extraTimeoutFor} for large commits
+ * @param leaderWaitTimeout the maximum time that a commit waits while the cluster has no leader
  */
 @Withers
 public record StoreSettings(
@@ -25,10 +25,10 @@ public record StoreSettings(
     String name,
     RaftSettings raft,
     PeerTransport.Settings peers,
-    Duration commitDeadline,
-    Duration electionPatience)
+    Duration commitTimeout,
+    Duration leaderWaitTimeout)
     implements StoreSettingsBuilder.With {
-  /** The usual timing. */
+  /** Returns settings with the default timeouts. */
   public static StoreSettings defaults(Id self, Path directory, PeerTransport.Settings peers) {
     return new StoreSettings(
         self,

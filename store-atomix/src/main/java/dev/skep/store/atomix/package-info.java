@@ -1,11 +1,13 @@
 /**
- * The store of the managers, replicated by Raft.
+ * The managers' cluster state store, replicated with Raft.
  *
- * <p>{@link dev.skep.store.atomix.AtomixStore} keeps the contract of {@link
- * dev.skep.api.store.Store} on top of {@link dev.skep.store.atomix.raft}, which replicates bytes,
- * and {@link dev.skep.store.atomix.transport}, which carries them. What always holds: a commit is
- * acknowledged when a majority has it on disk and it is applied here; a leader's first commit is
- * the start of its term; the leader's clock stamps every commit.
+ * <p>{@link dev.skep.store.atomix.AtomixStore} implements {@link dev.skep.api.store.Store} on top
+ * of {@link dev.skep.store.atomix.raft}, which replicates opaque commands, and {@link
+ * dev.skep.store.atomix.transport}, which carries messages between managers.
+ *
+ * <p>A commit is acknowledged only after a majority of the managers has persisted it and the local
+ * manager has applied it. A leader's first commit marks the start of its term. Every commit is
+ * timestamped with the leader's clock.
  */
 @org.jspecify.annotations.NullMarked
 package dev.skep.store.atomix;

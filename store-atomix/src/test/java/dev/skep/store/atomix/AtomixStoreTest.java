@@ -6,7 +6,7 @@ import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreContract;
 import dev.skep.store.atomix.log.RaftSettings;
-import dev.skep.store.atomix.raft.Start;
+import dev.skep.store.atomix.raft.StartMode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The contract, kept by a single manager. */
+/** Runs the store contract tests against a single-manager cluster. */
 class AtomixStoreTest extends StoreContract {
   private static final Id SELF = Samples.id("self");
   @TempDir Path directory;
@@ -28,24 +28,27 @@ class AtomixStoreTest extends StoreContract {
     StoreSettings settings =
         TestManager.settings(
             SELF, directory, new TestAuthority().manager(SELF.toString()), Map.of());
-    RaftSettings alone =
+    RaftSettings singleNodeSettings =
         settings
             .raft()
             .withElectionTimeout(Duration.ofMillis(40))
             .withHeartbeatInterval(Duration.ofMillis(20));
-    store = TestManager.open(settings.withRaft(alone), new TestManager.End());
-    store.start(new Start.Founding(Set.of(SELF.toString())));
-    CountDownLatch leads = new CountDownLatch(1);
-    try (AutoCloseable ignored = store.leadership().listen(view -> lead(view, leads))) {
-      if (!leads.await(20, TimeUnit.SECONDS)) {
-        throw new AssertionError("the only manager does not lead");
+    store =
+        TestManager.open(
+            settings.withRaft(singleNodeSettings), new TestManager.RecordingListener());
+    store.start(new StartMode.Bootstrap(Set.of(SELF.toString())));
+    CountDownLatch elected = new CountDownLatch(1);
+    try (AutoCloseable ignored =
+        store.leadership().listen(view -> countDownIfLeader(view, elected))) {
+      if (!elected.await(20, TimeUnit.SECONDS)) {
+        throw new AssertionError("the only manager did not become the leader");
       }
     }
   }
 
-  private static void lead(Leadership.View view, CountDownLatch leads) {
+  private static void countDownIfLeader(Leadership.View view, CountDownLatch elected) {
     if (view.isSelf()) {
-      leads.countDown();
+      elected.countDown();
     }
   }
 

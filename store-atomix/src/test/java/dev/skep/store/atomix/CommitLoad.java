@@ -14,9 +14,14 @@ import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Callers that commit one after another, and how long that took. */
+/**
+ * Generates commit load and measures throughput and latency. Several callers run concurrently, and
+ * each submits one commit at a time.
+ */
 final class CommitLoad {
-  /** Objects that are written over and over, so that the state does not grow. */
+  /**
+   * Number of distinct objects. They are overwritten repeatedly so that the state does not grow.
+   */
   private static final int OBJECTS = 1_000;
 
   private final Store store;
@@ -29,19 +34,19 @@ final class CommitLoad {
   }
 
   /**
-   * The outcome.
+   * The result of a load run.
    *
-   * @param commitsPerSecond of all callers together
+   * @param commitsPerSecond the combined throughput of all callers
    */
-  record Figures(double commitsPerSecond, double p50Millis, double p99Millis, int failed) {
-    /** Reads what {@link #toString} wrote in another process. */
-    static Figures parse(String text) {
-      String[] words = text.split(" ");
-      return new Figures(
-          Double.parseDouble(words[0]),
-          Double.parseDouble(words[3]),
-          Double.parseDouble(words[6]),
-          Integer.parseInt(words[9]));
+  record Result(double commitsPerSecond, double p50Millis, double p99Millis, int failed) {
+    /** Parses the output of {@link #toString}, which was produced in another process. */
+    static Result parse(String text) {
+      String[] tokens = text.split(" ");
+      return new Result(
+          Double.parseDouble(tokens[0]),
+          Double.parseDouble(tokens[3]),
+          Double.parseDouble(tokens[6]),
+          Integer.parseInt(tokens[9]));
     }
 
     @Override
@@ -56,7 +61,7 @@ final class CommitLoad {
     }
   }
 
-  Figures run(int commits, int callers) throws InterruptedException {
+  Result run(int commits, int callers) throws InterruptedException {
     long[] nanos = new long[commits];
     AtomicInteger next = new AtomicInteger();
     AtomicInteger failed = new AtomicInteger();
@@ -80,7 +85,7 @@ final class CommitLoad {
     done.await();
     double seconds = (System.nanoTime() - start) / 1e9;
     Arrays.sort(nanos);
-    return new Figures(
+    return new Result(
         commits / seconds, nanos[commits / 2] / 1e6, nanos[commits * 99 / 100] / 1e6, failed.get());
   }
 

@@ -5,44 +5,45 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/** What a disk or a careless hand can do to a file. */
+/** Kinds of file corruption that a failing disk or an operator error can cause. */
 enum Damage {
   MISSING("missing"),
   EMPTY("empty"),
-  HALF("shortened to half"),
-  OLDER("an older copy"),
-  HEAD("bytes flipped at the head"),
+  HALF("truncated to half"),
+  OLDER("replaced by an older copy"),
+  HEAD("bytes flipped at the start"),
   MIDDLE("bytes flipped in the middle"),
   END("bytes flipped at the end"),
-  ZEROS("zeros from the middle on");
+  ZEROS("second half zeroed");
 
   private static final int FLIPPED_BYTES = 4;
 
-  private final String words;
+  private final String description;
 
-  Damage(String words) {
-    this.words = words;
+  Damage(String description) {
+    this.description = description;
   }
 
   /**
    * Damages a file.
    *
-   * @param older a copy from some time ago, if it exists
-   * @return whether the file is another one now
+   * @param older the path of an earlier copy of the file, which may not exist
+   * @return whether the file changed
    */
-  boolean inflict(Path file, Path older) throws IOException {
+  boolean applyTo(Path file, Path older) throws IOException {
     if (this == MISSING) {
       Files.delete(file);
       return true;
     }
     byte[] before = Files.readAllBytes(file);
-    byte[] after = this == OLDER && Files.exists(older) ? Files.readAllBytes(older) : of(before);
+    byte[] after =
+        this == OLDER && Files.exists(older) ? Files.readAllBytes(older) : damagedContent(before);
     Files.write(file, after);
     return !Arrays.equals(before, after);
   }
 
-  private byte[] of(byte[] before) {
-    // Files are made longer than what is in them; damage behind that would be none.
+  private byte[] damagedContent(byte[] before) {
+    // Files are preallocated beyond their content, and damage to the unused part has no effect.
     int used = before.length;
     while (used > 0 && before[used - 1] == 0) {
       used--;
@@ -58,9 +59,9 @@ enum Damage {
     };
   }
 
-  private static byte[] flipped(byte[] before, int at) {
+  private static byte[] flipped(byte[] before, int offset) {
     byte[] after = before.clone();
-    for (int i = Math.max(at, 0); i < Math.min(at + FLIPPED_BYTES, after.length); i++) {
+    for (int i = Math.max(offset, 0); i < Math.min(offset + FLIPPED_BYTES, after.length); i++) {
       after[i] ^= 0x5a;
     }
     return after;
@@ -68,6 +69,6 @@ enum Damage {
 
   @Override
   public String toString() {
-    return words;
+    return description;
   }
 }

@@ -17,90 +17,100 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A manager's files are damaged while it is off. Whatever the file, the damage and the other
- * managers: no acknowledged write is lost or applied again, or the manager does not take part and
- * says why.
+ * Damages a manager's files while the manager is stopped. For every file, kind of damage and state
+ * of the other managers, either no acknowledged write is lost or applied twice, or the manager
+ * stays out of the cluster and reports the reason.
  *
- * <p>The system property {@code skep.damage} chooses among the rows of the table that is printed:
- * {@code all}, or a regular expression for the first three columns.
+ * <p>The system property {@code skep.damage} selects rows of the printed table. Its value is {@code
+ * all} or a regular expression that is matched against the first three columns.
  */
 class DamageIT {
-  private static final String FEW = "newest raft/store-N.log \\| bytes flipped in the middle";
-  private static final String OTHERS = "DamagedMemberIT has it in short; make soak runs it";
-  private static final String CHOSEN = System.getProperty("skep.damage", FEW);
+  private static final String DEFAULT_SELECTION =
+      "newest raft/store-N.log \\| bytes flipped in the middle";
+  private static final String DISABLED_REASON =
+      "runs in 'make soak'; DamagedMemberIT covers a short version";
+  private static final String SELECTION = System.getProperty("skep.damage", DEFAULT_SELECTION);
 
-  /** As many as are acknowledged between two stops. */
+  /** Number of writes that are acknowledged between two manager stops. */
   private static final int WRITES = 20;
 
-  /** Enough for an image of the state, and for a snapshot that names it. */
-  private static final String FILL = "fill 10";
+  /**
+   * Command that writes enough data to produce a state file and a Raft snapshot that refers to it.
+   */
+  private static final String FILL_COMMAND = "fill 10";
 
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-  /** Longer than managers need to elect one that must not lead. */
-  private static final Duration ELECTION = Duration.ofSeconds(5);
+  /**
+   * Time to wait for an election. It is long enough for the managers to elect a leader if a bug
+   * allowed them to.
+   */
+  private static final Duration ELECTION_WAIT = Duration.ofSeconds(5);
 
   @TempDir Path directory;
 
-  private record Outcome(boolean right, String words) {
+  private record Outcome(boolean passed, String description) {
     Outcome and(Outcome next) {
-      return new Outcome(right && next.right, words + "; " + next.words);
+      return new Outcome(passed && next.passed, description + "; " + next.description);
     }
   }
 
-  /** Damages a file and looks what happens; empty if the damage changes nothing. */
+  /**
+   * Damages a file and observes the outcome. The result is empty if the damage does not change the
+   * file.
+   */
   @FunctionalInterface
   private interface Trial {
     Optional<Outcome> run(DamagedCluster cluster, String file, Damage damage) throws Exception;
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "skep.damage", matches = ".+", disabledReason = OTHERS)
-  void besideTwoGoodOnes() throws Exception {
-    tryAll("beside two good ones", 3, DamageIT::restarted);
+  @EnabledIfSystemProperty(named = "skep.damage", matches = ".+", disabledReason = DISABLED_REASON)
+  void losesNoWritesWithTwoHealthyPeers() throws Exception {
+    tryAll("two healthy peers", 3, DamageIT::damageAndRestart);
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "skep.damage", matches = ".+", disabledReason = OTHERS)
-  void alone() throws Exception {
-    tryAll("alone", 1, DamageIT::restarted);
+  @EnabledIfSystemProperty(named = "skep.damage", matches = ".+", disabledReason = DISABLED_REASON)
+  void singleManagerEitherKeepsAllWritesOrFailsToStart() throws Exception {
+    tryAll("single manager", 1, DamageIT::damageAndRestart);
   }
 
   @Test
-  void withOneThatWasOff() throws Exception {
-    tryAll("with one that was off", 3, DamageIT::withoutTheOneThatHasEverything);
+  void losesNoWritesWhenRestartedWithStalePeer() throws Exception {
+    tryAll("one stale peer", 3, DamageIT::damageAndRestartWithStalePeer);
   }
 
-  private void tryAll(String situation, int managers, Trial trial) throws Exception {
-    List<String> wrong = new ArrayList<>();
+  private void tryAll(String scenario, int managers, Trial trial) throws Exception {
+    List<String> failures = new ArrayList<>();
     int tried = 0;
     try (DamagedCluster cluster = new DamagedCluster(directory, managers)) {
       cluster.managers().leader();
-      if (!CHOSEN.equals(FEW)) {
+      if (!SELECTION.equals(DEFAULT_SELECTION)) {
         prepare(cluster);
       }
       for (String file : cluster.files().files().keySet()) {
         for (Damage damage : Damage.values()) {
-          String row = "| %s | %s | %s |".formatted(file, damage, situation);
-          if (CHOSEN.equals("all") || Pattern.compile(CHOSEN).matcher(row).find()) {
+          String row = "| %s | %s | %s |".formatted(file, damage, scenario);
+          if (SELECTION.equals("all") || Pattern.compile(SELECTION).matcher(row).find()) {
             Optional<Outcome> outcome = trial.run(cluster, file, damage);
-            outcome.ifPresent(
-                o -> System.out.println(row + (o.right ? " " : " WRONG: ") + o.words + " |"));
-            outcome.filter(o -> !o.right).ifPresent(o -> wrong.add(row + " " + o.words));
+            outcome.ifPresent(o ->
+                System.out.println(row + (o.passed ? " " : " FAILED: ") + o.description + " |"));
+            outcome.filter(o -> !o.passed).ifPresent(o -> failures.add(row + " " + o.description));
             tried += outcome.isPresent() ? 1 : 0;
           }
         }
       }
     }
-    assertThat(tried).as("damages that were tried").isPositive();
-    assertThat(wrong).isEmpty();
+    assertThat(tried).as("number of damage cases tried").isPositive();
+    assertThat(failures).isEmpty();
   }
 
   private static void prepare(DamagedCluster cluster) throws Exception {
-    assertThat(cluster.managers().leader().ask(FILL).join()).isEqualTo("ok");
-    cluster.ledger().begin();
-    assertThat(Wait.until(PATIENCE, () -> hasSnapshot(cluster.files()))).isTrue();
-    cluster.ledger().end();
+    assertThat(cluster.managers().leader().send(FILL_COMMAND).join()).isEqualTo("ok");
+    cluster.ledger().startWriters();
+    assertThat(Wait.until(TIMEOUT, () -> hasSnapshot(cluster.files()))).isTrue();
+    cluster.ledger().stopWriters();
   }
 
   private static boolean hasSnapshot(StoreDirectory files) {
@@ -111,88 +121,92 @@ class DamageIT {
     }
   }
 
-  private static Optional<Outcome> restarted(DamagedCluster cluster, String file, Damage damage)
-      throws Exception {
-    cluster.age();
+  private static Optional<Outcome> damageAndRestart(
+      DamagedCluster cluster, String file, Damage damage) throws Exception {
+    cluster.saveOlderCopy();
     cluster.ledger().write(WRITES);
-    cluster.switchOff(List.of(cluster.victim()));
+    cluster.stopAndBackUp(List.of(cluster.victim()));
     boolean damaged = cluster.damage(file, damage);
     cluster.victim().restart();
-    return damaged ? Optional.of(settle(cluster)) : Optional.empty();
+    return damaged ? Optional.of(awaitRecovery(cluster)) : Optional.empty();
   }
 
   /**
-   * One is off while writes are acknowledged by two; then these stop, and one of them is damaged
-   * and starts again together with the one that was off. The last one returns later.
+   * Stops one manager while the other two acknowledge writes, then stops those two. One of them is
+   * damaged and restarted together with the stale manager. The only up-to-date manager is restarted
+   * last.
    */
-  private static Optional<Outcome> withoutTheOneThatHasEverything(
+  private static Optional<Outcome> damageAndRestartWithStalePeer(
       DamagedCluster cluster, String file, Damage damage) throws Exception {
-    ManagerProcess off = cluster.managers().all().getFirst();
-    ManagerProcess whole = cluster.managers().all().get(1);
-    cluster.age();
+    ManagerProcess stale = cluster.managers().all().getFirst();
+    ManagerProcess upToDate = cluster.managers().all().get(1);
+    cluster.saveOlderCopy();
     cluster.ledger().write(WRITES);
-    cluster.switchOff(List.of(off));
+    cluster.stopAndBackUp(List.of(stale));
     cluster.ledger().write(WRITES);
-    cluster.switchOff(List.of(whole, cluster.victim()));
+    cluster.stopAndBackUp(List.of(upToDate, cluster.victim()));
     if (!cluster.damage(file, damage)) {
       cluster.restore();
       return Optional.empty();
     }
     cluster.victim().restart();
-    off.restart();
-    Outcome first = confirmed(cluster, List.of(cluster.victim(), off));
-    whole.restart();
-    return Optional.of(first.and(settle(cluster)));
+    stale.restart();
+    Outcome first = checkConfirmedState(cluster, List.of(cluster.victim(), stale));
+    upToDate.restart();
+    return Optional.of(first.and(awaitRecovery(cluster)));
   }
 
-  private static Outcome confirmed(DamagedCluster cluster, List<ManagerProcess> two)
+  private static Outcome checkConfirmedState(DamagedCluster cluster, List<ManagerProcess> running)
       throws Exception {
-    Wait.until(PATIENCE, () -> two.stream().noneMatch(m -> m.tell("view").equals("silent")));
-    Wait.until(ELECTION, () -> two.stream().anyMatch(DamagedCluster::confirms));
-    for (ManagerProcess manager : two) {
-      if (DamagedCluster.confirms(manager)) {
+    Wait.until(TIMEOUT, () -> running.stream().noneMatch(m -> m.tryCall("view").equals("timeout")));
+    Wait.until(ELECTION_WAIT, () -> running.stream().anyMatch(DamagedCluster::servesReads));
+    for (ManagerProcess manager : running) {
+      if (DamagedCluster.servesReads(manager)) {
         List<String> differences = cluster.ledger().differencesAt(manager);
         return differences.isEmpty()
-            ? new Outcome(true, "two go on with everything")
-            : new Outcome(false, "two go on without " + differences.size() + " writes");
+            ? new Outcome(true, "two managers continue with all writes")
+            : new Outcome(false, "two managers continue without " + differences.size() + " writes");
       }
     }
     String reason = cluster.reason();
-    return new Outcome(!reason.isEmpty(), "two wait: " + reason);
+    return new Outcome(!reason.isEmpty(), "two managers wait: " + reason);
   }
 
   /**
-   * Looks whether the damaged one gets everything again, and leaves all managers whole. Only one
-   * that is alone may refuse to go on.
+   * Checks whether the damaged manager recovers all data, and leaves all managers healthy for the
+   * next trial. Only a cluster's sole manager is allowed to fail to start.
    */
-  private static Outcome settle(DamagedCluster cluster) throws Exception {
+  private static Outcome awaitRecovery(DamagedCluster cluster) throws Exception {
     long start = System.nanoTime();
-    boolean decided = Wait.until(PATIENCE, () -> cluster.refuses() || cluster.whole());
+    boolean decided =
+        Wait.until(TIMEOUT, () -> cluster.reportsCorruption() || cluster.hasRecovered());
     double seconds = (System.nanoTime() - start) / (double) TimeUnit.SECONDS.toNanos(1);
-    if (decided && !cluster.refuses()) {
+    if (decided && !cluster.reportsCorruption()) {
       List<String> differences = cluster.ledger().differences();
       if (differences.isEmpty()) {
-        cluster.accept();
-        return new Outcome(true, "everything is there after %.1f s".formatted(seconds));
+        cluster.discardBackups();
+        return new Outcome(true, "recovered all data after %.1f s".formatted(seconds));
       }
       cluster.restore();
-      cluster.ledger().forget();
-      return new Outcome(false, lost(differences));
+      cluster.ledger().reset();
+      return new Outcome(false, describeLostWrites(differences));
     }
-    boolean mayRefuse = cluster.managers().all().size() == 1 && cluster.refuses();
+    boolean expectedStartupFailure =
+        cluster.managers().all().size() == 1 && cluster.reportsCorruption();
     String reason = cluster.reason();
     cluster.restore();
     List<String> differences = cluster.ledger().differences();
-    cluster.ledger().forget();
+    cluster.ledger().reset();
     return new Outcome(
-            mayRefuse, (decided ? "does not take part: " : "does not come back: ") + reason)
+            expectedStartupFailure, (decided ? "failed to start: " : "did not recover: ") + reason)
         .and(
             differences.isEmpty()
-                ? new Outcome(true, "goes on with its files as they were")
-                : new Outcome(false, "with its files as they were, " + lost(differences)));
+                ? new Outcome(true, "continues after its files are restored")
+                : new Outcome(
+                    false, "after its files are restored, " + describeLostWrites(differences)));
   }
 
-  private static String lost(List<String> differences) {
+  private static String describeLostWrites(List<String> differences) {
     return "%d writes LOST: %s".formatted(differences.size(), differences.getFirst());
   }
 }

@@ -10,15 +10,15 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.regex.Pattern;
 
-/** Managers of which one gets its files damaged, and later back. */
+/** A cluster in which one manager's files can be damaged and later restored. */
 final class DamagedCluster implements AutoCloseable {
   private static final Pattern REVISION = Pattern.compile("\\d+");
-  private static final String REFUSAL = "DamagedLogException: ";
+  private static final String CORRUPTION_PREFIX = "CorruptLogException: ";
 
   private final Path copies;
   private final ManagerCluster managers;
   private final Ledger ledger;
-  private final Map<ManagerProcess, StoreDirectory> kept = new LinkedHashMap<>();
+  private final Map<ManagerProcess, StoreDirectory> backups = new LinkedHashMap<>();
 
   DamagedCluster(Path directory, int count) throws Exception {
     this.copies = directory.resolve("copies");
@@ -40,7 +40,7 @@ final class DamagedCluster implements AutoCloseable {
     return ledger;
   }
 
-  /** The one whose files are damaged. */
+  /** Returns the manager that is the target of the file corruption. */
   ManagerProcess victim() {
     return managers.all().getLast();
   }
@@ -53,80 +53,95 @@ final class DamagedCluster implements AutoCloseable {
     return new StoreDirectory(manager.directory().resolve("store"));
   }
 
-  /** Copies the files that may be damaged by an older copy of themselves. */
-  void age() throws IOException {
+  /** Copies the target manager's files, so that a test can later roll them back to this version. */
+  void saveOlderCopy() throws IOException {
     copy("older", victim());
   }
 
   private StoreDirectory copy(String name, ManagerProcess manager) throws IOException {
     StoreDirectory copy = new StoreDirectory(Files.createDirectories(copies.resolve(name)));
-    copy.replaceBy(filesOf(manager));
+    copy.replaceWith(filesOf(manager));
     return copy;
   }
 
-  /** Switches managers off, and keeps what they have. */
-  void switchOff(List<ManagerProcess> them) throws Exception {
-    for (ManagerProcess manager : them) {
+  /** Kills the given managers and backs up their files. */
+  void stopAndBackUp(List<ManagerProcess> targets) throws Exception {
+    for (ManagerProcess manager : targets) {
       manager.kill();
-      kept.put(manager, copy(manager.id().toString(), manager));
+      backups.put(manager, copy(manager.id().toString(), manager));
     }
   }
 
-  /** Damages a file of the victim, which is off; false if that changes nothing. */
+  /**
+   * Damages one of the target manager's files while it is stopped. Returns false if the file did
+   * not change.
+   */
   boolean damage(String file, Damage damage) throws IOException {
     Optional<Path> damaged = Optional.ofNullable(files().files().get(file));
     if (damaged.isEmpty()) {
       return false;
     }
     Path older = copies.resolve("older").resolve(files().path().relativize(damaged.get()));
-    return damage.inflict(damaged.get(), older);
+    return damage.applyTo(damaged.get(), older);
   }
 
-  /** Gives all that were switched off what they had, and lets them go on. */
+  /**
+   * Restores the backed-up files of all managers that were stopped, and restarts those managers.
+   */
   void restore() throws Exception {
-    for (ManagerProcess manager : kept.keySet()) {
+    for (ManagerProcess manager : backups.keySet()) {
       manager.kill();
     }
-    for (Map.Entry<ManagerProcess, StoreDirectory> each : kept.entrySet()) {
-      filesOf(each.getKey()).replaceBy(each.getValue());
+    for (Map.Entry<ManagerProcess, StoreDirectory> each : backups.entrySet()) {
+      filesOf(each.getKey()).replaceWith(each.getValue());
       each.getKey().restart();
     }
-    kept.clear();
+    backups.clear();
   }
 
-  /** Keeps the files that are there now. */
-  void accept() {
-    kept.clear();
+  /** Discards the backups and keeps the current files. */
+  void discardBackups() {
+    backups.clear();
   }
 
-  /** Whether a manager confirms what the cluster has. */
-  static boolean confirms(ManagerProcess manager) {
-    return REVISION.matcher(manager.tell("latest")).matches();
+  /** Returns whether the manager can serve a linearizable read. */
+  static boolean servesReads(ManagerProcess manager) {
+    return REVISION.matcher(manager.tryCall("latest")).matches();
   }
 
-  /** Whether the victim is one of equals again. */
-  boolean whole() {
-    return confirms(victim())
-        && managers.all().stream().map(manager -> manager.tell("digest")).distinct().count() == 1;
+  /**
+   * Returns whether the damaged manager serves reads and has the same state as the other managers.
+   */
+  boolean hasRecovered() {
+    return servesReads(victim())
+        && managers.all().stream().map(manager -> manager.tryCall("digest")).distinct().count()
+            == 1;
   }
 
-  /** Whether the victim has said that it does not take part until somebody decides for it. */
-  boolean refuses() {
-    return victim().complaints().stream().anyMatch(DamagedCluster::refusal);
+  /**
+   * Returns whether the damaged manager has reported corruption that requires operator
+   * intervention.
+   */
+  boolean reportsCorruption() {
+    return victim().warnings().stream().anyMatch(DamagedCluster::isCorruptionError);
   }
 
-  private static boolean refusal(String complaint) {
-    return complaint.contains(REFUSAL);
+  private static boolean isCorruptionError(String line) {
+    return line.contains(CORRUPTION_PREFIX);
   }
 
-  /** What the victim gives as its reason; empty if it says nothing. */
+  /**
+   * Returns the failure reason that the damaged manager logged, or an empty string if it logged
+   * none.
+   */
   String reason() {
-    List<String> complaints = victim().complaints();
-    return complaints.stream()
-        .filter(DamagedCluster::refusal)
-        .map(line -> line.substring(line.lastIndexOf(REFUSAL) + REFUSAL.length()))
+    List<String> warnings = victim().warnings();
+    return warnings.stream()
+        .filter(DamagedCluster::isCorruptionError)
+        .map(line ->
+            line.substring(line.lastIndexOf(CORRUPTION_PREFIX) + CORRUPTION_PREFIX.length()))
         .findFirst()
-        .orElse(complaints.isEmpty() ? "" : complaints.getLast());
+        .orElse(warnings.isEmpty() ? "" : warnings.getLast());
   }
 
   @Override

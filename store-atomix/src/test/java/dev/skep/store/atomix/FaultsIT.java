@@ -14,33 +14,37 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What users see when managers are lost or their disks are full. */
+/** Tests the behavior that users see when managers fail or their disks are full. */
 class FaultsIT {
-  private static final long PATIENCE = 60;
+  private static final long TIMEOUT_SECONDS = 60;
 
-  /** Of a fail-over on a busy machine; the printed figures say what it is on a quiet one. */
-  private static final long FAIL_OVER_LIMIT_MILLIS = 60_000;
+  /**
+   * Maximum failover time on a busy machine. The test prints the measured times, which are
+   * representative on an idle machine.
+   */
+  private static final long MAX_FAILOVER_MILLIS = 60_000;
 
   @TempDir Path directory;
   private int transactions;
 
   private String put(ManagerProcess manager, String key) {
     Id transaction = Samples.id("transaction " + ++transactions);
-    return manager.await("put " + transaction + " " + key + " " + transactions + "-x");
+    return manager.call("put " + transaction + " " + key + " " + transactions + "-x");
   }
 
-  private void mustPut(ManagerCluster cluster, String key) {
-    ManagerCluster.await("a write", PATIENCE, () -> put(cluster.leader(), key).startsWith("ok "));
+  private void putWithRetry(ManagerCluster cluster, String key) {
+    ManagerCluster.await(
+        "a write", TIMEOUT_SECONDS, () -> put(cluster.leader(), key).startsWith("ok "));
   }
 
-  private void mustPut(ManagerProcess manager, String key) {
-    ManagerCluster.await("a write", PATIENCE, () -> put(manager, key).startsWith("ok "));
+  private void putWithRetry(ManagerProcess manager, String key) {
+    ManagerCluster.await("a write", TIMEOUT_SECONDS, () -> put(manager, key).startsWith("ok "));
   }
 
   private static List<String> keys(ManagerProcess manager) throws IOException {
     Path file = Files.createTempFile("keys", ".txt");
     try {
-      assertThat(manager.await("dump " + file)).isEqualTo("ok");
+      assertThat(manager.call("dump " + file)).isEqualTo("ok");
       return Files.readAllLines(file).stream().map(line -> line.split(" ")[0]).toList();
     } finally {
       Files.delete(file);
@@ -48,37 +52,44 @@ class FaultsIT {
   }
 
   @Test
-  void leaderThatIsKilledIsReplacedWithinSeconds() throws Exception {
+  void killedLeaderIsReplacedWithinSeconds() throws Exception {
     int rounds = Integer.getInteger("skep.failover.rounds", 3);
     List<Long> millis = new ArrayList<>();
     try (ManagerCluster cluster = new ManagerCluster(directory, 3, "-Xmx256m")) {
       for (int round = 0; round < rounds; round++) {
-        mustPut(cluster, "before" + round);
+        putWithRetry(cluster, "before" + round);
         ManagerProcess killed = cluster.leader();
-        awaitEqual(cluster);
+        awaitEqualRevisions(cluster);
         ManagerProcess other =
             cluster.all().stream().filter(m -> m != killed).findFirst().orElseThrow();
         long start = System.nanoTime();
         killed.kill();
-        mustPut(other, "after" + round);
+        putWithRetry(other, "after" + round);
         millis.add(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
         killed.restart();
-        ManagerCluster.await("its return", PATIENCE, () -> !killed.await("view").contains(" - "));
+        ManagerCluster.await(
+            "the killed manager to rejoin",
+            TIMEOUT_SECONDS,
+            () -> !killed.call("view").contains(" - "));
       }
     }
     millis.sort(null);
     System.out.printf(
-        "fail-over, leader killed to next write acknowledged: min %d, median %d, max %d ms of %d%n",
+        "failover time from leader kill to next acknowledged write: min %d, median %d, max %d ms"
+            + " over %d rounds%n",
         millis.getFirst(), millis.get(rounds / 2), millis.getLast(), rounds);
-    assertThat(millis.getLast()).isLessThan(FAIL_OVER_LIMIT_MILLIS);
+    assertThat(millis.getLast()).isLessThan(MAX_FAILOVER_MILLIS);
   }
 
-  /** It appends nothing to find out whether it leads: what it writes is bound to its term. */
+  /**
+   * The leader does not need to append an entry to confirm its leadership, because its writes are
+   * conditional on its term.
+   */
   @Test
-  void leaderDecidesOnAllThatWasAcknowledgedAlsoWhenAnotherManagerWasKilled() throws Exception {
+  void leaderSeesAllAcknowledgedWritesAfterManagerIsKilled() throws Exception {
     try (ManagerCluster cluster = new ManagerCluster(directory, 3, "-Xmx256m")) {
       for (int round = 0; round < 4; round++) {
-        decideAfterAWriteElsewhere(cluster, "all" + round);
+        writeOnFollowerThenOnLeader(cluster, "all" + round);
         ManagerProcess leader = cluster.leader();
         boolean killsLeader = round % 2 == 0;
         ManagerProcess killed =
@@ -88,18 +99,21 @@ class FaultsIT {
                 .orElseThrow();
         killed.kill();
         for (int i = 0; i < 10; i++) {
-          decideAfterAWriteElsewhere(cluster, "two" + round + "-" + i);
+          writeOnFollowerThenOnLeader(cluster, "two" + round + "-" + i);
         }
         killed.restart();
-        ManagerCluster.await("its return", PATIENCE, () -> !killed.await("view").contains(" - "));
+        ManagerCluster.await(
+            "the killed manager to rejoin",
+            TIMEOUT_SECONDS,
+            () -> !killed.call("view").contains(" - "));
       }
     }
   }
 
-  private void decideAfterAWriteElsewhere(ManagerCluster cluster, String key) {
+  private void writeOnFollowerThenOnLeader(ManagerCluster cluster, String key) {
     ManagerCluster.await(
-        "a decision",
-        PATIENCE,
+        "a write by the leader",
+        TIMEOUT_SECONDS,
         () -> {
           ManagerProcess leader = cluster.leader();
           ManagerProcess other =
@@ -110,76 +124,81 @@ class FaultsIT {
           }
           Id transaction = Samples.id("transaction " + ++transactions);
           String decided =
-              leader.await("decide %s %s %s x".formatted(written.substring(3), transaction, key));
+              leader.call("decide %s %s %s x".formatted(written.substring(3), transaction, key));
           assertThat(decided).doesNotStartWith("decided on");
           return decided.startsWith("ok ");
         });
   }
 
-  private static void awaitEqual(ManagerCluster cluster) {
+  private static void awaitEqualRevisions(ManagerCluster cluster) {
     ManagerCluster.await(
         "equal revisions",
-        PATIENCE,
-        () -> cluster.all().stream().map(m -> m.await("revision")).distinct().count() == 1);
+        TIMEOUT_SECONDS,
+        () -> cluster.all().stream().map(m -> m.call("revision")).distinct().count() == 1);
   }
 
   @Test
-  void withoutAMajorityWritesFailWithAClearErrorAndWorkAgainAfterwards() throws Exception {
+  void rejectsWritesUntilQuorumIsRestored() throws Exception {
     try (ManagerCluster cluster = new ManagerCluster(directory, 3, "-Xmx256m")) {
-      mustPut(cluster, "before");
+      putWithRetry(cluster, "before");
       ManagerProcess leader = cluster.leader();
       List<ManagerProcess> others = cluster.all().stream().filter(m -> m != leader).toList();
       for (ManagerProcess other : others) {
         other.kill();
       }
       long start = System.nanoTime();
-      assertThat(leader.await("latest")).startsWith("error NoQuorum");
-      Duration told = Duration.ofNanos(System.nanoTime() - start);
-      System.out.printf("no quorum: first read told so after %d ms%n", told.toMillis());
-      // It is 1.3 s; a store that waits for a leader takes a minute.
-      assertThat(told).isLessThan(Duration.ofSeconds(15));
+      assertThat(leader.call("latest")).startsWith("error NoQuorum");
+      Duration readDuration = Duration.ofNanos(System.nanoTime() - start);
+      System.out.printf("no quorum: first read failed after %d ms%n", readDuration.toMillis());
+      // This typically takes 1.3 s. A store that waits for a leader would take a minute.
+      assertThat(readDuration).isLessThan(Duration.ofSeconds(15));
       start = System.nanoTime();
       String first = put(leader, "first");
       long firstMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
       assertThat(first).matches("error (OutcomeUnknown|NoQuorum) .*");
       start = System.nanoTime();
       ManagerCluster.await(
-          "the plain error", PATIENCE, () -> put(leader, "next").startsWith("error NoQuorum"));
+          "a NoQuorum error",
+          TIMEOUT_SECONDS,
+          () -> put(leader, "next").startsWith("error NoQuorum"));
       assertThat(put(leader, "refused"))
           .isEqualTo("error NoQuorum " + dev.skep.api.store.StoreException.NoQuorum.MESSAGE);
       System.out.printf(
-          "no quorum: first write failed after %d ms with %s, plain error within %d ms more%n",
+          "no quorum: first write failed after %d ms with %s, NoQuorum error followed within %d"
+              + " ms%n",
           firstMillis,
           first.split(" ")[1],
           TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
       others.getFirst().restart();
-      mustPut(cluster, "after");
+      putWithRetry(cluster, "after");
       assertThat(keys(cluster.leader())).contains("before", "after").doesNotContain("refused");
     }
   }
 
   @Test
-  void fullDisksRefuseWritesByNameAndLoseNothing() throws Exception {
+  void rejectsWritesWithoutDataLossWhenDisksAreFull() throws Exception {
     try (SmallDisks disks = new SmallDisks(directory, 3)) {
-      fullDisks(disks);
+      runFullDiskScenario(disks);
     }
   }
 
-  private void fullDisks(SmallDisks disks) throws Exception {
+  private void runFullDiskScenario(SmallDisks disks) throws Exception {
     try (ManagerCluster cluster =
-        new ManagerCluster(directory, 3, disks.places(), SmallDisks.JVM)) {
-      mustPut(cluster, "before");
+        new ManagerCluster(directory, 3, disks.mountPoints(), SmallDisks.JVM_OPTIONS)) {
+      putWithRetry(cluster, "before");
       ManagerProcess leader = cluster.leader();
-      disks.places().values().forEach(SmallDisks::fill);
-      String answer = put(leader, "refused");
-      assertThat(answer).startsWith("error ");
-      // Who leads no more, because of a slow machine, says that instead: on disks without a byte
-      // left no other can begin its term.
-      if (leader.leads()) {
-        assertThat(answer).contains("MiB are left on the disk of").contains("free some space");
+      disks.mountPoints().values().forEach(SmallDisks::fill);
+      String response = put(leader, "refused");
+      assertThat(response).startsWith("error ");
+      // On a slow machine, the manager may have lost leadership and report that error instead. No
+      // other manager can start a term while the disks are completely full.
+      if (leader.isLeader()) {
+        assertThat(response)
+            .contains("MiB are available on the disk that holds")
+            .contains("free up at least");
       }
-      System.out.println("full disk: " + answer);
-      awaitEqual(cluster);
+      System.out.println("full disk: " + response);
+      awaitEqualRevisions(cluster);
       for (ManagerProcess manager : cluster.all()) {
         manager.kill();
       }
@@ -187,23 +206,25 @@ class FaultsIT {
         manager.restart();
       }
       ManagerCluster.await(
-          "a leader on full disks",
-          PATIENCE,
-          () -> cluster.all().stream().anyMatch(m -> !m.await("view").contains(" - ")));
+          "a leader to be elected on full disks",
+          TIMEOUT_SECONDS,
+          () -> cluster.all().stream().anyMatch(m -> !m.call("view").contains(" - ")));
       ManagerCluster.await(
-          "a refusal by name",
-          PATIENCE,
-          () -> put(cluster.all().getFirst(), "refused").contains("MiB are left on the disk of"));
-      disks.places().values().forEach(SmallDisks::free);
-      mustPut(cluster, "after");
-      awaitEqual(cluster);
+          "an error that reports the full disk",
+          TIMEOUT_SECONDS,
+          () ->
+              put(cluster.all().getFirst(), "refused")
+                  .contains("MiB are available on the disk that holds"));
+      disks.mountPoints().values().forEach(SmallDisks::free);
+      putWithRetry(cluster, "after");
+      awaitEqualRevisions(cluster);
       for (ManagerProcess manager : cluster.all()) {
         assertThat(keys(manager)).contains("before", "after");
       }
       ManagerCluster.await(
           "equal digests",
-          PATIENCE,
-          () -> cluster.all().stream().map(m -> m.await("digest")).distinct().count() == 1);
+          TIMEOUT_SECONDS,
+          () -> cluster.all().stream().map(m -> m.call("digest")).distinct().count() == 1);
     }
   }
 }

@@ -15,22 +15,22 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What users hear when some managers' disks are full, and how soon. */
+/** Tests which errors users receive, and how quickly, when the disks of some managers are full. */
 class FullDisksIT {
-  private static final long PATIENCE = 60;
+  private static final long TIMEOUT_SECONDS = 60;
 
-  /** Until a user knows whether the change was made. */
-  private static final Duration TOLD = Duration.ofSeconds(5);
+  /** Maximum time that a user should have to wait to find out whether a change was applied. */
+  private static final Duration MAX_LATENCY = Duration.ofSeconds(5);
 
   @TempDir Path directory;
   private int transactions;
 
-  /** An answer of the store, and how long it took. */
-  private record Told(String words, Duration after) {
-    boolean names(ManagerProcess manager) {
-      return words.startsWith("error NoQuorum")
-          && words.contains("manager " + name(manager) + ": only ")
-          && words.contains("MiB are left on the disk of " + manager.directory());
+  /** A response from the store and its latency. */
+  private record TimedResponse(String message, Duration latency) {
+    boolean reportsFullDiskOf(ManagerProcess manager) {
+      return message.startsWith("error NoQuorum")
+          && message.contains("manager " + name(manager) + ": only ")
+          && message.contains("MiB are available on the disk that holds " + manager.directory());
     }
   }
 
@@ -38,90 +38,101 @@ class FullDisksIT {
     return manager.directory().getFileName().toString();
   }
 
-  /** What {@code skep} does with a change: it looks at the newest state first. */
-  private CompletableFuture<Told> change(ManagerProcess manager) {
+  /** Reads the latest state and then commits a change, as {@code skep} does. */
+  private CompletableFuture<TimedResponse> change(ManagerProcess manager) {
     long start = System.nanoTime();
     Id transaction = Samples.id("transaction " + ++transactions);
     String key = "key" + transactions;
     return manager
-        .ask("latest")
-        .thenCompose(answer ->
-            answer.startsWith("error")
-                ? CompletableFuture.completedFuture(answer)
-                : manager.ask("put " + transaction + " " + key + " x"))
-        .thenApply(answer -> new Told(answer, Duration.ofNanos(System.nanoTime() - start)));
+        .send("latest")
+        .thenCompose(response ->
+            response.startsWith("error")
+                ? CompletableFuture.completedFuture(response)
+                : manager.send("put " + transaction + " " + key + " x"))
+        .thenApply(
+            response -> new TimedResponse(response, Duration.ofNanos(System.nanoTime() - start)));
   }
 
-  /** Changes something through each manager at once. */
-  private Map<ManagerProcess, Told> changeThroughEach(ManagerCluster cluster) {
-    Map<ManagerProcess, CompletableFuture<Told>> asked = new LinkedHashMap<>();
-    cluster.all().forEach(manager -> asked.put(manager, change(manager)));
-    Map<ManagerProcess, Told> told = new LinkedHashMap<>();
-    asked.forEach((manager, answer) ->
-        told.put(manager, answer.orTimeout(PATIENCE, TimeUnit.SECONDS).join()));
-    told.forEach((manager, answer) ->
+  /** Applies a change through every manager concurrently. */
+  private Map<ManagerProcess, TimedResponse> changeThroughEach(ManagerCluster cluster) {
+    Map<ManagerProcess, CompletableFuture<TimedResponse>> pending = new LinkedHashMap<>();
+    cluster.all().forEach(manager -> pending.put(manager, change(manager)));
+    Map<ManagerProcess, TimedResponse> responses = new LinkedHashMap<>();
+    pending.forEach((manager, response) ->
+        responses.put(manager, response.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join()));
+    responses.forEach((manager, response) ->
         System.out.printf(
             "  through %s after %d ms: %s%n",
-            name(manager), answer.after().toMillis(), answer.words()));
-    return told;
+            name(manager), response.latency().toMillis(), response.message()));
+    return responses;
   }
 
-  private static boolean isRight(
-      ManagerProcess manager, Told told, ManagerCluster cluster, List<ManagerProcess> full) {
-    boolean canBeMade = !full.contains(manager) && full.size() <= cluster.all().size() / 2;
-    return told.after().compareTo(TOLD) < 0
-        && (canBeMade ? told.words().startsWith("ok") : full.stream().anyMatch(told::names));
+  private static boolean isExpectedResponse(
+      ManagerProcess manager,
+      TimedResponse response,
+      ManagerCluster cluster,
+      List<ManagerProcess> full) {
+    boolean shouldSucceed = !full.contains(manager) && full.size() <= cluster.all().size() / 2;
+    return response.latency().compareTo(MAX_LATENCY) < 0
+        && (shouldSucceed
+            ? response.message().startsWith("ok")
+            : full.stream().anyMatch(response::reportsFullDiskOf));
   }
 
-  private void whileFull(ManagerCluster cluster, List<ManagerProcess> full) {
+  private void assertResponsesWhileFull(ManagerCluster cluster, List<ManagerProcess> full) {
     List<String> names = full.stream().map(FullDisksIT::name).sorted().toList();
-    System.out.println("full: " + names);
+    System.out.println("full disks: " + names);
     full.forEach(manager -> SmallDisks.fill(manager.directory()));
-    // A store that waits for the disk is silent for a minute; the figure is printed.
+    // A store that waited for free space would not respond for a minute. The measured latency is
+    // printed.
     assertThat(changeThroughEach(cluster).values())
-        .allSatisfy(told -> assertThat(told.after()).isLessThan(TOLD.multipliedBy(4)));
+        .allSatisfy(result -> assertThat(result.latency()).isLessThan(MAX_LATENCY.multipliedBy(4)));
     ManagerCluster.await(
-        "answers in time",
-        PATIENCE,
+        "timely responses",
+        TIMEOUT_SECONDS,
         () ->
             changeThroughEach(cluster).entrySet().stream()
-                .allMatch(told -> isRight(told.getKey(), told.getValue(), cluster, full)));
+                .allMatch(result ->
+                    isExpectedResponse(result.getKey(), result.getValue(), cluster, full)));
     for (ManagerProcess manager : cluster.all()) {
       ManagerCluster.await(
-          "all know of it",
-          PATIENCE,
+          "every manager to report the alarms",
+          TIMEOUT_SECONDS,
           () -> {
-            String known = manager.await("troubles");
-            return names.stream().allMatch(known::contains);
+            String alarms = manager.call("alarms");
+            return names.stream().allMatch(alarms::contains);
           });
     }
     long start = System.nanoTime();
     full.forEach(manager -> SmallDisks.free(manager.directory()));
     ManagerCluster.await(
-        "all is well",
-        PATIENCE,
+        "all managers to accept writes",
+        TIMEOUT_SECONDS,
         () ->
             changeThroughEach(cluster).values().stream()
-                .allMatch(told -> told.words().startsWith("ok")));
-    System.out.printf("well again after %d ms%n", (System.nanoTime() - start) / 1_000_000);
+                .allMatch(result -> result.message().startsWith("ok")));
+    System.out.printf("recovered after %d ms%n", (System.nanoTime() - start) / 1_000_000);
   }
 
   @Test
-  void theFullDiskIsNamedWithinSeconds() throws Exception {
+  void errorIdentifiesFullDiskWithinSeconds() throws Exception {
     try (SmallDisks disks = new SmallDisks(directory, 3);
-        ManagerCluster cluster = new ManagerCluster(directory, 3, disks.places(), SmallDisks.JVM)) {
+        ManagerCluster cluster =
+            new ManagerCluster(directory, 3, disks.mountPoints(), SmallDisks.JVM_OPTIONS)) {
       ManagerCluster.await(
-          "a cluster", PATIENCE, () -> change(cluster.leader()).join().words().startsWith("ok"));
-      whileFull(cluster, List.of(others(cluster).getFirst()));
-      whileFull(cluster, List.of(cluster.leader()));
-      whileFull(cluster, others(cluster));
+          "the cluster to accept writes",
+          TIMEOUT_SECONDS,
+          () -> change(cluster.leader()).join().message().startsWith("ok"));
+      assertResponsesWhileFull(cluster, List.of(followers(cluster).getFirst()));
+      assertResponsesWhileFull(cluster, List.of(cluster.leader()));
+      assertResponsesWhileFull(cluster, followers(cluster));
     }
   }
 
-  private static List<ManagerProcess> others(ManagerCluster cluster) {
+  private static List<ManagerProcess> followers(ManagerCluster cluster) {
     ManagerProcess leader = cluster.leader();
-    List<ManagerProcess> others = new ArrayList<>(cluster.all());
-    others.remove(leader);
-    return others;
+    List<ManagerProcess> followers = new ArrayList<>(cluster.all());
+    followers.remove(leader);
+    return followers;
   }
 }

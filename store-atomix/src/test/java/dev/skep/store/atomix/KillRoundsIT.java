@@ -13,13 +13,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Managers are killed, and leaders frozen, while they are written to: no acknowledged write may be
- * lost, and all must agree in the end. The number of rounds is the system property {@code
- * skep.kill.rounds}.
+ * Kills managers and freezes leaders while clients are writing. No acknowledged write may be lost,
+ * and all managers must converge on the same state. The system property {@code skep.kill.rounds}
+ * sets the number of rounds.
  */
 class KillRoundsIT {
-  /** Small, so that segments end, snapshots are made and logs are cut while managers die. */
-  private static final String SEGMENT = "-Dskep.test.segment=" + (1 << 20);
+  /**
+   * Sets a small segment size so that segment rollover, snapshots and log compaction happen while
+   * managers are being killed.
+   */
+  private static final String SEGMENT_SIZE_OPTION = "-Dskep.test.segment=" + (1 << 20);
 
   @TempDir Path directory;
 
@@ -33,26 +36,26 @@ class KillRoundsIT {
             new ManagerCluster(
                 directory,
                 3,
-                SEGMENT,
+                SEGMENT_SIZE_OPTION,
                 "-Xmx256m",
                 "-Dskep.test.log=" + System.getProperty("skep.test.log", "WARN"));
         Ledger ledger = new Ledger(cluster, random)) {
       cluster.leader();
-      ledger.begin();
+      ledger.startWriters();
       for (int round = 0; round < rounds; round++) {
-        ledger.awaitProgress(10 + random.nextInt(80), "round " + round);
+        ledger.awaitProgress(10 + random.nextInt(80), "in round " + round);
         if (random.nextInt(5) == 0) {
           freezeLeader(cluster, ledger, random);
         } else {
           kill(cluster, ledger, random);
         }
       }
-      ledger.awaitProgress(50, "the end");
-      ledger.end();
+      ledger.awaitProgress(50, "after the last round");
+      ledger.stopWriters();
       assertThat(ledger.differences()).isEmpty();
       for (ManagerProcess manager : cluster.all()) {
         assertThat(Files.readString(manager.directory().resolve("errors.txt")))
-            .as("errors of a manager")
+            .as("manager error log")
             .doesNotContain(" ERROR ");
       }
       System.out.printf(
@@ -67,20 +70,20 @@ class KillRoundsIT {
       victim.kill();
     }
     if (victims.size() == 1 && random.nextBoolean()) {
-      // Let the others go on alone for a while, so that the one that returns must catch up.
-      ledger.awaitProgress(1 + random.nextInt(100), "the absence of one");
+      // Let the other managers make progress so that the restarted one has to catch up.
+      ledger.awaitProgress(1 + random.nextInt(100), "while one manager is down");
     }
     for (ManagerProcess victim : victims) {
       victim.restart();
     }
   }
 
-  /** A leader that stands still and wakes up when another leads already. */
+  /** Freezes the leader and resumes it after another manager has been elected. */
   private void freezeLeader(ManagerCluster cluster, Ledger ledger, Random random) throws Exception {
     ManagerProcess leader = cluster.leader();
     leader.freeze();
     try {
-      ledger.awaitProgress(1 + random.nextInt(30), "the sleep of the leader");
+      ledger.awaitProgress(1 + random.nextInt(30), "while the leader is frozen");
     } finally {
       leader.thaw();
     }

@@ -6,9 +6,9 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 
 /**
- * What a single commit of many MiB costs the small ones beside it, through the leader and through a
- * follower: three managers in processes of their own. Arguments: a directory, and the MiB of the
- * commit. It fails if the leader changes.
+ * Measures how a single commit of many MiB delays concurrent small commits, through the leader and
+ * through a follower. The three managers run in separate processes. The arguments are a directory
+ * and the commit size in MiB. The benchmark fails if the leader changes.
  */
 final class LargeCommitBenchmark {
   private static final int ROUNDS = 3;
@@ -20,21 +20,21 @@ final class LargeCommitBenchmark {
     try (ManagerCluster cluster = new ManagerCluster(directory, 3, "-Xmx512m")) {
       ManagerProcess leader = cluster.leader();
       ManagerProcess follower =
-          cluster.all().stream().filter(one -> one != leader).findFirst().orElseThrow();
-      String view = leader.await("view");
-      System.out.println("small commits alone: " + leader.await("bench 2000 1 1024"));
+          cluster.all().stream().filter(manager -> manager != leader).findFirst().orElseThrow();
+      String view = leader.call("view");
+      System.out.println("small commits only: " + leader.call("bench 2000 1 1024"));
       for (int round = 1; round <= ROUNDS; round++) {
-        for (ManagerProcess through : new ManagerProcess[] {leader, follower}) {
+        for (ManagerProcess target : new ManagerProcess[] {leader, follower}) {
           System.out.printf(
               "round %d, %s MiB through the %s: %s%n",
               round,
               arguments[1],
-              through == leader ? "leader" : "follower",
-              through.await("large " + arguments[1]));
+              target == leader ? "leader" : "follower",
+              target.call("large " + arguments[1]));
         }
       }
-      if (!leader.await("view").equals(view)) {
-        throw new AssertionError("the leader changed: " + view + " → " + leader.await("view"));
+      if (!leader.call("view").equals(view)) {
+        throw new AssertionError("the leader changed: " + view + " → " + leader.call("view"));
       }
     } finally {
       try (Stream<Path> files = Files.walk(directory)) {

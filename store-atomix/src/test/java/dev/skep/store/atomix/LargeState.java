@@ -14,7 +14,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Fills a store and writes to it, and measures what a small commit beside that has to wait. */
+/**
+ * Populates a store with a large state and measures the latency of small commits during bulk
+ * writes.
+ */
 final class LargeState {
   private static final int OBJECT_BYTES = 8 << 10;
   private static final int OBJECTS_PER_TRANSACTION = 16;
@@ -22,19 +25,22 @@ final class LargeState {
   private static final int WRITERS = 4;
   private static final int KIBIBYTE = 1 << 10;
 
-  /** About what a node has besides its label, encoded. */
+  /** Approximate encoded size of a node without its label, in bytes. */
   private static final int NODE_BYTES = 400;
 
   private final Store store;
   private final int objects;
 
-  /** Without a seed: transactions of an earlier run must not be taken for these. */
+  /**
+   * This generator is unseeded, so that transactions are not mistaken for duplicates from an
+   * earlier run.
+   */
   private final Random random = new Random();
 
   /**
-   * A state of so many MiB in objects of 8 KiB.
+   * Creates a generator for a state of the given size in MiB, consisting of 8 KiB objects.
    *
-   * @param store of the leader
+   * @param store the leader's store
    */
   LargeState(Store store, int mebibytes) {
     this.store = store;
@@ -47,11 +53,12 @@ final class LargeState {
   }
 
   /**
-   * Writes so many MiB over what is there, while small commits follow each other.
+   * Overwrites the given number of MiB of state while submitting small commits one at a time.
    *
-   * @return milliseconds that each of them took, in order of size; failures count as infinite
+   * @return the sorted latencies of the small commits in milliseconds; a failed commit counts as
+   *     infinite
    */
-  List<Double> disturb(int mebibytes) throws InterruptedException {
+  List<Double> measureDuringOverwrite(int mebibytes) throws InterruptedException {
     List<Double> millis = new ArrayList<>();
     Thread writing =
         Thread.ofVirtual()
@@ -73,18 +80,22 @@ final class LargeState {
   }
 
   /**
-   * What happened beside a large commit.
+   * Latencies measured during a large commit.
    *
-   * @param largeMillis what it took itself
-   * @param small what each small commit took meanwhile, in order of size; failures are infinite
+   * @param largeMillis the latency of the large commit in milliseconds
+   * @param smallMillis the sorted latencies of the concurrent small commits in milliseconds; a
+   *     failed commit counts as infinite
    */
-  record Beside(double largeMillis, List<Double> small) {}
+  record LargeCommitLatencies(double largeMillis, List<Double> smallMillis) {}
 
-  /** Commits one transaction of so many MiB in objects of 1 KiB, and small ones meanwhile. */
-  Beside commitLarge(int mebibytes) {
+  /**
+   * Commits one transaction of the given size in MiB, consisting of 1 KiB objects, while running
+   * small commits concurrently.
+   */
+  LargeCommitLatencies commitLarge(int mebibytes) {
     List<Mutation> mutations = new ArrayList<>();
     for (int i = 0; i < mebibytes << 10; i++) {
-      mutations.add(object("large" + i, text().substring(0, KIBIBYTE - NODE_BYTES)));
+      mutations.add(object("large" + i, randomValue().substring(0, KIBIBYTE - NODE_BYTES)));
     }
     Transaction large;
     synchronized (this) {
@@ -96,12 +107,12 @@ final class LargeState {
             .thenApply(committed -> (System.nanoTime() - begin) / 1e6);
     List<Double> millis = new ArrayList<>();
     while (!done.isDone()) {
-      long each = System.nanoTime();
+      long smallBegin = System.nanoTime();
       boolean committed = commit(List.of(object("probe", "x")));
-      millis.add(committed ? (System.nanoTime() - each) / 1e6 : Double.POSITIVE_INFINITY);
+      millis.add(committed ? (System.nanoTime() - smallBegin) / 1e6 : Double.POSITIVE_INFINITY);
     }
     millis.sort(null);
-    return new Beside(done.join(), millis);
+    return new LargeCommitLatencies(done.join(), millis);
   }
 
   private void write(int transactions) throws InterruptedException {
@@ -123,7 +134,7 @@ final class LargeState {
     List<Mutation> mutations = new ArrayList<>();
     for (int i = 0; i < OBJECTS_PER_TRANSACTION; i++) {
       int object = (number * OBJECTS_PER_TRANSACTION + i) % objects;
-      mutations.add(object("n" + object, text()));
+      mutations.add(object("n" + object, randomValue()));
     }
     return mutations;
   }
@@ -133,7 +144,7 @@ final class LargeState {
     return new Mutation.Put(node.withMeta(node.meta().withLabels(Map.of("value", value))));
   }
 
-  private synchronized String text() {
+  private synchronized String randomValue() {
     byte[] bytes = new byte[OBJECT_BYTES];
     for (int i = 0; i < bytes.length; i++) {
       bytes[i] = (byte) ('a' + random.nextInt(26));

@@ -20,24 +20,27 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 
 /**
- * Clients that write to any manager, and remember what was acknowledged to them. Each tries one
- * write until somebody acknowledges it, so that in the end there is no doubt about any.
+ * Runs clients that write to random managers and records the acknowledged writes. Each client
+ * retries a write until a manager acknowledges it, so that the outcome of every write is eventually
+ * known.
  */
 final class Ledger implements AutoCloseable {
   private static final int WRITERS = 4;
   private static final int KEYS_PER_WRITER = 50;
   private static final int VALUE_BYTES = Integer.getInteger("skep.kill.bytes", 800);
 
-  /** Between two tries, which else would take the time that a manager needs to start. */
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-
-  /** Longer than the store needs after any fault, on a very busy machine too. */
-  static final Duration PATIENCE = Duration.ofMinutes(5);
+  /** Delay between retries. Without it, the retries would starve a starting manager of CPU time. */
+  private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
-   * What a key must have.
+   * Timeout that exceeds the store's recovery time after any failure, even on a very busy machine.
+   */
+  static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+  /**
+   * The expected value of a key.
    *
-   * @param revision of the write; it is another one if the write is applied again
+   * @param revision the revision of the write, which changes if the write is applied twice
    */
   private record Entry(long revision, String value) {
     @Override
@@ -53,7 +56,7 @@ final class Ledger implements AutoCloseable {
   private final Map<String, Entry> entries = new ConcurrentHashMap<>();
   private final Map<String, AtomicLong> errors = new ConcurrentHashMap<>();
   private final List<Thread> writers = new ArrayList<>();
-  private volatile boolean over;
+  private volatile boolean stopping;
   private volatile boolean closed;
 
   Ledger(ManagerCluster cluster, Random random) {
@@ -61,40 +64,42 @@ final class Ledger implements AutoCloseable {
     this.random = random;
   }
 
-  /** Lets the clients write until {@link #end}. */
-  void begin() {
-    over = false;
+  /** Starts the clients, which write until {@link #stopWriters} is called. */
+  void startWriters() {
+    stopping = false;
     for (int w = 0; w < WRITERS; w++) {
-      String keys = "k" + w + "-";
-      Random own = new Random(random.nextLong());
-      writers.add(Thread.ofVirtual().start(() -> write(keys, own)));
+      String keyPrefix = "k" + w + "-";
+      Random writerRandom = new Random(random.nextLong());
+      writers.add(Thread.ofVirtual().start(() -> write(keyPrefix, writerRandom)));
     }
   }
 
-  /** Lets them write at least so often, and returns when all of it is acknowledged. */
+  /** Performs at least the given number of writes and waits until all of them are acknowledged. */
   void write(int times) throws InterruptedException {
-    begin();
-    awaitProgress(times, "a healthy cluster");
-    end();
+    startWriters();
+    awaitProgress(times, "in a healthy cluster");
+    stopWriters();
   }
 
-  /** Asks the clients to begin nothing new. */
-  void finish() {
-    over = true;
+  /** Stops the clients from starting new writes. */
+  void requestStop() {
+    stopping = true;
   }
 
-  /** Returns when all that the clients have begun is acknowledged. */
-  void end() throws InterruptedException {
-    if (!endsWithin(PATIENCE)) {
-      throw new AssertionError("a write was not acknowledged within " + PATIENCE + describe());
+  /** Stops the clients and waits until all pending writes are acknowledged. */
+  void stopWriters() throws InterruptedException {
+    if (!stopsWithin(TIMEOUT)) {
+      throw new AssertionError("a write was not acknowledged within " + TIMEOUT + describe());
     }
   }
 
-  /** Whether all that the clients have begun is acknowledged in time. */
-  boolean endsWithin(Duration patience) throws InterruptedException {
-    finish();
+  /**
+   * Stops the clients and returns whether all pending writes are acknowledged within the timeout.
+   */
+  boolean stopsWithin(Duration timeout) throws InterruptedException {
+    requestStop();
     for (Thread writer : writers) {
-      if (!writer.join(patience)) {
+      if (!writer.join(timeout)) {
         return false;
       }
     }
@@ -102,11 +107,13 @@ final class Ledger implements AutoCloseable {
     return true;
   }
 
-  private void write(String keys, Random own) {
-    while (!over) {
-      String key = keys + own.nextInt(KEYS_PER_WRITER);
-      String value = numbers.incrementAndGet() + "-" + "x".repeat(own.nextInt(VALUE_BYTES));
-      OptionalLong revision = commit("put " + Id.random(own) + " " + key + " " + value, own);
+  private void write(String keyPrefix, Random writerRandom) {
+    while (!stopping) {
+      String key = keyPrefix + writerRandom.nextInt(KEYS_PER_WRITER);
+      String value =
+          numbers.incrementAndGet() + "-" + "x".repeat(writerRandom.nextInt(VALUE_BYTES));
+      OptionalLong revision =
+          commit("put " + Id.random(writerRandom) + " " + key + " " + value, writerRandom);
       if (revision.isEmpty()) {
         return;
       }
@@ -115,37 +122,37 @@ final class Ledger implements AutoCloseable {
     }
   }
 
-  /** Tries until the same transaction is acknowledged by somebody, or the ledger is closed. */
-  private OptionalLong commit(String question, Random own) {
+  /** Retries the same transaction until a manager acknowledges it or the ledger is closed. */
+  private OptionalLong commit(String request, Random writerRandom) {
     while (!closed) {
-      String answer = pick(own).tell(question);
-      if (answer.startsWith("ok ")) {
-        return OptionalLong.of(Long.parseLong(answer.substring("ok ".length())));
+      String response = pick(writerRandom).tryCall(request);
+      if (response.startsWith("ok ")) {
+        return OptionalLong.of(Long.parseLong(response.substring("ok ".length())));
       }
-      errors.computeIfAbsent(kind(answer), k -> new AtomicLong()).incrementAndGet();
-      LockSupport.parkNanos(PAUSE_NANOS);
+      errors.computeIfAbsent(kind(response), k -> new AtomicLong()).incrementAndGet();
+      LockSupport.parkNanos(RETRY_DELAY_NANOS);
     }
     return OptionalLong.empty();
   }
 
-  private static String kind(String answer) {
-    return answer.startsWith("error ") ? answer.split(" ")[1] : answer;
+  private static String kind(String response) {
+    return response.startsWith("error ") ? response.split(" ")[1] : response;
   }
 
-  private ManagerProcess pick(Random own) {
-    List<ManagerProcess> living = cluster.all().stream().filter(ManagerProcess::alive).toList();
-    List<ManagerProcess> from = living.isEmpty() ? cluster.all() : living;
-    return from.get(own.nextInt(from.size()));
+  private ManagerProcess pick(Random writerRandom) {
+    List<ManagerProcess> running = cluster.all().stream().filter(ManagerProcess::alive).toList();
+    List<ManagerProcess> candidates = running.isEmpty() ? cluster.all() : running;
+    return candidates.get(writerRandom.nextInt(candidates.size()));
   }
 
-  /** Returns when so many more writes are acknowledged. */
-  void awaitProgress(long writes, String when) {
-    long wanted = acknowledged.get() + writes;
+  /** Waits until the given number of additional writes has been acknowledged. */
+  void awaitProgress(long writes, String phase) {
+    long target = acknowledged.get() + writes;
     try {
       ManagerCluster.await(
-          writes + " more writes in " + when,
-          PATIENCE.toSeconds(),
-          () -> acknowledged.get() >= wanted);
+          writes + " more writes " + phase,
+          TIMEOUT.toSeconds(),
+          () -> acknowledged.get() >= target);
     } catch (AssertionError e) {
       throw new AssertionError(e.getMessage() + describe(), e);
     }
@@ -153,25 +160,29 @@ final class Ledger implements AutoCloseable {
 
   private String describe() {
     return cluster.all().stream()
-        .map(manager -> "\n" + manager.id() + " " + manager.tell("describe"))
+        .map(manager -> "\n" + manager.id() + " " + manager.tryCall("describe"))
         .collect(Collectors.joining());
   }
 
   /**
-   * Waits until all managers have the same state, and compares it with what was acknowledged.
+   * Waits until all managers have the same state, and compares that state with the acknowledged
+   * writes.
    *
-   * @return a line for each write that is lost or was applied again; in the order of the keys
+   * @return one line for each write that was lost or applied twice, sorted by key
    */
   List<String> differences() throws IOException {
-    String revision = cluster.leader().await("latest");
+    String revision = cluster.leader().call("latest");
     ManagerCluster.await(
-        "all managers at revision " + revision, PATIENCE.toSeconds(), () -> same("revision"));
-    // A term may begin between two looks.
-    ManagerCluster.await("equal digests of the states", PATIENCE.toSeconds(), () -> same("digest"));
+        "all managers to reach revision " + revision,
+        TIMEOUT.toSeconds(),
+        () -> allManagersAgree("revision"));
+    // A new term may start between two polls.
+    ManagerCluster.await(
+        "equal state digests", TIMEOUT.toSeconds(), () -> allManagersAgree("digest"));
     return differencesAt(cluster.all().getFirst());
   }
 
-  /** The same as one manager has it now. */
+  /** Compares the current state of one manager with the acknowledged writes. */
   List<String> differencesAt(ManagerProcess manager) throws IOException {
     Map<String, Entry> found = dump(manager);
     return new TreeMap<>(entries)
@@ -182,29 +193,29 @@ final class Ledger implements AutoCloseable {
             .toList();
   }
 
-  /** Begins anew: what is lost is known. */
-  void forget() {
+  /** Clears the recorded writes so that known losses are not reported again. */
+  void reset() {
     entries.clear();
   }
 
-  private static Optional<String> difference(String key, Entry wanted, Optional<Entry> found) {
+  private static Optional<String> difference(String key, Entry expected, Optional<Entry> found) {
     if (found.isEmpty()) {
-      return Optional.of("%s is lost, written as %s".formatted(key, wanted));
+      return Optional.of("%s is missing; expected %s".formatted(key, expected));
     }
-    if (!found.get().value.equals(wanted.value)) {
-      return Optional.of("%s is %s again, after %s".formatted(key, found.get(), wanted));
+    if (!found.get().value.equals(expected.value)) {
+      return Optional.of("%s reverted to %s after %s".formatted(key, found.get(), expected));
     }
-    if (found.get().revision != wanted.revision) {
-      return Optional.of("%s was applied twice: %s, %s".formatted(key, wanted, found.get()));
+    if (found.get().revision != expected.revision) {
+      return Optional.of("%s was applied twice: %s, %s".formatted(key, expected, found.get()));
     }
     return Optional.empty();
   }
 
   private static Map<String, Entry> dump(ManagerProcess manager) throws IOException {
     Path file = manager.directory().resolve("dump.txt");
-    String answer = manager.await("dump " + file);
-    if (!answer.equals("ok")) {
-      throw new AssertionError("a manager cannot say what it has: " + answer);
+    String response = manager.call("dump " + file);
+    if (!response.equals("ok")) {
+      throw new AssertionError("failed to dump a manager's state: " + response);
     }
     Map<String, Entry> found = new HashMap<>();
     for (String line : Files.readAllLines(file)) {
@@ -214,20 +225,20 @@ final class Ledger implements AutoCloseable {
     return found;
   }
 
-  private boolean same(String question) {
-    return cluster.all().stream().map(m -> m.await(question)).distinct().count() == 1;
+  private boolean allManagersAgree(String request) {
+    return cluster.all().stream().map(m -> m.call(request)).distinct().count() == 1;
   }
 
-  /** How much was written, and what stood in the way. */
+  /** Returns the number of acknowledged writes and the error counts. */
   @Override
   public String toString() {
     return acknowledged + " writes acknowledged, errors " + errors;
   }
 
-  /** Gives up what is not acknowledged yet. */
+  /** Abandons all unacknowledged writes. */
   @Override
   public void close() {
-    over = true;
+    stopping = true;
     closed = true;
   }
 }

@@ -17,55 +17,65 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** Managers in processes of their own, on loopback, with mutual TLS. */
+/**
+ * A cluster of managers that run in separate processes and communicate over loopback with mutual
+ * TLS.
+ */
 final class ManagerCluster implements AutoCloseable {
   private final List<ManagerProcess> managers = new ArrayList<>();
 
-  ManagerCluster(Path directory, int count, String... jvm)
+  ManagerCluster(Path directory, int count, String... jvmOptions)
       throws IOException, GeneralSecurityException {
-    this(directory, count, Map.of(), jvm);
+    this(directory, count, Map.of(), jvmOptions);
   }
 
   /**
-   * Starts managers.
+   * Starts the managers.
    *
-   * @param places directories of managers by number, where they are not below the given one
+   * @param directories custom directories by manager index; other managers use a subdirectory of
+   *     {@code directory}
    */
-  ManagerCluster(Path directory, int count, Map<Integer, Path> places, String... jvm)
+  ManagerCluster(Path directory, int count, Map<Integer, Path> directories, String... jvmOptions)
       throws IOException, GeneralSecurityException {
-    this(directory, count, places, List.of(), jvm);
+    this(directory, count, directories, List.of(), jvmOptions);
   }
 
-  /** Starts managers with words before their commands, as {@link ManagerProcess} has them. */
-  ManagerCluster(Path directory, int count, List<String> launcher, String... jvm)
+  /**
+   * Starts the managers with a launcher prefix on their command lines. See {@link ManagerProcess}.
+   */
+  ManagerCluster(Path directory, int count, List<String> launcher, String... jvmOptions)
       throws IOException, GeneralSecurityException {
-    this(directory, count, Map.of(), launcher, jvm);
+    this(directory, count, Map.of(), launcher, jvmOptions);
   }
 
   private ManagerCluster(
-      Path directory, int count, Map<Integer, Path> places, List<String> launcher, String... jvm)
+      Path directory,
+      int count,
+      Map<Integer, Path> directories,
+      List<String> launcher,
+      String... jvmOptions)
       throws IOException, GeneralSecurityException {
     TestAuthority authority = new TestAuthority();
     Map<Id, Integer> ports = freePorts(count);
     int number = 0;
     for (Id id : ports.keySet()) {
-      Path own = places.getOrDefault(number, directory.resolve("m" + number));
-      Files.createDirectories(own);
-      authority.writeManager(id.toString(), own.resolve("keys.p12"));
-      managers.add(new ManagerProcess(id, own, ports, launcher, List.of(jvm)));
+      Path managerDirectory = directories.getOrDefault(number, directory.resolve("m" + number));
+      Files.createDirectories(managerDirectory);
+      authority.writeManager(id.toString(), managerDirectory.resolve("keys.p12"));
+      managers.add(new ManagerProcess(id, managerDirectory, ports, launcher, List.of(jvmOptions)));
       number++;
     }
   }
 
   private static Map<Id, Integer> freePorts(int count) throws IOException {
     Map<Id, Integer> ports = new LinkedHashMap<>();
-    List<ServerSocket> held = new ArrayList<>();
+    List<ServerSocket> sockets = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-      held.add(socket);
+      sockets.add(socket);
       ports.put(Samples.id("manager " + i), socket.getLocalPort());
     }
-    for (ServerSocket socket : held) {
+    for (ServerSocket socket : sockets) {
       socket.close();
     }
     return ports;
@@ -75,27 +85,27 @@ final class ManagerCluster implements AutoCloseable {
     return managers;
   }
 
-  Optional<ManagerProcess> leaderNow() {
+  Optional<ManagerProcess> currentLeader() {
     return managers.stream()
-        .filter(ManagerProcess::leads)
+        .filter(ManagerProcess::isLeader)
         .max((a, b) -> Long.compare(term(a), term(b)));
   }
 
   private static long term(ManagerProcess manager) {
-    String view = manager.await("view");
-    return view.equals("gone") ? 0 : Long.parseLong(view.split(" ")[0]);
+    String view = manager.call("view");
+    return view.equals("exited") ? 0 : Long.parseLong(view.split(" ")[0]);
   }
 
   ManagerProcess leader() {
-    await("a leader", 300, () -> leaderNow().isPresent());
-    return leaderNow().orElseGet(this::leader);
+    await("a leader", 300, () -> currentLeader().isPresent());
+    return currentLeader().orElseGet(this::leader);
   }
 
-  static void await(String what, long seconds, BooleanSupplier condition) {
-    long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+  static void await(String description, long seconds, BooleanSupplier condition) {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
     while (!condition.getAsBoolean()) {
-      if (System.nanoTime() - until > 0) {
-        throw new AssertionError("waited " + seconds + " s in vain for " + what);
+      if (System.nanoTime() - deadline > 0) {
+        throw new AssertionError("timed out after " + seconds + " s waiting for " + description);
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
     }

@@ -7,7 +7,7 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.value.Kind;
-import dev.skep.store.atomix.raft.Start;
+import dev.skep.store.atomix.raft.StartMode;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -27,10 +27,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 
 /**
- * A manager in a process of its own, driven by lines on its standard input: a number, a word and
- * arguments. It answers each with a line that begins with the number. It ends with its input.
+ * Runs a manager in a separate process that is controlled through standard input. Each input line
+ * contains a request number, a command and arguments. Each response is a line that starts with the
+ * request number. The process exits at the end of the input.
  *
- * <p>Arguments: directory with {@code keys.p12}, node id, then {@code id=port} of every manager.
+ * <p>The arguments are the directory that contains {@code keys.p12}, the node ID, and {@code
+ * id=port} for every manager.
  */
 final class ManagerMain {
   private final AtomixStore store;
@@ -64,23 +66,23 @@ final class ManagerMain {
                 .withRaft(settings.raft().withSegmentBytes(segment)),
             new MemberListener() {
               @Override
-              public void removed() {
+              public void onRemoved() {
                 System.exit(3);
               }
 
               @Override
-              public void failed(Throwable cause) {
+              public void onFailed(Throwable cause) {
                 cause.printStackTrace();
                 Runtime.getRuntime().halt(4);
               }
             });
     Set<String> all = addresses.keySet().stream().map(Id::toString).collect(Collectors.toSet());
-    Start founding = new Start.Founding(all);
+    StartMode bootstrap = new StartMode.Bootstrap(all);
     store
         .start(
-            Boolean.getBoolean("skep.test.returns")
-                ? new Start.Joining(founding.others(settings.self().toString()))
-                : founding)
+            Boolean.getBoolean("skep.test.restart")
+                ? new StartMode.Join(bootstrap.peersOf(settings.self().toString()))
+                : bootstrap)
         .exceptionally(error -> {
           error.printStackTrace();
           return null;
@@ -94,34 +96,36 @@ final class ManagerMain {
     BufferedReader in =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = in.readLine(); line != null; line = in.readLine()) {
-      String[] words = line.split(" ");
-      String number = words[0];
-      switch (words[1]) {
+      String[] tokens = line.split(" ");
+      String requestId = tokens[0];
+      switch (tokens[1]) {
         case "put" ->
-            reply(
-                number,
+            respondAsync(
+                requestId,
                 store
-                    .commit(put(words[2], words[3], words[4]))
+                    .commit(put(tokens[2], tokens[3], tokens[4]))
                     .thenApply(committed -> "ok " + committed.revision()));
-        case "decide" -> reply(number, decide(words));
-        case "view" -> answer(number, view(store.leadership().view()));
+        case "decide" -> respondAsync(requestId, decide(tokens));
+        case "view" -> respond(requestId, view(store.leadership().view()));
         case "latest" ->
-            reply(number, store.latest().thenApply(state -> state.revision().toString()));
-        case "revision" -> answer(number, store.state().revision().toString());
-        case "troubles" ->
-            answer(number, store.troubles().all().stream().map(Trouble::name).toList().toString());
-        case "digest" -> answer(number, store.digest());
-        case "bench" -> Thread.ofVirtual().start(() -> bench(number, words));
-        case "fill" -> Thread.ofVirtual().start(() -> fill(number, words));
-        case "disturb" -> Thread.ofVirtual().start(() -> disturb(number, words));
-        case "large" -> Thread.ofVirtual().start(() -> large(number, words));
-        case "describe" -> reply(number, store.describe());
-        case "count" -> answer(number, "" + store.state().count(Kind.NODE));
+            respondAsync(requestId, store.latest().thenApply(state -> state.revision().toString()));
+        case "revision" -> respond(requestId, store.state().revision().toString());
+        case "alarms" ->
+            respond(
+                requestId,
+                store.alarms().all().stream().map(ManagerAlarm::name).toList().toString());
+        case "digest" -> respond(requestId, store.digest());
+        case "bench" -> Thread.ofVirtual().start(() -> bench(requestId, tokens));
+        case "fill" -> Thread.ofVirtual().start(() -> fill(requestId, tokens));
+        case "disturb" -> Thread.ofVirtual().start(() -> measureDuringOverwrite(requestId, tokens));
+        case "large" -> Thread.ofVirtual().start(() -> commitLarge(requestId, tokens));
+        case "describe" -> respondAsync(requestId, store.describe());
+        case "count" -> respond(requestId, "" + store.state().count(Kind.NODE));
         case "dump" -> {
-          Files.write(Path.of(words[2]), dump());
-          answer(number, "ok");
+          Files.write(Path.of(tokens[2]), dump());
+          respond(requestId, "ok");
         }
-        default -> answer(number, "what");
+        default -> respond(requestId, "unknown command");
       }
     }
   }
@@ -131,11 +135,12 @@ final class ManagerMain {
         + " "
         + view.leader().map(Id::toString).orElse("-")
         + " "
-        + (view.isSelf() ? "leads" : "follows");
+        + (view.isSelf() ? "leader" : "follower");
   }
 
   /**
-   * Writes a node whose label is the value; the transaction's id is given, so it can be retried.
+   * Creates a transaction that writes a node with the value as a label. The caller supplies the
+   * transaction ID so that it can retry the write.
    */
   private static Transaction put(String transaction, String key, String value) {
     Node node = Samples.node(key);
@@ -145,24 +150,27 @@ final class ManagerMain {
         List.of(new Mutation.Put(node.withMeta(node.meta().withLabels(labels)))));
   }
 
-  /** Writes as a leader that decides on its own state, which must contain the given revision. */
-  private CompletionStage<String> decide(String[] words) {
+  /**
+   * Commits a write in the current leader term, and reports whether the local state already
+   * included the given revision.
+   */
+  private CompletionStage<String> decide(String[] tokens) {
     Leadership.View view = store.leadership().view();
     if (!view.isSelf()) {
-      return CompletableFuture.completedStage("follows");
+      return CompletableFuture.completedStage("follower");
     }
     return store
-        .latestOfTerm()
+        .latestInTerm()
         .thenCompose(state ->
             store
-                .commit(put(words[3], words[4], words[5]).withTerm(view.term()))
+                .commit(put(tokens[3], tokens[4], tokens[5]).withTerm(view.term()))
                 .thenApply(committed ->
-                    state.revision().value() >= Long.parseLong(words[2])
+                    state.revision().value() >= Long.parseLong(tokens[2])
                         ? "ok " + committed.revision()
                         : "decided on " + state.revision()));
   }
 
-  /** Key, revision of its last write, and value, in the order of the keys. */
+  /** Returns the key, last write revision and value of every object, sorted by key. */
   private List<String> dump() {
     return store
         .state()
@@ -173,30 +181,32 @@ final class ManagerMain {
         .toList();
   }
 
-  private void bench(String number, String[] words) {
+  private void bench(String requestId, String[] tokens) {
     try {
-      CommitLoad load = new CommitLoad(store, Integer.parseInt(words[4]));
-      answer(number, load.run(Integer.parseInt(words[2]), Integer.parseInt(words[3])).toString());
+      CommitLoad load = new CommitLoad(store, Integer.parseInt(tokens[4]));
+      respond(
+          requestId, load.run(Integer.parseInt(tokens[2]), Integer.parseInt(tokens[3])).toString());
     } catch (InterruptedException e) {
-      answer(number, "interrupted");
+      respond(requestId, "interrupted");
     }
   }
 
-  private void fill(String number, String[] words) {
+  private void fill(String requestId, String[] tokens) {
     try {
-      new LargeState(store, Integer.parseInt(words[2])).fill();
-      answer(number, "ok");
+      new LargeState(store, Integer.parseInt(tokens[2])).fill();
+      respond(requestId, "ok");
     } catch (InterruptedException e) {
-      answer(number, "interrupted");
+      respond(requestId, "interrupted");
     }
   }
 
-  private void disturb(String number, String[] words) {
+  private void measureDuringOverwrite(String requestId, String[] tokens) {
     try {
       List<Double> millis =
-          new LargeState(store, Integer.parseInt(words[2])).disturb(Integer.parseInt(words[3]));
-      answer(
-          number,
+          new LargeState(store, Integer.parseInt(tokens[2]))
+              .measureDuringOverwrite(Integer.parseInt(tokens[3]));
+      respond(
+          requestId,
           "%d commits, p50 %.1f ms, p99 %.1f ms, max %.1f ms"
               .formatted(
                   millis.size(),
@@ -204,37 +214,38 @@ final class ManagerMain {
                   millis.get(millis.size() * 99 / 100),
                   millis.getLast()));
     } catch (InterruptedException e) {
-      answer(number, "interrupted");
+      respond(requestId, "interrupted");
     }
   }
 
-  private void large(String number, String[] words) {
-    LargeState.Beside figures = new LargeState(store, 1).commitLarge(Integer.parseInt(words[2]));
-    List<Double> millis = figures.small();
-    answer(
-        number,
-        "%.0f ms, beside it %d small commits, p50 %.1f ms, p99 %.1f ms, max %.1f ms"
+  private void commitLarge(String requestId, String[] tokens) {
+    LargeState.LargeCommitLatencies latencies =
+        new LargeState(store, 1).commitLarge(Integer.parseInt(tokens[2]));
+    List<Double> millis = latencies.smallMillis();
+    respond(
+        requestId,
+        ("%.0f ms, %d concurrent small commits, p50 %.1f ms, p99 %.1f ms, max %.1f ms")
             .formatted(
-                figures.largeMillis(),
+                latencies.largeMillis(),
                 millis.size(),
                 millis.get(millis.size() / 2),
                 millis.get(millis.size() * 99 / 100),
                 millis.getLast()));
   }
 
-  private void reply(String number, CompletionStage<String> result) {
+  private void respondAsync(String requestId, CompletionStage<String> result) {
     result.whenComplete((text, error) -> {
       Throwable cause = error instanceof CompletionException e ? e.getCause() : error;
-      answer(
-          number,
+      respond(
+          requestId,
           cause == null
               ? text
               : "error " + cause.getClass().getSimpleName() + " " + cause.getMessage());
     });
   }
 
-  private synchronized void answer(String number, String text) {
-    out.println(number + " " + text.replace('\n', ' '));
+  private synchronized void respond(String requestId, String text) {
+    out.println(requestId + " " + text.replace('\n', ' '));
     out.flush();
   }
 }

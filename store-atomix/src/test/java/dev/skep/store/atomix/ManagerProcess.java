@@ -20,30 +20,31 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 
-/** A {@link ManagerMain} that runs in another process, and can be killed. */
+/** A handle to a {@link ManagerMain} that runs in a separate process and can be killed. */
 final class ManagerProcess implements AutoCloseable {
-  private static final long PATIENCE_SECONDS = 300;
-  private static final long SILENCE_SECONDS = 3;
+  private static final long TIMEOUT_SECONDS = 300;
+  private static final long SHORT_TIMEOUT_SECONDS = 3;
 
-  /** The beginning of a line of the log, and of a stack trace. */
-  private static final Pattern COMPLAINT =
+  /** Matches the prefix of a warning or error log line, or of the first line of a stack trace. */
+  private static final Pattern WARNING_PREFIX =
       Pattern.compile(
           "^(\\S+ (WARN|ERROR) .*?\\[[^]]*] |(Caused by: )?[a-z.]+\\.(?=[A-Z]\\w*Exception))");
 
-  private static final String RETURNS = "-Dskep.test.returns=true";
+  private static final String RESTART_OPTION = "-Dskep.test.restart=true";
 
   private final Id id;
   private final Path directory;
   private final List<String> command;
-  private volatile Incarnation present;
+  private volatile RunningProcess current;
 
   /**
-   * Starts it.
+   * Starts the manager process.
    *
-   * @param launcher words before the command, of programs that become what they start
+   * @param launcher a command prefix; each program in it must replace itself with the next one by
+   *     calling exec
    */
   ManagerProcess(
-      Id id, Path directory, Map<Id, Integer> ports, List<String> launcher, List<String> jvm)
+      Id id, Path directory, Map<Id, Integer> ports, List<String> launcher, List<String> jvmOptions)
       throws IOException {
     this.id = id;
     this.directory = directory;
@@ -52,7 +53,7 @@ final class ManagerProcess implements AutoCloseable {
     ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
         .filter(a -> a.startsWith("--") || a.startsWith("-XX:") || a.startsWith("-Dio.netty."))
         .forEach(command::add);
-    command.addAll(jvm);
+    command.addAll(jvmOptions);
     command.add("-cp");
     command.add(
         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")));
@@ -60,7 +61,7 @@ final class ManagerProcess implements AutoCloseable {
     command.add(directory.toString());
     command.add(id.toString());
     ports.forEach((peer, port) -> command.add(peer + "=" + port));
-    this.present = new Incarnation();
+    this.current = new RunningProcess();
   }
 
   Id id() {
@@ -72,29 +73,32 @@ final class ManagerProcess implements AutoCloseable {
   }
 
   boolean alive() {
-    return present.process.isAlive();
+    return current.process.isAlive();
   }
 
   long pid() {
-    return present.process.pid();
+    return current.process.pid();
   }
 
-  /** Starts it again as a member that exists: it must not found anything if its files are gone. */
+  /**
+   * Restarts the manager as an existing member, so that it does not bootstrap a new cluster if its
+   * files are missing.
+   */
   void restart() throws IOException {
-    if (!command.contains(RETURNS)) {
-      command.add(command.indexOf("-cp"), RETURNS);
+    if (!command.contains(RESTART_OPTION)) {
+      command.add(command.indexOf("-cp"), RESTART_OPTION);
     }
-    present = new Incarnation();
+    current = new RunningProcess();
   }
 
-  /** SIGKILL; returns when the process is gone. */
+  /** Sends SIGKILL and waits for the process to exit. */
   void kill() throws InterruptedException {
-    Process process = present.process;
+    Process process = current.process;
     process.destroyForcibly();
     process.waitFor();
   }
 
-  /** Stops it in the middle of whatever it does, so that it neither answers nor is gone. */
+  /** Suspends the process with SIGSTOP, so that it stays alive but does not respond. */
   void freeze() throws IOException, InterruptedException {
     signal("-STOP");
   }
@@ -104,45 +108,49 @@ final class ManagerProcess implements AutoCloseable {
   }
 
   private void signal(String name) throws IOException, InterruptedException {
-    new ProcessBuilder("kill", name, Long.toString(present.process.pid())).start().waitFor();
+    new ProcessBuilder("kill", name, Long.toString(current.process.pid())).start().waitFor();
   }
 
-  /** Asks; the answer is {@code gone} if the process ends first. */
-  CompletableFuture<String> ask(String question) {
-    return present.ask(question);
+  /** Sends a request. The response is {@code exited} if the process exits before it responds. */
+  CompletableFuture<String> send(String request) {
+    return current.send(request);
   }
 
-  String await(String question) {
-    return ask(question).orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS).join();
+  String call(String request) {
+    return send(request).orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
   }
 
-  /** The same for one that may be without an answer: then it is {@code silent}. */
-  String tell(String question) {
-    return ask(question).completeOnTimeout("silent", SILENCE_SECONDS, TimeUnit.SECONDS).join();
+  /**
+   * Sends a request and waits briefly for the response. Returns {@code timeout} if none arrives.
+   */
+  String tryCall(String request) {
+    return send(request)
+        .completeOnTimeout("timeout", SHORT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        .join();
   }
 
-  /** What it has warned of since it was started last; without times. */
-  List<String> complaints() {
+  /** Returns the warnings and errors logged since the last start, without timestamps. */
+  List<String> warnings() {
     byte[] all;
     try {
-      all = Files.readAllBytes(errors());
+      all = Files.readAllBytes(errorLog());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    int begin = (int) present.errorsBefore;
+    int begin = (int) current.errorLogOffset;
     return new String(all, begin, all.length - begin, StandardCharsets.UTF_8)
         .lines()
-        .filter(line -> COMPLAINT.matcher(line).find())
-        .map(line -> COMPLAINT.matcher(line).replaceFirst(""))
+        .filter(line -> WARNING_PREFIX.matcher(line).find())
+        .map(line -> WARNING_PREFIX.matcher(line).replaceFirst(""))
         .toList();
   }
 
-  private Path errors() {
+  private Path errorLog() {
     return directory.resolve("errors.txt");
   }
 
-  boolean leads() {
-    return alive() && await("view").endsWith(" leads");
+  boolean isLeader() {
+    return alive() && call("view").endsWith(" leader");
   }
 
   @Override
@@ -150,60 +158,60 @@ final class ManagerProcess implements AutoCloseable {
     kill();
   }
 
-  private final class Incarnation {
+  private final class RunningProcess {
     private final Process process;
     private final Writer in;
-    private final AtomicLong numbers = new AtomicLong();
-    private final Map<String, CompletableFuture<String>> open = new ConcurrentHashMap<>();
-    private final long errorsBefore = errors().toFile().length();
-    private volatile boolean gone;
+    private final AtomicLong requestIds = new AtomicLong();
+    private final Map<String, CompletableFuture<String>> pending = new ConcurrentHashMap<>();
+    private final long errorLogOffset = errorLog().toFile().length();
+    private volatile boolean exited;
 
-    Incarnation() throws IOException {
+    RunningProcess() throws IOException {
       process =
           new ProcessBuilder(command)
-              .redirectError(ProcessBuilder.Redirect.appendTo(errors().toFile()))
+              .redirectError(ProcessBuilder.Redirect.appendTo(errorLog().toFile()))
               .start();
       in = new OutputStreamWriter(process.getOutputStream(), StandardCharsets.UTF_8);
       Thread.ofVirtual().start(this::read);
     }
 
     private void read() {
-      try (BufferedReader answers =
+      try (BufferedReader responses =
           new BufferedReader(
               new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
-        for (String line = answers.readLine(); line != null; line = answers.readLine()) {
+        for (String line = responses.readLine(); line != null; line = responses.readLine()) {
           int space = line.indexOf(' ');
-          CompletableFuture<String> asked = open.remove(line.substring(0, Math.max(space, 0)));
-          if (asked != null) {
-            asked.complete(line.substring(space + 1));
+          CompletableFuture<String> future = pending.remove(line.substring(0, Math.max(space, 0)));
+          if (future != null) {
+            future.complete(line.substring(space + 1));
           }
         }
       } catch (IOException e) {
-        // The process was killed while it wrote.
+        // The process was killed while it was writing a response.
       } finally {
-        gone = true;
-        open.values().forEach(asked -> asked.complete("gone"));
+        exited = true;
+        pending.values().forEach(future -> future.complete("exited"));
       }
     }
 
-    CompletableFuture<String> ask(String question) {
-      String number = Long.toString(numbers.incrementAndGet());
-      CompletableFuture<String> answer = new CompletableFuture<>();
-      open.put(number, answer);
+    CompletableFuture<String> send(String request) {
+      String requestId = Long.toString(requestIds.incrementAndGet());
+      CompletableFuture<String> response = new CompletableFuture<>();
+      pending.put(requestId, response);
       try {
         synchronized (this) {
-          in.write(number + " " + question + "\n");
+          in.write(requestId + " " + request + "\n");
           in.flush();
         }
       } catch (IOException e) {
-        answer.complete("gone");
+        response.complete("exited");
       } catch (UncheckedIOException e) {
-        answer.complete("gone");
+        response.complete("exited");
       }
-      if (gone) {
-        answer.complete("gone");
+      if (exited) {
+        response.complete("exited");
       }
-      return answer;
+      return response;
     }
   }
 }

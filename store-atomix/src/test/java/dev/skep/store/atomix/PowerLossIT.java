@@ -23,70 +23,79 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * All managers lose their power at the same moment while they are written to: their disks have what
- * was flushed, and not much more. No acknowledged write may be lost or applied again. The number of
- * rounds is the system property {@code skep.power.rounds}.
+ * Cuts the power to all managers simultaneously while clients are writing, so that the disks retain
+ * little more than the flushed data. No acknowledged write may be lost or applied twice. The system
+ * property {@code skep.power.rounds} sets the number of rounds.
  */
 class PowerLossIT {
-  /** What the managers of the first, second, and third cluster have, and so on from the front. */
+  /**
+   * The file system types to use for the managers, with one list per cluster. Successive clusters
+   * cycle through these lists.
+   */
   private static final List<List<Disks.Format>> FORMATS =
       List.of(List.of(XFS, EXT4, XFS), List.of(EXT4, EXT4, EXT4), List.of(XFS, XFS, XFS));
 
-  /** How many losses a cluster sees: the first finds files that are new, later ones old ones. */
-  private static final int ROUNDS_OF_A_CLUSTER = 10;
+  /**
+   * Number of power losses per cluster. The first one affects newly created files, and later ones
+   * affect existing files.
+   */
+  private static final int ROUNDS_PER_CLUSTER = 10;
 
   private final long seed = Long.getLong("skep.power.seed", System.nanoTime());
   private final Random random = new Random(seed);
   @TempDir Path directory;
 
   @BeforeAll
-  static void mayMount() {
-    assumeTrue(Prerequisites.isRoot(), "disks of its own need root on Linux");
+  static void assumeRoot() {
+    assumeTrue(Prerequisites.isRoot(), "mounting test disks requires root on Linux");
   }
 
   @Test
-  void acknowledgedWritesSurvive() throws Exception {
+  void acknowledgedWritesSurvivePowerLoss() throws Exception {
     int rounds = Integer.getInteger("skep.power.rounds", 3);
-    for (int done = 0; done < rounds; done += ROUNDS_OF_A_CLUSTER) {
-      List<Disks.Format> formats = FORMATS.get(done / ROUNDS_OF_A_CLUSTER % FORMATS.size());
-      int next = Math.min(rounds - done, ROUNDS_OF_A_CLUSTER);
-      assertThat(differences(formats, Disks::launcher, next, Ledger.PATIENCE))
-          .as("%s, seed %d, after %d rounds with other clusters", formats, seed, done)
+    for (int done = 0; done < rounds; done += ROUNDS_PER_CLUSTER) {
+      List<Disks.Format> formats = FORMATS.get(done / ROUNDS_PER_CLUSTER % FORMATS.size());
+      int next = Math.min(rounds - done, ROUNDS_PER_CLUSTER);
+      assertThat(differences(formats, Disks::launcher, next, Ledger.TIMEOUT))
+          .as("%s, seed %d, after %d rounds on earlier clusters", formats, seed, done)
           .isEmpty();
     }
   }
 
   /**
-   * Shows that the test above finds it when something is not flushed. If nothing at all has reached
-   * the disks, no manager vouches for anything, and they wait for each other.
+   * Verifies that the power loss test detects missing flushes. If no data reached the disks at all,
+   * no manager has a usable log, and the managers wait for each other.
    */
   @ParameterizedTest
   @EnumSource
   @EnabledIfSystemProperty(named = "skep.soak", matches = "true")
-  void acknowledgedWritesAreLostWithoutFlushing(Disks.Format format) throws Exception {
+  void losesAcknowledgedWritesWhenFlushingIsDisabled(Disks.Format format) throws Exception {
     List<Disks.Format> formats = Collections.nCopies(3, format);
-    Duration patience = Duration.ofMinutes(1);
-    assertThat(differences(formats, Disks::launcherWithoutFlushing, ROUNDS_OF_A_CLUSTER, patience))
+    Duration timeout = Duration.ofMinutes(1);
+    assertThat(differences(formats, Disks::launcherWithoutFlushing, ROUNDS_PER_CLUSTER, timeout))
         .isNotEmpty();
   }
 
-  /** What is lost or was applied again at the first loss of power after which anything is. */
+  /**
+   * Runs power loss rounds until a write is lost or applied twice, and returns the affected writes.
+   */
   private List<String> differences(
       List<Disks.Format> formats,
       Function<Disks, List<String>> launcher,
       int rounds,
-      Duration patience)
+      Duration timeout)
       throws Exception {
     long start = System.nanoTime();
-    Path own = Files.createTempDirectory(directory, "cluster");
-    try (Disks disks = Disks.in(own)) {
+    Path clusterDirectory = Files.createTempDirectory(directory, "cluster");
+    try (Disks disks = Disks.create(clusterDirectory)) {
       for (int i = 0; i < formats.size(); i++) {
-        disks.add(formats.get(i), own.resolve("m" + i).resolve("store"));
+        disks.add(formats.get(i), clusterDirectory.resolve("m" + i).resolve("store"));
       }
-      // Small segments, so that power is also lost while they begin, end, and are cut away.
+      // Use small segments so that power is also lost during segment creation, rollover and
+      // compaction.
       try (ManagerCluster cluster =
               new ManagerCluster(
-                  own,
+                  clusterDirectory,
                   formats.size(),
                   launcher.apply(disks),
                   "-Xmx256m",
@@ -97,13 +106,13 @@ class PowerLossIT {
         while (round < rounds && differences.isEmpty()) {
           losePower(disks, cluster, ledger);
           differences =
-              ledger.endsWithin(patience)
+              ledger.stopsWithin(timeout)
                   ? ledger.differences()
-                  : List.of("a write is not acknowledged within " + patience);
+                  : List.of("a write was not acknowledged within " + timeout);
           round++;
         }
         System.out.printf(
-            "loss of power: %d rounds on %s, %s, %d differences, %d s%n",
+            "power loss: %d rounds on %s, %s, %d differences, %d s%n",
             round,
             formats,
             ledger,
@@ -115,10 +124,10 @@ class PowerLossIT {
   }
 
   private void losePower(Disks disks, ManagerCluster cluster, Ledger ledger) throws Exception {
-    ledger.begin();
-    ledger.awaitProgress(1 + random.nextInt(300), "front of a loss of power");
+    ledger.startWriters();
+    ledger.awaitProgress(1 + random.nextInt(300), "before the power loss");
     disks.losePower();
-    ledger.finish();
+    ledger.requestStop();
     for (ManagerProcess manager : cluster.all()) {
       manager.kill();
     }

@@ -12,24 +12,28 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** File systems of managers that can really be full. */
+/** Small tmpfs file systems for managers, which tests can fill completely. */
 final class SmallDisks implements AutoCloseable {
-  /** For managers on them: small files, so that their reserve fits. */
-  static final String[] JVM = {"-Xmx256m", "-Dskep.test.segment=" + (2 << 20)};
+  /**
+   * JVM options for managers on these file systems. The segments are small so that the free-space
+   * reserve fits.
+   */
+  static final String[] JVM_OPTIONS = {"-Xmx256m", "-Dskep.test.segment=" + (2 << 20)};
 
   private static final Logger LOG = LoggerFactory.getLogger(SmallDisks.class);
 
-  private final Map<Integer, Path> places = new HashMap<>();
+  private final Map<Integer, Path> mountPoints = new HashMap<>();
 
   SmallDisks(Path directory, int count) throws IOException, InterruptedException {
     for (int i = 0; i < count; i++) {
-      Path place = Files.createDirectories(directory.resolve("disk" + i));
-      boolean mounted = run("mount", "-t", "tmpfs", "-o", "size=40m", "tmpfs", place.toString());
+      Path mountPoint = Files.createDirectories(directory.resolve("disk" + i));
+      boolean mounted =
+          run("mount", "-t", "tmpfs", "-o", "size=40m", "tmpfs", mountPoint.toString());
       if (!mounted) {
         close();
       }
-      assumeTrue(mounted, "small file systems can only be mounted by root, with mount(8)");
-      places.put(i, place);
+      assumeTrue(mounted, "mounting small file systems requires root and mount(8)");
+      mountPoints.put(i, mountPoint);
     }
   }
 
@@ -41,14 +45,14 @@ final class SmallDisks implements AutoCloseable {
     }
   }
 
-  Map<Integer, Path> places() {
-    return places;
+  Map<Integer, Path> mountPoints() {
+    return mountPoints;
   }
 
-  /** Leaves not a byte. */
+  /** Fills the file system completely. */
   static void fill(Path disk) {
     byte[] block = new byte[4096];
-    // A manager may just have let something go.
+    // Repeat until the disk is full, because a manager may have just freed some space.
     while (disk.toFile().getUsableSpace() >= block.length) {
       try (var out =
           Files.newOutputStream(
@@ -72,8 +76,8 @@ final class SmallDisks implements AutoCloseable {
 
   @Override
   public void close() throws InterruptedException {
-    for (Path place : places.values()) {
-      run("umount", "-l", place.toString());
+    for (Path mountPoint : mountPoints.values()) {
+      run("umount", "-l", mountPoint.toString());
     }
   }
 }

@@ -10,12 +10,12 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * How long commits wait while a large state is saved, and whether the leadership survives it: three
- * managers in processes of their own. Arguments: a directory, and the MiB of the state. It fails if
- * the leader changes or if nothing was saved.
+ * Measures commit latency while a large state is being snapshotted. The three managers run in
+ * separate processes. The arguments are a directory and the state size in MiB. The benchmark fails
+ * if the leader changes or if no snapshot is written.
  */
 final class SnapshotPauseBenchmark {
-  private static final int SMALL = 16;
+  private static final int SMALL_STATE_MIB = 16;
 
   private SnapshotPauseBenchmark() {}
 
@@ -23,7 +23,7 @@ final class SnapshotPauseBenchmark {
     Path directory = Files.createTempDirectory(Path.of(arguments[0]), "snapshot-pause");
     int mebibytes = Integer.parseInt(arguments[1]);
     try (ManagerCluster cluster = new ManagerCluster(directory, 3, "-Xmx4g")) {
-      for (int size : new int[] {SMALL, mebibytes}) {
+      for (int size : new int[] {SMALL_STATE_MIB, mebibytes}) {
         measure(cluster, directory, size, mebibytes);
       }
     } finally {
@@ -33,33 +33,36 @@ final class SnapshotPauseBenchmark {
     }
   }
 
-  /** Writes as much over the small state as over the large one. */
+  /**
+   * Runs the benchmark for one state size. The same amount of data is written for the small and the
+   * large state.
+   */
   private static void measure(ManagerCluster cluster, Path directory, int size, int written)
       throws IOException {
     ManagerProcess leader = cluster.leader();
     long begin = System.nanoTime();
-    leader.ask("fill " + size).join();
-    double filled = (System.nanoTime() - begin) / 1e9;
-    Set<Path> before = images(directory);
-    String view = leader.await("view");
-    String figures = leader.ask("disturb " + size + " " + written).join();
-    Set<Path> made = new HashSet<>(images(directory));
-    made.removeAll(before);
+    leader.send("fill " + size).join();
+    double fillSeconds = (System.nanoTime() - begin) / 1e9;
+    Set<Path> before = snapshots(directory);
+    String view = leader.call("view");
+    String latencies = leader.send("disturb " + size + " " + written).join();
+    Set<Path> created = new HashSet<>(snapshots(directory));
+    created.removeAll(before);
     System.out.printf(
-        "state of %d MiB (filled in %.0f s): %s; images left on the disks %d%n",
-        size, filled, figures, made.size());
-    if (!leader.await("view").equals(view)) {
-      throw new AssertionError("the leader changed: " + view + " → " + leader.await("view"));
+        "state of %d MiB (filled in %.0f s): %s; %d new snapshots on disk%n",
+        size, fillSeconds, latencies, created.size());
+    if (!leader.call("view").equals(view)) {
+      throw new AssertionError("the leader changed: " + view + " → " + leader.call("view"));
     }
-    if (made.isEmpty()) {
-      throw new AssertionError("no image was written in that time");
+    if (created.isEmpty()) {
+      throw new AssertionError("no snapshot was written during the measurement");
     }
   }
 
-  private static Set<Path> images(Path directory) throws IOException {
+  private static Set<Path> snapshots(Path directory) throws IOException {
     try (Stream<Path> files = Files.walk(directory)) {
       return files
-          .filter(file -> file.getFileName().toString().startsWith("image"))
+          .filter(file -> file.getFileName().toString().startsWith("snapshot"))
           .collect(java.util.stream.Collectors.toCollection(TreeSet::new));
     }
   }

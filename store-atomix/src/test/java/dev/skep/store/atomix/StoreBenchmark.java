@@ -1,6 +1,6 @@
 package dev.skep.store.atomix;
 
-import dev.skep.testbed.figures.FigureLog;
+import dev.skep.testbed.measurement.MeasurementLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Commits per second and their latency, with three managers in processes of their own on loopback,
- * mutual TLS, and every acknowledged commit flushed to disk. Arguments: a directory on the disk in
- * question, and a number of commits.
+ * Measures commit throughput and latency. Three managers run in separate processes, communicate
+ * over loopback with mutual TLS, and flush every acknowledged commit to disk. The arguments are a
+ * directory on the disk under test and the number of commits.
  */
 final class StoreBenchmark {
   private static final int FLUSHES = 500;
@@ -28,14 +28,14 @@ final class StoreBenchmark {
       ManagerProcess leader = cluster.leader();
       ManagerProcess follower =
           cluster.all().stream().filter(m -> m != leader).findFirst().orElseThrow();
-      System.out.println("warm-up: " + leader.await("bench " + commits + " 64 100"));
+      System.out.println("warm-up: " + leader.call("bench " + commits + " 64 100"));
       for (int bytes : List.of(100, 1024)) {
         for (int callers : List.of(1, 64)) {
-          int share = callers == 1 ? commits / 10 : commits;
-          String question = "bench " + share + " " + callers + " " + bytes;
+          int commitCount = callers == 1 ? commits / 10 : commits;
+          String request = "bench " + commitCount + " " + callers + " " + bytes;
           String load = "%d bytes, %d callers on ".formatted(bytes, callers);
-          report(load + "the leader", leader.await(question), flushes(directory));
-          report(load + "a follower", follower.await(question), flushes(directory));
+          report(load + "the leader", leader.call(request), flushesPerSecond(directory));
+          report(load + "a follower", follower.call(request), flushesPerSecond(directory));
         }
       }
     } finally {
@@ -45,16 +45,19 @@ final class StoreBenchmark {
     }
   }
 
-  private static void report(String load, String answer, double flushes) {
-    double commits = CommitLoad.Figures.parse(answer).commitsPerSecond();
+  private static void report(String load, String response, double flushesPerSecond) {
+    double commits = CommitLoad.Result.parse(response).commitsPerSecond();
     System.out.printf(
         "%s: %s; %.2f of the disk's %.0f flushed writes/s%n",
-        load, answer, commits / flushes, flushes);
-    FigureLog.cost("store: a commit, " + load + " / a flush", flushes / commits);
+        load, response, commits / flushesPerSecond, flushesPerSecond);
+    MeasurementLog.cost("store: commit time / flush time, " + load, flushesPerSecond / commits);
   }
 
-  /** What the disk gives to one writer who waits for each write: the measure of everything else. */
-  private static double flushes(Path directory) throws IOException {
+  /**
+   * Returns the number of flushed writes per second that the disk sustains for a single writer.
+   * This is the baseline for the other measurements.
+   */
+  private static double flushesPerSecond(Path directory) throws IOException {
     Path file = directory.resolve("flushes");
     ByteBuffer block = ByteBuffer.allocate(1024);
     long begin = System.nanoTime();

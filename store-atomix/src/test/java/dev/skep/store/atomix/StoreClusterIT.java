@@ -10,15 +10,15 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Revision;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
-import dev.skep.api.store.Committed;
+import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.store.Subscription;
-import dev.skep.store.atomix.TestManager.End;
-import dev.skep.store.atomix.raft.Contact;
+import dev.skep.store.atomix.TestManager.RecordingListener;
 import dev.skep.store.atomix.raft.MemberStatus;
-import dev.skep.store.atomix.raft.Start;
+import dev.skep.store.atomix.raft.PeerReachability;
+import dev.skep.store.atomix.raft.StartMode;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -44,27 +44,27 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three managers in one process. */
+/** Tests a cluster of three managers in one process. */
 class StoreClusterIT {
-  private static final long PATIENCE = 60;
+  private static final long TIMEOUT_SECONDS = 60;
 
   @TempDir Path directory;
   private final Random random = new Random(11);
   private final Map<Id, InetSocketAddress> addresses = new HashMap<>();
   private final Map<Id, AtomixStore> stores = new HashMap<>();
-  private final Map<Id, End> ends = new HashMap<>();
+  private final Map<Id, RecordingListener> listeners = new HashMap<>();
   private TestAuthority authority;
 
   @BeforeEach
   void open() throws Exception {
     authority = new TestAuthority();
-    List<ServerSocket> held = new ArrayList<>();
+    List<ServerSocket> sockets = new ArrayList<>();
     for (String name : List.of("a", "b", "c")) {
       ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-      held.add(socket);
+      sockets.add(socket);
       addresses.put(Samples.id(name), new InetSocketAddress("127.0.0.1", socket.getLocalPort()));
     }
-    for (ServerSocket socket : held) {
+    for (ServerSocket socket : sockets) {
       socket.close();
     }
     for (Id id : addresses.keySet()) {
@@ -76,13 +76,13 @@ class StoreClusterIT {
     StoreSettings settings =
         TestManager.settings(
             id, directory.resolve(id.toString()), authority.manager(id.toString()), addresses);
-    End end = new End();
-    AtomixStore store = TestManager.open(settings, end);
+    RecordingListener listener = new RecordingListener();
+    AtomixStore store = TestManager.open(settings, listener);
     stores.put(id, store);
-    ends.put(id, end);
-    Set<String> founders =
+    listeners.put(id, listener);
+    Set<String> initialMembers =
         addresses.keySet().stream().map(Id::toString).collect(Collectors.toSet());
-    store.start(new Start.Founding(founders));
+    store.start(new StartMode.Bootstrap(initialMembers));
   }
 
   @AfterEach
@@ -91,20 +91,20 @@ class StoreClusterIT {
   }
 
   private static <T> T await(CompletionStage<T> stage) throws Exception {
-    return stage.toCompletableFuture().get(PATIENCE, TimeUnit.SECONDS);
+    return stage.toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   /**
-   * Asks again where the store gave up waiting for a leader, as it may on a busy machine; a
-   * transaction happens once however often it is committed.
+   * Retries if the store times out waiting for a leader, which can happen on a busy machine.
+   * Retrying is safe because a transaction is applied only once.
    */
-  private static <T> T insist(Supplier<CompletionStage<T>> question) {
-    long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE);
+  private static <T> T retryWhileLeaderless(Supplier<CompletionStage<T>> request) {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
     while (true) {
       try {
-        return await(question.get());
+        return await(request.get());
       } catch (Exception e) {
-        if (!isLeaderless(e.getCause()) || System.nanoTime() - until > 0) {
+        if (!isLeaderless(e.getCause()) || System.nanoTime() - deadline > 0) {
           throw new AssertionError(e);
         }
       }
@@ -117,12 +117,12 @@ class StoreClusterIT {
         || error instanceof StoreException.OutcomeUnknown;
   }
 
-  private static Committed commit(Store store, Transaction transaction) {
-    return insist(() -> store.commit(transaction));
+  private static CommitResult commit(Store store, Transaction transaction) {
+    return retryWhileLeaderless(() -> store.commit(transaction));
   }
 
   private static ClusterState latest(Store store) {
-    return insist(store::latest);
+    return retryWhileLeaderless(store::latest);
   }
 
   private Transaction put(String... names) {
@@ -135,14 +135,16 @@ class StoreClusterIT {
 
   private AtomixStore leader() {
     ManagerCluster.await(
-        "a leader", PATIENCE, () -> stores.values().stream().anyMatch(StoreClusterIT::leads));
+        "a leader",
+        TIMEOUT_SECONDS,
+        () -> stores.values().stream().anyMatch(StoreClusterIT::isLeader));
     return stores.values().stream()
-        .filter(StoreClusterIT::leads)
+        .filter(StoreClusterIT::isLeader)
         .max((a, b) -> Long.compare(term(a), term(b)))
         .orElseGet(this::leader);
   }
 
-  private static boolean leads(Store store) {
+  private static boolean isLeader(Store store) {
     return store.leadership().view().isSelf();
   }
 
@@ -156,18 +158,18 @@ class StoreClusterIT {
   }
 
   @Test
-  void everyManagerTakesCommitsAndSeesItsOwn() throws Exception {
+  void everyManagerAcceptsCommitsAndReadsItsOwnWrites() throws Exception {
     leader();
     for (AtomixStore store : stores.values()) {
       String name = "n" + store.hashCode();
-      Committed committed = commit(store, put(name));
+      CommitResult committed = commit(store, put(name));
       assertThat(store.state().node(Samples.id(name))).isPresent();
       assertThat(store.state().revision()).isGreaterThanOrEqualTo(committed.revision());
     }
   }
 
   @Test
-  void latestOfEveryManagerContainsWhatWasAcknowledgedElsewhere() throws Exception {
+  void latestStateIncludesWritesAcknowledgedByOtherManagers() throws Exception {
     leader();
     for (AtomixStore writer : stores.values()) {
       Revision written = commit(writer, put("n" + writer.hashCode())).revision();
@@ -179,29 +181,29 @@ class StoreClusterIT {
   }
 
   @Test
-  void refusalsReachTheFollowerThatAsked() throws Exception {
+  void rejectionsAreReturnedToForwardingFollower() throws Exception {
     AtomixStore follower = followers().getFirst();
-    Transaction broken =
+    Transaction invalid =
         Transaction.of(Id.random(random), List.of(new Mutation.Put(Samples.task("none", 1))));
-    assertThatThrownBy(() -> await(follower.commit(broken)))
+    assertThatThrownBy(() -> await(follower.commit(invalid)))
         .hasCauseInstanceOf(StoreException.Rejected.class);
     assertThatThrownBy(() -> await(follower.commit(put("x").withTerm(term(follower) + 1))))
         .hasCauseInstanceOf(StoreException.NotLeader.class);
   }
 
   @Test
-  void sameTransactionThroughDifferentManagersHappensOnce() throws Exception {
+  void sameTransactionSentToDifferentManagersIsAppliedOnce() throws Exception {
     leader();
-    Transaction once = put("once");
+    Transaction transaction = put("once");
     Set<Revision> revisions =
         stores.values().stream()
-            .map(store -> commit(store, once).revision())
+            .map(store -> commit(store, transaction).revision())
             .collect(Collectors.toSet());
     assertThat(revisions).hasSize(1);
   }
 
   @Test
-  void leaderThatClosesIsReplacedAndWritersHardlyNotice() throws Exception {
+  void writesContinueWhenLeaderShutsDown() throws Exception {
     AtomixStore first = leader();
     commit(first, put("before"));
     AtomixStore follower = followers().getFirst();
@@ -213,16 +215,16 @@ class StoreClusterIT {
     closing.join();
     stores.values().remove(first);
     assertThat(term(leader())).isGreaterThan(term);
-    // Another term may begin between two looks.
+    // Another term may start between two polls.
     ManagerCluster.await(
-        "a leader whose state is of its term",
-        PATIENCE,
-        () -> stores.values().stream().anyMatch(s -> leads(s) && s.state().term() == term(s)));
+        "a leader whose state is in its current term",
+        TIMEOUT_SECONDS,
+        () -> stores.values().stream().anyMatch(s -> isLeader(s) && s.state().term() == term(s)));
     assertThat(latest(follower).nodes()).hasSize(21);
   }
 
   @Test
-  void termsAreToldOnceAndInOrder() throws Exception {
+  void termsAreReportedOnceAndInOrder() throws Exception {
     List<BlockingQueue<Leadership.View>> all = new ArrayList<>();
     for (AtomixStore store : stores.values()) {
       BlockingQueue<Leadership.View> views = new LinkedBlockingQueue<>();
@@ -242,7 +244,7 @@ class StoreClusterIT {
   }
 
   @Test
-  void stateDigestAndWatchesAreEqualEverywhereAlsoAfterARestart() throws Exception {
+  void watchEventsAndDigestsMatchAcrossManagersAndRestarts() throws Exception {
     Revision start = Revision.ZERO;
     List<BlockingQueue<Revision>> watched = new ArrayList<>();
     List<Subscription> subscriptions = new ArrayList<>();
@@ -257,7 +259,7 @@ class StoreClusterIT {
     Revision last = latest(leader()).revision();
     for (BlockingQueue<Revision> seen : watched) {
       for (long expected = 1; expected <= last.value(); expected++) {
-        assertThat(seen.poll(PATIENCE, TimeUnit.SECONDS)).isEqualTo(new Revision(expected));
+        assertThat(seen.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isEqualTo(new Revision(expected));
       }
     }
     subscriptions.forEach(Subscription::close);
@@ -265,33 +267,35 @@ class StoreClusterIT {
     Objects.requireNonNull(stores.get(restarted)).close();
     start(restarted);
     commit(leader(), put("after"));
-    // A term may begin between two looks.
+    // A new term may start between two polls.
     ManagerCluster.await(
         "equal digests",
-        PATIENCE,
+        TIMEOUT_SECONDS,
         () -> stores.values().stream().map(AtomixStore::digest).distinct().count() == 1);
     assertThat(stores.values())
         .allSatisfy(store -> assertThat(latest(store).node(Samples.id("after"))).isPresent());
   }
 
   @Test
-  void managerThatMeetsANewerFeatureStopsAndSaysWhatToDo() throws Exception {
+  void managerStopsWithUpgradeHintOnUnsupportedFeatureLevel() throws Exception {
     AtomixStore leader = leader();
     Transaction newer =
         Transaction.of(
             Id.random(random),
             List.of(new Mutation.RaiseFeatureLevel(ClusterState.FEATURE_LEVEL + 1)));
     leader.commit(newer);
-    // Two of three: without a majority the last one never learns that it was committed.
-    ManagerCluster.await("the end", PATIENCE, () -> faults().size() >= 2);
-    assertThat(faults())
-        .allSatisfy(fault -> assertThat(fault).hasMessageContaining("upgrade skepd on this host"));
+    // Expect only two of the three managers to fail. Once the quorum is lost, the last manager is
+    // never notified that the entry was committed.
+    ManagerCluster.await("two managers to stop", TIMEOUT_SECONDS, () -> failures().size() >= 2);
+    assertThat(failures())
+        .allSatisfy(
+            failure -> assertThat(failure).hasMessageContaining("upgrade skepd on this host"));
     assertThatThrownBy(() -> await(leader.commit(put("later"))))
         .hasCauseInstanceOf(StoreException.class);
   }
 
-  private List<Throwable> faults() {
-    return ends.values().stream().flatMap(end -> end.faults().stream()).toList();
+  private List<Throwable> failures() {
+    return listeners.values().stream().flatMap(listener -> listener.failures().stream()).toList();
   }
 
   private Transaction large(String text) {
@@ -301,25 +305,28 @@ class StoreClusterIT {
         List.of(new Mutation.Put(node.withMeta(node.meta().withLabels(Map.of("value", text))))));
   }
 
-  /** Commits it, and one small transaction after the other meanwhile; returns how many. */
-  private int commitBeside(AtomixStore store, Transaction large) throws Exception {
-    CompletableFuture<Committed> committed = new CompletableFuture<>();
+  /**
+   * Commits the large transaction while committing small ones sequentially. Returns the number of
+   * small commits.
+   */
+  private int commitWithConcurrentWrites(AtomixStore store, Transaction large) throws Exception {
+    CompletableFuture<CommitResult> committed = new CompletableFuture<>();
     committed.completeAsync(() -> commit(store, large), Thread::startVirtualThread);
-    int beside = 0;
+    int smallCommits = 0;
     while (!committed.isDone()) {
-      commit(store, put("small" + beside++ % 10));
+      commit(store, put("small" + smallCommits++ % 10));
     }
     await(committed);
-    return beside;
+    return smallCommits;
   }
 
   @Test
-  void transactionJustUnderTheBoundIsCommittedEverywhereAndOneAboveIsRefused() throws Exception {
+  void commitsTransactionBelowSizeLimitAndRejectsLargerOne() throws Exception {
     AtomixStore leader = leader();
     AtomixStore follower = followers().getFirst();
     String text = "x".repeat(Store.MAX_TRANSACTION_BYTES - 65_536);
 
-    commitBeside(follower, large(text));
+    commitWithConcurrentWrites(follower, large(text));
 
     for (AtomixStore store : stores.values()) {
       assertThat(largeValue(store)).hasSameSizeAs(text);
@@ -327,18 +334,18 @@ class StoreClusterIT {
     for (AtomixStore store : List.of(leader, follower)) {
       assertThatThrownBy(() -> await(store.commit(large("x".repeat(Store.MAX_TRANSACTION_BYTES)))))
           .hasCauseInstanceOf(StoreException.Rejected.class)
-          .hasMessageContaining("apply fewer or smaller objects at once");
+          .hasMessageContaining("apply fewer or smaller objects at a time");
     }
   }
 
   @Test
-  void othersPassBetweenThePartsOfALargeTransaction() throws Exception {
+  void smallCommitsInterleaveWithFragmentsOfLargeTransaction() throws Exception {
     byte[] noise = new byte[12 << 20];
     random.nextBytes(noise);
     String incompressible = Base64.getEncoder().encodeToString(noise);
 
-    assertThat(commitBeside(leader(), large(incompressible)))
-        .as("parts and others")
+    assertThat(commitWithConcurrentWrites(leader(), large(incompressible)))
+        .as("small commits interleaved with the fragments")
         .isGreaterThan(5);
 
     for (AtomixStore store : stores.values()) {
@@ -352,29 +359,31 @@ class StoreClusterIT {
   }
 
   @Test
-  void managersAreListedWithTheirPartsAndWhetherTheLogReachesThem() throws Exception {
+  void listsManagersWithRoleAndReachability() throws Exception {
     AtomixStore leader = leader();
     commit(leader, put("x"));
-    awaitReached(3);
+    awaitReachable(3);
     assertThat(leader().managers()).hasSize(3).filteredOn(MemberStatus::leader).hasSize(1);
-    AtomixStore lost = followers().getFirst();
-    stores.values().remove(lost);
-    lost.close();
-    awaitReached(2);
+    AtomixStore stopped = followers().getFirst();
+    stores.values().remove(stopped);
+    stopped.close();
+    awaitReachable(2);
     ManagerCluster.await(
-        "the loss",
-        PATIENCE,
-        () -> leader().managers().stream().anyMatch(m -> m.contact() == Contact.LOST));
+        "the stopped manager to become unreachable",
+        TIMEOUT_SECONDS,
+        () ->
+            leader().managers().stream()
+                .anyMatch(m -> m.reachability() == PeerReachability.UNREACHABLE));
   }
 
-  private void awaitReached(int count) {
+  private void awaitReachable(int count) {
     ManagerCluster.await(
-        count + " managers that the log reaches",
-        PATIENCE,
+        count + " reachable voters",
+        TIMEOUT_SECONDS,
         () ->
             leader().managers().stream()
                     .filter(MemberStatus::voter)
-                    .filter(manager -> manager.contact() == Contact.REACHED)
+                    .filter(manager -> manager.reachability() == PeerReachability.REACHABLE)
                     .count()
                 == count);
   }

@@ -13,15 +13,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What a manager keeps on its disk.
+ * The files that a manager stores on disk.
  *
- * @param path below which its store has its files
+ * @param path the root directory of the manager's store
  */
 record StoreDirectory(Path path) {
   private static final Pattern NUMBER = Pattern.compile("\\d+");
 
   /**
-   * The files by what they are: of several that differ in their numbers, the oldest and the newest.
+   * Returns the store's files, keyed by file type. Of the files whose names differ only by a
+   * number, only the oldest and the newest are included.
    */
   SortedMap<String, Path> files() throws IOException {
     SortedMap<String, List<Path>> kinds = new TreeMap<>();
@@ -30,12 +31,12 @@ record StoreDirectory(Path path) {
       kinds.computeIfAbsent(kind, k -> new ArrayList<>()).add(file);
     }
     SortedMap<String, Path> files = new TreeMap<>();
-    kinds.forEach((kind, several) -> {
-      several.sort(Comparator.comparingLong(StoreDirectory::lastNumber));
-      if (several.size() > 1) {
-        files.put("oldest " + kind, several.getFirst());
+    kinds.forEach((kind, group) -> {
+      group.sort(Comparator.comparingLong(StoreDirectory::lastNumber));
+      if (group.size() > 1) {
+        files.put("oldest " + kind, group.getFirst());
       }
-      files.put(kind.contains("N") ? "newest " + kind : kind, several.getLast());
+      files.put(kind.contains("N") ? "newest " + kind : kind, group.getLast());
     });
     return files;
   }
@@ -54,7 +55,7 @@ record StoreDirectory(Path path) {
     return files;
   }
 
-  /** Bears that files vanish meanwhile. */
+  /** Collects files recursively and tolerates files that are deleted concurrently. */
   private static void collect(Path directory, List<Path> files) throws IOException {
     try (Stream<Path> list = Files.list(directory)) {
       for (Path each : (Iterable<Path>) list::iterator) {
@@ -67,8 +68,11 @@ record StoreDirectory(Path path) {
     }
   }
 
-  /** Makes it what another one is, but for files that vanish there meanwhile. */
-  void replaceBy(StoreDirectory other) throws IOException {
+  /**
+   * Replaces the contents of this directory with a copy of another one, skipping files that are
+   * deleted during the copy.
+   */
+  void replaceWith(StoreDirectory other) throws IOException {
     for (Path file : all()) {
       Files.delete(file);
     }
@@ -78,7 +82,7 @@ record StoreDirectory(Path path) {
       try {
         Files.copy(file, copy);
       } catch (NoSuchFileException e) {
-        // The log was cut, or the state written anew.
+        // The file was deleted by log compaction or replaced by a new snapshot.
       }
     }
   }

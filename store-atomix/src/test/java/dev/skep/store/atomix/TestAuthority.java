@@ -1,7 +1,7 @@
 package dev.skep.store.atomix;
 
 import dev.skep.store.atomix.transport.PeerVerifier;
-import dev.skep.store.atomix.transport.TlsSource;
+import dev.skep.store.atomix.transport.TlsContextProvider;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Path;
@@ -27,7 +27,10 @@ import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/** Issues certificates for tests: common name is the node id, organisational unit the role. */
+/**
+ * A certificate authority for tests. The common name of a certificate is the node ID, and the
+ * organizational unit is the role.
+ */
 public final class TestAuthority {
   private static final char[] PASSWORD = "changeit".toCharArray();
   private static final String MANAGER = "manager";
@@ -69,27 +72,27 @@ public final class TestAuthority {
     }
   }
 
-  /** The key and trust of a manager. */
-  public TlsSource manager(String nodeId) throws GeneralSecurityException, IOException {
+  /** Returns the TLS context for a manager. */
+  public TlsContextProvider manager(String nodeId) throws GeneralSecurityException, IOException {
     KeyStore store = keyStore(nodeId, MANAGER);
     return () -> context(store);
   }
 
-  /** The key and trust of a node that is no manager. */
-  public TlsSource worker(String nodeId) throws GeneralSecurityException, IOException {
+  /** Returns the TLS context for a worker. */
+  public TlsContextProvider worker(String nodeId) throws GeneralSecurityException, IOException {
     KeyStore store = keyStore(nodeId, "worker");
     return () -> context(store);
   }
 
-  /** Writes the key and trust of a manager to a file, for another process. */
+  /** Writes a manager's key and trusted CA certificate to a file for use by another process. */
   public void writeManager(String nodeId, Path file) throws GeneralSecurityException, IOException {
     try (var out = java.nio.file.Files.newOutputStream(file)) {
       keyStore(nodeId, MANAGER).store(out, PASSWORD);
     }
   }
 
-  /** Reads what {@link #writeManager} wrote. */
-  public static TlsSource read(Path file) throws GeneralSecurityException, IOException {
+  /** Reads a file that was written by {@link #writeManager}. */
+  public static TlsContextProvider read(Path file) throws GeneralSecurityException, IOException {
     KeyStore store = KeyStore.getInstance("PKCS12");
     try (var in = java.nio.file.Files.newInputStream(file)) {
       store.load(in, PASSWORD);
@@ -100,11 +103,12 @@ public final class TestAuthority {
   private KeyStore keyStore(String nodeId, String role)
       throws GeneralSecurityException, IOException {
     KeyPair nodeKeys = newKeys();
-    X509Certificate own =
+    X509Certificate nodeCertificate =
         issue("CN=" + nodeId + ",OU=" + role, "CN=test authority", nodeKeys, false);
     KeyStore store = KeyStore.getInstance("PKCS12");
     store.load(null, PASSWORD);
-    store.setKeyEntry("node", nodeKeys.getPrivate(), PASSWORD, new X509Certificate[] {own});
+    store.setKeyEntry(
+        "node", nodeKeys.getPrivate(), PASSWORD, new X509Certificate[] {nodeCertificate});
     store.setCertificateEntry("authority", certificate);
     return store;
   }
@@ -119,13 +123,13 @@ public final class TestAuthority {
     return context;
   }
 
-  /** Accepts managers of any authority that the trust manager accepts. */
+  /** Returns a verifier that accepts any manager certificate that the trust manager accepts. */
   public static PeerVerifier verifier() {
     return chain -> {
       X500Name name = X500Name.getInstance(chain.getFirst().getSubjectX500Principal().getEncoded());
       String role = value(name, org.bouncycastle.asn1.x500.style.BCStyle.OU);
       if (!role.equals(MANAGER)) {
-        throw new CertificateException("a " + role + " may not speak to managers");
+        throw new CertificateException("a " + role + " is not allowed to connect to managers");
       }
       return value(name, org.bouncycastle.asn1.x500.style.BCStyle.CN);
     };

@@ -2,8 +2,8 @@ package dev.skep.store.atomix;
 
 import dev.skep.api.Id;
 import dev.skep.store.atomix.transport.PeerTransport;
-import dev.skep.store.atomix.transport.Refusals;
-import dev.skep.store.atomix.transport.TlsSource;
+import dev.skep.store.atomix.transport.RejectionLogger;
+import dev.skep.store.atomix.transport.TlsContextProvider;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -14,38 +14,40 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
 
-/** Settings for stores on loopback. */
+/** Creates settings and stores for managers that listen on loopback. */
 final class TestManager {
   private TestManager() {}
 
-  /** What a manager was told about its end. */
-  record End(List<Throwable> faults, List<String> removals) implements MemberListener {
-    End() {
+  /** A listener that records a manager's fatal errors and removal notifications. */
+  record RecordingListener(List<Throwable> failures, List<String> removals)
+      implements MemberListener {
+    RecordingListener() {
       this(new CopyOnWriteArrayList<>(), new CopyOnWriteArrayList<>());
     }
 
     @Override
-    public void removed() {
+    public void onRemoved() {
       removals.add("removed");
     }
 
     @Override
-    public void failed(Throwable cause) {
-      faults.add(cause);
+    public void onFailed(Throwable cause) {
+      failures.add(cause);
     }
   }
 
   static StoreSettings settings(
-      Id self, Path directory, TlsSource tls, Map<Id, InetSocketAddress> addresses) {
-    InetSocketAddress own = addresses.getOrDefault(self, new InetSocketAddress("127.0.0.1", 0));
+      Id self, Path directory, TlsContextProvider tls, Map<Id, InetSocketAddress> addresses) {
+    InetSocketAddress listenAddress =
+        addresses.getOrDefault(self, new InetSocketAddress("127.0.0.1", 0));
     PeerTransport.Settings peers =
         new PeerTransport.Settings(
             self.toString(),
-            own,
+            listenAddress,
             peer -> Optional.ofNullable(addresses.get(Id.parse(peer))),
             tls,
             TestAuthority.verifier(),
-            Refusals.logged());
+            RejectionLogger.create());
     return StoreSettings.defaults(self, directory, peers);
   }
 

@@ -1,3 +1,3 @@
-/** Tests of the replicated store; among them those that kill processes. */
+/** Tests for the replicated store, including tests that kill manager processes. */
 @org.jspecify.annotations.NullMarked
 package dev.skep.store.atomix;

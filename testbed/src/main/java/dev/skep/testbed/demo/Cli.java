@@ -1,43 +1,47 @@
 package dev.skep.testbed.demo;
 
-import dev.skep.testbed.process.BedException;
 import dev.skep.testbed.process.ExecResult;
+import dev.skep.testbed.process.TestBedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The skep command of a distribution, talking to one daemon.
+ * Runs a distribution's skep command against one daemon.
  *
- * @param program {@code bin/skep}
+ * @param executable the path of {@code bin/skep}
  * @param socket the daemon's socket
  */
-record Cli(Path program, Path socket) {
+record Cli(Path executable, Path socket) {
 
-  /** Shows the command, runs it on this terminal, and fails if it fails. */
+  /**
+   * Prints a command and runs it with its output on this terminal. Throws an exception if the
+   * command fails.
+   */
   void show(String... arguments) {
     System.out.println("\n$ skep " + String.join(" ", arguments));
     int exit = run(builder(arguments).inheritIO()).exitCode();
     if (exit != 0) {
-      throw new BedException(
-          "`skep %s` ended with exit code %d".formatted(String.join(" ", arguments), exit));
+      throw new TestBedException(
+          "`skep %s` exited with code %d".formatted(String.join(" ", arguments), exit));
     }
   }
 
-  /** Runs the command out of sight and returns what it printed. */
+  /** Runs a command silently and returns its output. */
   String read(String... arguments) {
     ExecResult result = run(builder(arguments).redirectErrorStream(true));
     if (!result.succeeded()) {
-      throw new BedException("`skep %s`: %s".formatted(String.join(" ", arguments), result.text()));
+      throw new TestBedException(
+          "`skep %s`: %s".formatted(String.join(" ", arguments), result.text()));
     }
     return result.text();
   }
 
   private ProcessBuilder builder(String... arguments) {
-    List<String> words = new ArrayList<>(List.of(program.toString()));
-    words.addAll(List.of(arguments));
-    ProcessBuilder builder = new ProcessBuilder(words);
+    List<String> command = new ArrayList<>(List.of(executable.toString()));
+    command.addAll(List.of(arguments));
+    ProcessBuilder builder = new ProcessBuilder(command);
     builder.environment().put("SKEP_SOCKET", socket.toString());
     return builder;
   }
@@ -48,10 +52,10 @@ record Cli(Path program, Path socket) {
       String output = new String(process.getInputStream().readAllBytes());
       return new ExecResult(builder.command(), process.waitFor(), output, "");
     } catch (IOException e) {
-      throw new BedException("cannot run %s: %s".formatted(program, e.getMessage()), e);
+      throw new TestBedException("cannot run %s: %s".formatted(executable, e.getMessage()), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new BedException("interrupted", e);
+      throw new TestBedException("interrupted", e);
     }
   }
 }

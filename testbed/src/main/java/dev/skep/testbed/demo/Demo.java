@@ -1,14 +1,14 @@
 package dev.skep.testbed.demo;
 
-import dev.skep.testbed.process.BedException;
 import dev.skep.testbed.process.Prerequisites;
+import dev.skep.testbed.process.TestBedException;
 import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The entry of the demonstration. {@code up DISTRIBUTION} tells the story and leaves the cluster
- * up; {@code down} removes every trace. Exit codes: 0, 1 if a step failed, 2 if the command line
- * was not understood.
+ * Entry point of the demo. {@code up DISTRIBUTION} runs the demo and leaves the cluster running,
+ * and {@code down} removes it. The exit code is 0 on success, 1 if a step failed and 2 on a usage
+ * error.
  */
 public final class Demo {
   private static final Path DIRECTORY = Path.of(System.getProperty("java.io.tmpdir"), "skep-demo");
@@ -25,23 +25,23 @@ public final class Demo {
       if (arguments.size() == 2 && arguments.getFirst().equals("up")) {
         Path distribution = Path.of(arguments.getLast()).toAbsolutePath();
         if (Prerequisites.isRoot()) {
-          new ThreeHosts(DIRECTORY, distribution, EXAMPLES.resolve("voting/stack.yml")).play();
+          new ThreeHostDemo(DIRECTORY, distribution, EXAMPLES.resolve("voting/stack.yml")).run();
         } else {
-          new OneNode(DIRECTORY, distribution, EXAMPLES.resolve("hello/stack.yml")).play();
+          new SingleNodeDemo(DIRECTORY, distribution, EXAMPLES.resolve("hello/stack.yml")).run();
         }
         return 0;
       }
       if (arguments.equals(List.of("down"))) {
-        OneNode.remove(DIRECTORY);
-        ThreeHosts.remove(DIRECTORY);
-        System.out.println("The demo is gone.");
+        SingleNodeDemo.remove(DIRECTORY);
+        ThreeHostDemo.remove(DIRECTORY);
+        System.out.println("The demo has been removed.");
         return 0;
       }
       System.err.println("usage: Demo up DISTRIBUTION | down");
       return 2;
-    } catch (BedException e) {
+    } catch (TestBedException e) {
       System.err.println(e.getMessage());
-      System.err.println("`make demo-down` removes what the demo had begun.");
+      System.err.println("Run `make demo-down` to clean up the partially started demo.");
       return 1;
     }
   }

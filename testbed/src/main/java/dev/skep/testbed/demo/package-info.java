@@ -1,6 +1,7 @@
 /**
- * The demonstration: a cluster of three hosts on one machine that deploys a stack, loses a host and
- * repairs itself, told step by step. It uses the distribution as a user would, by its two programs.
+ * A step-by-step demo that deploys a stack to a three-host cluster on one machine, simulates a host
+ * failure, and shows the recovery. It uses only the {@code skep} and {@code skepd} commands, as a
+ * user would.
  */
 @NullMarked
 package dev.skep.testbed.demo;

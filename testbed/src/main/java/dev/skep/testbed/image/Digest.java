@@ -4,11 +4,11 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** How registries and engines name content. */
+/** Computes the content digests that registries and engines use as identifiers. */
 final class Digest {
   private Digest() {}
 
-  /** "sha256:…". */
+  /** Returns the digest of the content in the form "sha256:…". */
   static String of(byte[] content) {
     return "sha256:" + hex(content);
   }
@@ -17,7 +17,8 @@ final class Digest {
     try {
       return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content));
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
+      throw new IllegalStateException(
+          "SHA-256 is unavailable, although every Java platform must support it", e);
     }
   }
 }

@@ -6,14 +6,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A small image: a busybox system with the scripts of this package, and these settings.
+ * The definition of a small BusyBox-based image that includes this package's scripts.
  *
- * @param name repository and tag: "skep/web:1"
- * @param command what runs unless the container says otherwise
- * @param environment variables by name
- * @param ports TCP ports that the image exposes
- * @param labels by name
- * @param architecture in Go's words: "amd64"; on any but this machine's the image does not run
+ * @param name the repository and tag, such as "skep/web:1"
+ * @param command the default command
+ * @param environment the environment variables
+ * @param ports the TCP ports that the image exposes
+ * @param labels the image labels
+ * @param architecture the architecture in Go notation, such as "amd64"; the image runs only if this
+ *     matches the machine
  */
 public record Image(
     String name,
@@ -22,11 +23,12 @@ public record Image(
     List<Integer> ports,
     Map<String, String> labels,
     String architecture) {
-  private static final String HERE = architecture(System.getProperty("os.arch"));
+  private static final String LOCAL_ARCHITECTURE = architecture(System.getProperty("os.arch"));
 
   public Image {
     if (!name.matches("[a-z0-9][a-z0-9._/-]*:[A-Za-z0-9_][A-Za-z0-9_.-]*")) {
-      throw new IllegalArgumentException("\"%s\" is not REPOSITORY:TAG".formatted(name));
+      throw new IllegalArgumentException(
+          "invalid image name \"%s\": expected REPOSITORY:TAG".formatted(name));
     }
     command = List.copyOf(command);
     environment = Map.copyOf(environment);
@@ -34,9 +36,9 @@ public record Image(
     labels = Map.copyOf(labels);
   }
 
-  /** An image with nothing but a command. */
+  /** Returns an image with the given command and no other settings. */
   public static Image of(String name, String... command) {
-    return new Image(name, List.of(command), Map.of(), List.of(), Map.of(), HERE);
+    return new Image(name, List.of(command), Map.of(), List.of(), Map.of(), LOCAL_ARCHITECTURE);
   }
 
   public Image env(String variable, String value) {
@@ -45,31 +47,31 @@ public record Image(
   }
 
   public Image port(int port) {
-    List<Integer> more = new ArrayList<>(ports);
-    more.add(port);
-    return new Image(name, command, environment, more, labels, architecture);
+    List<Integer> copy = new ArrayList<>(ports);
+    copy.add(port);
+    return new Image(name, command, environment, copy, labels, architecture);
   }
 
   public Image label(String label, String value) {
     return new Image(name, command, environment, ports, with(labels, label, value), architecture);
   }
 
-  /** A copy that says that it is built for other machines. */
-  public Image builtFor(String other) {
-    return new Image(name, command, environment, ports, labels, other);
+  /** Returns a copy that declares a different architecture. */
+  public Image withArchitecture(String newArchitecture) {
+    return new Image(name, command, environment, ports, labels, newArchitecture);
   }
 
-  /** The name without its tag: "skep/web". */
+  /** Returns the name without its tag, such as "skep/web". */
   public String repository() {
     return name.substring(0, name.lastIndexOf(':'));
   }
 
-  /** The tag: "1". */
+  /** Returns the tag, such as "1". */
   public String tag() {
     return name.substring(name.lastIndexOf(':') + 1);
   }
 
-  /** The Go name of an architecture that Java calls otherwise. */
+  /** Converts a Java architecture name to its Go equivalent. */
   static String architecture(String javaName) {
     return switch (javaName) {
       case "amd64", "x86_64" -> "amd64";
@@ -79,8 +81,8 @@ public record Image(
   }
 
   private static Map<String, String> with(Map<String, String> map, String key, String value) {
-    Map<String, String> more = new TreeMap<>(map);
-    more.put(key, value);
-    return more;
+    Map<String, String> copy = new TreeMap<>(map);
+    copy.put(key, value);
+    return copy;
   }
 }

@@ -4,11 +4,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/** The files of images, which are resources of this package. */
+/** Reads the files to include in images from this package's class path resources. */
 final class ImageFiles {
   private ImageFiles() {}
 
-  /** The file at this path below the package. */
+  /** Reads the resource at the given path, relative to this package. */
   static byte[] read(String path) {
     try (InputStream stream = ImageFiles.class.getResourceAsStream(path)) {
       if (stream == null) {

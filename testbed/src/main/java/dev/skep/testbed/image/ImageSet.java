@@ -9,7 +9,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The contents of images: their shared layers and, for each, a configuration and a manifest. */
+/**
+ * A set of images that share the same layers. Each image has its own configuration and manifest.
+ */
 public final class ImageSet {
   static final String MANIFEST_TYPE = "application/vnd.docker.distribution.manifest.v2+json";
   private static final String CONFIG_TYPE = "application/vnd.docker.container.image.v1+json";
@@ -23,30 +25,30 @@ public final class ImageSet {
   }
 
   /**
-   * Images made of the given busybox.
+   * Returns an image set whose base layer is built from the given BusyBox.
    *
-   * @param busybox a statically linked busybox
-   * @param applets the names under which containers are to find it
+   * @param busybox a statically linked BusyBox binary
+   * @param applets the command names to link to BusyBox
    */
   public static ImageSet of(byte[] busybox, List<String> applets) {
     return new ImageSet(List.of(Layer.of(RootFileSystem.of(busybox, applets))));
   }
 
-  /** Images with a further layer on those of these. */
+  /** Returns a copy with the given layer added on top. */
   public ImageSet with(Layer layer) {
     return new ImageSet(Stream.concat(layers.stream(), Stream.of(layer)).toList());
   }
 
-  /** The lowest first. */
+  /** Returns the layers, starting with the base layer. */
   List<Layer> layers() {
     return layers;
   }
 
-  /** The configuration; its digest is the image's id. */
+  /** Returns the image configuration, whose digest is the image ID. */
   byte[] configuration(Image image) {
     List<String> environment = new ArrayList<>(List.of("PATH=/bin:/usr/bin:/usr/sbin"));
     image.environment().entrySet().stream()
-        .map(each -> each.getKey() + "=" + each.getValue())
+        .map(item -> item.getKey() + "=" + item.getValue())
         .sorted()
         .forEach(environment::add);
     Map<String, Map<String, String>> ports =
@@ -72,11 +74,11 @@ public final class ImageSet {
                 Map.of("type", "layers", "diff_ids", layers.stream().map(Layer::digest).toList()),
             "history",
                 layers.stream()
-                    .map(each -> Map.of("created", CREATED, "created_by", "skep testbed"))
+                    .map(item -> Map.of("created", CREATED, "created_by", "skep testbed"))
                     .toList()));
   }
 
-  /** The manifest; its digest is what a registry calls the image. */
+  /** Returns the image manifest, whose digest identifies the image in a registry. */
   byte[] manifest(Image image) {
     byte[] configuration = configuration(image);
     return json(
@@ -95,39 +97,39 @@ public final class ImageSet {
                 Digest.of(configuration)),
             "layers",
             layers.stream()
-                .map(each ->
+                .map(item ->
                     Map.of(
                         "mediaType",
                         LAYER_TYPE,
                         "size",
-                        each.archive().length,
+                        item.archive().length,
                         "digest",
-                        each.digest()))
+                        item.digest()))
                 .toList()));
   }
 
-  /** What engines call the image: "sha256:…". */
+  /** Returns the image ID that engines use, in the form "sha256:…". */
   public String id(Image image) {
     return Digest.of(configuration(image));
   }
 
-  /** What registries call the image: "sha256:…". */
+  /** Returns the manifest digest that registries use, in the form "sha256:…". */
   public String digest(Image image) {
     return Digest.of(manifest(image));
   }
 
   /**
-   * The archive that {@code docker load} takes.
+   * Returns an archive for {@code docker load}.
    *
-   * @param images what is to be in it, by the full name that it gets there
+   * @param images the images to include, keyed by the full reference under which they are loaded
    */
   public byte[] archive(Map<String, Image> images) {
     Tar tar = new Tar();
     List<String> layerFiles = new ArrayList<>();
-    for (Layer each : layers) {
-      String directory = each.digest().substring("sha256:".length());
+    for (Layer item : layers) {
+      String directory = item.digest().substring("sha256:".length());
       layerFiles.add(directory + "/layer.tar");
-      tar.directory(directory, 0755).file(layerFiles.getLast(), 0644, each.archive());
+      tar.directory(directory, 0755).file(layerFiles.getLast(), 0644, item.archive());
     }
     List<Map<String, Object>> entries = new ArrayList<>();
     Set<String> written = new LinkedHashSet<>();

@@ -5,13 +5,14 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Writes JSON, with the members of objects in the order of their names so that equal values have
- * equal texts.
+ * Writes JSON with object members sorted by name, so that equal values produce identical output.
  */
 final class Json {
   private Json() {}
 
-  /** The text of a Map, Iterable, String, Number or Boolean of the same. */
+  /**
+   * Serializes a Map, Iterable, String, Number or Boolean, including nested values of these types.
+   */
   static String write(Object value) {
     return switch (value) {
       case Map<?, ?> map -> object(map);
@@ -19,7 +20,8 @@ final class Json {
       case String text -> string(text);
       case Number number -> number.toString();
       case Boolean bool -> bool.toString();
-      default -> throw new IllegalArgumentException("no JSON for " + value.getClass());
+      default ->
+          throw new IllegalArgumentException("cannot serialize to JSON: " + value.getClass());
     };
   }
 
@@ -27,19 +29,19 @@ final class Json {
     TreeMap<String, Object> sorted = new TreeMap<>();
     map.forEach((key, value) -> sorted.put(key.toString(), value));
     return sorted.entrySet().stream()
-        .map(each -> string(each.getKey()) + ":" + write(each.getValue()))
+        .map(item -> string(item.getKey()) + ":" + write(item.getValue()))
         .collect(Collectors.joining(",", "{", "}"));
   }
 
   private static String array(Iterable<?> list) {
     StringBuilder text = new StringBuilder("[");
-    for (Object each : list) {
-      text.append(text.length() == 1 ? "" : ",").append(write(each));
+    for (Object item : list) {
+      text.append(text.length() == 1 ? "" : ",").append(write(item));
     }
     return text.append(']').toString();
   }
 
-  /** RFC 8259, section 7. */
+  /** Quotes and escapes a string as specified in RFC 8259, section 7. */
   private static String string(String value) {
     StringBuilder text = new StringBuilder("\"");
     for (char c : value.toCharArray()) {

@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A part of an image's file system: a tar archive, not compressed, since it never leaves the
- * machine: time counts and size does not.
+ * An image layer, stored as a tar archive. It is not compressed, because it never leaves this
+ * machine and speed matters more than size.
  */
 public final class Layer {
   private final byte[] archive;
@@ -24,27 +24,27 @@ public final class Layer {
     return new Layer(archive);
   }
 
-  /** The layer that a tar archive is. */
+  /** Reads a layer from a tar archive. */
   public static Layer read(Path archive) throws IOException {
     return new Layer(Files.readAllBytes(archive));
   }
 
   /**
-   * A layer of files that anybody may execute.
+   * Returns a layer of world-executable files.
    *
-   * @param folder beside this class, which has them
-   * @param paths below the folder, and in the image: "bin/tool"
+   * @param directory the resource directory that contains the files, relative to this class
+   * @param paths the file paths in both the resource directory and the image, such as "bin/tool"
    */
-  public static Layer ofFiles(String folder, List<String> paths) {
+  public static Layer ofFiles(String directory, List<String> paths) {
     Tar tar = new Tar();
     Set<Path> directories = new TreeSet<>();
     for (String path : paths) {
-      for (Path each = Path.of(path).getParent(); each != null; each = each.getParent()) {
-        directories.add(each);
+      for (Path entry = Path.of(path).getParent(); entry != null; entry = entry.getParent()) {
+        directories.add(entry);
       }
     }
-    directories.forEach(each -> tar.directory(each.toString(), 0755));
-    paths.forEach(each -> tar.file(each, 0755, ImageFiles.read(folder + "/" + each)));
+    directories.forEach(entry -> tar.directory(entry.toString(), 0755));
+    paths.forEach(entry -> tar.file(entry, 0755, ImageFiles.read(directory + "/" + entry)));
     return new Layer(tar.toBytes());
   }
 
@@ -52,7 +52,7 @@ public final class Layer {
     return archive;
   }
 
-  /** "sha256:…". */
+  /** Returns the layer's digest in the form "sha256:…". */
   String digest() {
     return digest;
   }

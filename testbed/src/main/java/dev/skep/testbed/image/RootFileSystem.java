@@ -3,24 +3,24 @@ package dev.skep.testbed.image;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** The lowest layer of all images, as a tar archive. */
+/** Builds the base layer of all images as a tar archive. */
 final class RootFileSystem {
-  private static final List<String> SCRIPTS = List.of("web", "serve", "pause", "leave");
+  private static final List<String> SCRIPTS = List.of("web", "serve", "pause", "exit");
   private static final List<String> WEB_PAGES = List.of("slow", "cat", "env");
 
   private RootFileSystem() {}
 
   /**
-   * The layer.
+   * Returns the base layer.
    *
-   * @param busybox a statically linked busybox
-   * @param applets the names under which it is to be found
+   * @param busybox a statically linked BusyBox binary
+   * @param applets the command names to link to BusyBox
    */
   static byte[] of(byte[] busybox, List<String> applets) {
     Tar tar = new Tar();
-    for (String each :
+    for (String name :
         List.of("bin", "dev", "etc", "proc", "root", "run", "sys", "var", "www", "www/cgi-bin")) {
-      tar.directory(each, 0755);
+      tar.directory(name, 0755);
     }
     tar.directory("tmp", 01777);
     tar.file(
@@ -30,12 +30,12 @@ final class RootFileSystem {
     tar.file("etc/group", 0644, ascii("root:x:0:\nnogroup:x:65534:\n"));
     tar.file("bin/busybox", 0755, busybox);
     applets.stream()
-        .filter(each -> !each.equals("busybox"))
+        .filter(name -> !name.equals("busybox"))
         .sorted()
-        .forEach(each -> tar.symbolicLink("bin/" + each, "busybox"));
-    SCRIPTS.forEach(each -> tar.file("bin/skep-" + each, 0755, ImageFiles.read("bin/" + each)));
+        .forEach(name -> tar.symbolicLink("bin/" + name, "busybox"));
+    SCRIPTS.forEach(name -> tar.file("bin/skep-" + name, 0755, ImageFiles.read("bin/" + name)));
     WEB_PAGES.forEach(
-        each -> tar.file("www/cgi-bin/" + each, 0755, ImageFiles.read("bin/" + each)));
+        name -> tar.file("www/cgi-bin/" + name, 0755, ImageFiles.read("bin/" + name)));
     tar.file("www/healthz", 0644, ascii("ok\n"));
     return tar.toBytes();
   }

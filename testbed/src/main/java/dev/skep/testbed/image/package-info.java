@@ -1,7 +1,7 @@
 /**
- * Container images made here: a layer with a static busybox and a few scripts, further ones where
- * an image needs more, and a configuration. What always holds: an image of the same layers has the
- * same bytes, so the same id and digest, wherever and whenever it is made.
+ * Builds container images locally from a base layer with a static BusyBox and a few scripts,
+ * optional extra layers and a configuration. Builds are reproducible: the same layers always
+ * produce the same bytes, and therefore the same image ID and digest.
  */
 @NullMarked
 package dev.skep.testbed.image;

@@ -17,83 +17,95 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 
 /**
- * Lets Java programs that tests start again and again begin sooner: what the JVM loads and links at
- * a start comes from a file that it wrote at the end of a training run. That is half of the
- * processor time until skepd serves.
+ * Speeds up Java programs that tests start repeatedly by using the JVM's ahead-of-time cache, which
+ * is written at the end of a training run. This halves the CPU time that skepd needs to start
+ * serving.
  *
- * <p>The file is made when a program is asked for that has changed, and shared by all processes
+ * <p>The cache is rebuilt on demand when the program has changed, and it is shared by all processes
  * that test the same module.
  *
- * @param folder for such files; may be deleted at any time
+ * @param directory the directory for cache files, which can be deleted at any time
  */
-public record AotCache(Path folder) {
-  /** Starts a program, lets it do its common work, and returns when it has ended by itself. */
+public record AotCache(Path directory) {
+  /**
+   * A training run for the AOT cache. It starts a program, exercises its common code paths, and
+   * returns after the program exits normally.
+   */
   @FunctionalInterface
-  public interface Training {
+  public interface TrainingRun {
     void run(List<String> command) throws IOException, InterruptedException;
   }
 
-  /** Of the module that is tested; Maven runs its tests in its directory. */
-  public static AotCache ofModule() {
+  /**
+   * Returns the AOT cache for the module under test. Maven sets the working directory to that
+   * module.
+   */
+  public static AotCache forCurrentModule() {
     return new AotCache(Path.of("target", "aot").toAbsolutePath());
   }
 
   /**
-   * The command that starts a program; its arguments are to be added.
+   * Returns the command that starts a program. The caller appends the program's arguments.
    *
-   * @param options of the JVM; the same each time
-   * @param classPath with folders too, which are put into archives because the JVM wants that
+   * @param options the JVM options, which must be the same on every call
+   * @param classPath the class path; directories in it are packed into JAR files, as the JVM's
+   *     cache requires
    */
   public List<String> command(
-      List<String> options, String classPath, Class<?> program, Training training) {
+      List<String> options, String classPath, Class<?> mainClass, TrainingRun training) {
     synchronized (AotCache.class) {
       try {
-        Files.createDirectories(folder);
+        Files.createDirectories(directory);
         try (FileChannel file =
                 FileChannel.open(
-                    folder.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+                    directory.resolve("lock"),
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.WRITE);
             FileLock _ = file.lock()) {
-          return locked(options, classPath, program, training);
+          return commandUnderLock(options, classPath, mainClass, training);
         }
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new BedException("interrupted during the training run of " + program.getName(), e);
+        throw new TestBedException(
+            "interrupted during the training run of " + mainClass.getName(), e);
       }
     }
   }
 
-  private List<String> locked(
-      List<String> options, String classPath, Class<?> program, Training training)
+  private List<String> commandUnderLock(
+      List<String> options, String classPath, Class<?> mainClass, TrainingRun training)
       throws IOException, InterruptedException {
-    String name = program.getSimpleName();
-    Path cache = folder.resolve(name + ".aot");
-    Path origin = folder.resolve(name + ".origin");
+    String name = mainClass.getSimpleName();
+    Path cache = directory.resolve(name + ".aot");
+    Path fingerprintFile = directory.resolve(name + ".origin");
     List<Path> entries =
         Arrays.stream(classPath.split(":")).map(Path::of).filter(Files::exists).toList();
-    String present = options + System.getProperty("java.home") + describe(entries);
-    boolean fresh = Files.exists(origin) && Files.readString(origin).equals(present);
+    String currentFingerprint = options + System.getProperty("java.home") + fingerprint(entries);
+    boolean fresh =
+        Files.exists(fingerprintFile)
+            && Files.readString(fingerprintFile).equals(currentFingerprint);
     String jars = jars(name, entries, fresh);
     if (!fresh) {
       Files.deleteIfExists(cache);
-      training.run(command(options, "-XX:AOTCacheOutput=" + cache, jars, program));
-      Files.writeString(origin, present);
+      training.run(command(options, "-XX:AOTCacheOutput=" + cache, jars, mainClass));
+      Files.writeString(fingerprintFile, currentFingerprint);
     }
-    return command(options, "-XX:AOTCache=" + cache, jars, program);
+    return command(options, "-XX:AOTCache=" + cache, jars, mainClass);
   }
 
   private static List<String> command(
-      List<String> options, String cache, String jars, Class<?> program) {
+      List<String> options, String cache, String jars, Class<?> mainClass) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(options);
-    command.addAll(List.of(cache, "-cp", jars, program.getName()));
+    command.addAll(List.of(cache, "-cp", jars, mainClass.getName()));
     return command;
   }
 
-  /** A text that differs when anything in the class path does. */
-  private static String describe(List<Path> entries) throws IOException {
+  /** Returns a fingerprint that changes whenever any file on the class path changes. */
+  private static String fingerprint(List<Path> entries) throws IOException {
     StringBuilder text = new StringBuilder();
     for (Path entry : entries) {
       for (Path file : files(entry)) {
@@ -114,12 +126,12 @@ public record AotCache(Path folder) {
     }
   }
 
-  private String jars(String name, List<Path> entries, boolean present) throws IOException {
+  private String jars(String name, List<Path> entries, boolean upToDate) throws IOException {
     List<Path> jars = new ArrayList<>();
     for (Path entry : entries) {
       if (Files.isDirectory(entry)) {
-        Path jar = folder.resolve(name + "-" + jars.size() + ".jar");
-        if (!present) {
+        Path jar = directory.resolve(name + "-" + jars.size() + ".jar");
+        if (!upToDate) {
           pack(entry, jar);
         }
         jars.add(jar);
@@ -133,9 +145,9 @@ public record AotCache(Path folder) {
   private static void pack(Path directory, Path jar) throws IOException {
     try (OutputStream file = Files.newOutputStream(jar);
         JarOutputStream out = new JarOutputStream(file)) {
-      for (Path each : files(directory)) {
-        out.putNextEntry(new ZipEntry(directory.relativize(each).toString()));
-        Files.copy(each, out);
+      for (Path source : files(directory)) {
+        out.putNextEntry(new ZipEntry(directory.relativize(source).toString()));
+        Files.copy(source, out);
       }
     }
   }

@@ -18,21 +18,25 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** A program of the machine with its arguments; no shell in between. */
-public record Command(List<String> words, Map<String, String> environment, String input) {
+/** A local executable and its arguments, run directly without a shell. */
+public record Command(List<String> arguments, Map<String, String> environment, String input) {
   /**
-   * Far more than any command of a bed needs, pulls and image loads on a loaded machine included.
+   * The default timeout. It is far longer than any test bed command needs, including pulls and
+   * image loads on a loaded machine.
    */
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
 
   /**
-   * Root's shells on Debian may lack these although {@code ip}, {@code nft} and {@code dockerd}
-   * live there.
+   * Directories that contain {@code ip}, {@code nft} and {@code dockerd} but may be missing from
+   * root's PATH on Debian.
    */
   private static final String SYSTEM_PATH = "/usr/local/sbin:/usr/sbin:/sbin";
 
-  /** Settings of the caller that would lead a bed's engines and clients out of the bed. */
-  private static final List<String> LEADING_OUT =
+  /**
+   * Inherited environment variables that would direct the test bed's engines and clients to
+   * resources outside the test bed.
+   */
+  private static final List<String> EXCLUDED_VARIABLES =
       List.of(
           "DOCKER_HOST",
           "DOCKER_CONTEXT",
@@ -41,58 +45,64 @@ public record Command(List<String> words, Map<String, String> environment, Strin
           "DOCKER_CERT_PATH");
 
   /**
-   * Not virtual ones: who reads from a pipe keeps the processor's thread, and on a small machine
-   * none is left for a server of the same process that the program may wait for.
+   * Factory for the threads that read process output. It creates platform threads because a virtual
+   * thread that reads from a pipe blocks its carrier thread. On a machine with few cores, that
+   * could starve an in-process server that the command is waiting for.
    */
   private static final ThreadFactory READERS =
       Thread.ofPlatform().name("output-", 0).daemon().factory();
 
   public Command {
-    words = List.copyOf(words);
+    arguments = List.copyOf(arguments);
     environment = Map.copyOf(environment);
   }
 
-  public static Command of(String... words) {
-    return of(List.of(words));
+  public static Command of(String... arguments) {
+    return of(List.of(arguments));
   }
 
-  /** The beginning of a command line, and the words after it. */
-  public static Command of(List<String> first, String... more) {
-    return new Command(Stream.concat(first.stream(), Stream.of(more)).toList(), Map.of(), "");
+  /** Returns a command built from a prefix and additional arguments. */
+  public static Command of(List<String> prefix, String... extraArguments) {
+    return new Command(
+        Stream.concat(prefix.stream(), Stream.of(extraArguments)).toList(), Map.of(), "");
   }
 
   public Command withEnvironment(Map<String, String> additional) {
-    return new Command(words, additional, input);
+    return new Command(arguments, additional, input);
   }
 
   public Command withInput(String text) {
-    return new Command(words, environment, text);
+    return new Command(arguments, environment, text);
   }
 
-  /** The directories in which programs are looked for. */
+  /** Returns the directories that are searched for executables. */
   public static List<Path> searchPath() {
-    return Stream.of(path().split(":")).filter(each -> !each.isEmpty()).map(Path::of).toList();
+    return Stream.of(path().split(":")).filter(entry -> !entry.isEmpty()).map(Path::of).toList();
   }
 
-  /** Where the named program is, if this machine has it. */
-  public static Optional<Path> find(String program) {
+  /** Returns the path of the named executable, if it is installed. */
+  public static Optional<Path> find(String executable) {
     return searchPath().stream()
-        .map(directory -> directory.resolve(program))
+        .map(directory -> directory.resolve(executable))
         .filter(Files::isExecutable)
         .findFirst();
   }
 
-  /** A builder for this command whose environment leads nowhere out of the bed. */
+  /**
+   * Returns a process builder for this command, with Docker and proxy variables removed from its
+   * environment.
+   */
   public ProcessBuilder processBuilder() {
-    // The JVM looks programs up with its own PATH, `env` with the one set here.
+    // Run through `env`, because the JVM resolves executables with its own PATH rather than the one
+    // set here.
     List<String> line = new ArrayList<>(List.of("env"));
-    line.addAll(words);
+    line.addAll(arguments);
     ProcessBuilder builder = new ProcessBuilder(line);
     Map<String, String> variables = builder.environment();
     variables
         .keySet()
-        .removeIf(
-            name -> LEADING_OUT.contains(name) || name.toLowerCase(Locale.ROOT).endsWith("_proxy"));
+        .removeIf(name ->
+            EXCLUDED_VARIABLES.contains(name) || name.toLowerCase(Locale.ROOT).endsWith("_proxy"));
     variables.put("PATH", path());
     variables.putAll(environment);
     return builder;
@@ -103,22 +113,25 @@ public record Command(List<String> words, Map<String, String> environment, Strin
   }
 
   /**
-   * Runs to the end.
+   * Runs the command and waits for it to exit.
    *
-   * @throws BedException if it does not start, or not end in time; it is killed then
+   * @throws TestBedException if it cannot be started, or if it times out, in which case it is
+   *     killed
    */
   public ExecResult run(Duration timeout) {
     try (var readers = Executors.newFixedThreadPool(2, READERS)) {
       Process process = processBuilder().start();
       try {
-        var stdout = CompletableFuture.supplyAsync(() -> all(process.getInputStream()), readers);
-        var stderr = CompletableFuture.supplyAsync(() -> all(process.getErrorStream()), readers);
+        var stdout =
+            CompletableFuture.supplyAsync(() -> readAll(process.getInputStream()), readers);
+        var stderr =
+            CompletableFuture.supplyAsync(() -> readAll(process.getErrorStream()), readers);
         write(process.getOutputStream());
         if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-          throw new BedException(
-              "`%s` did not end within %s".formatted(String.join(" ", words), timeout));
+          throw new TestBedException(
+              "`%s` did not exit within %s".formatted(String.join(" ", arguments), timeout));
         }
-        return new ExecResult(words, process.exitValue(), stdout.join(), stderr.join());
+        return new ExecResult(arguments, process.exitValue(), stdout.join(), stderr.join());
       } finally {
         if (process.isAlive()) {
           process.descendants().forEach(ProcessHandle::destroyForcibly);
@@ -126,12 +139,12 @@ public record Command(List<String> words, Map<String, String> environment, Strin
         }
       }
     } catch (IOException e) {
-      throw new BedException(
-          "cannot run `%s`: %s".formatted(String.join(" ", words), e.getMessage()), e);
+      throw new TestBedException(
+          "cannot run `%s`: %s".formatted(String.join(" ", arguments), e.getMessage()), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new BedException(
-          "interrupted while running `%s`".formatted(String.join(" ", words)), e);
+      throw new TestBedException(
+          "interrupted while running `%s`".formatted(String.join(" ", arguments)), e);
     }
   }
 
@@ -139,11 +152,11 @@ public record Command(List<String> words, Map<String, String> environment, Strin
     try (stdin) {
       stdin.write(input.getBytes(StandardCharsets.UTF_8));
     } catch (IOException e) {
-      // The program ended without reading everything: its exit code and messages say why.
+      // The process exited without reading all of its input. Its exit code and output explain why.
     }
   }
 
-  private static String all(InputStream stream) {
+  private static String readAll(InputStream stream) {
     try (stream) {
       return new String(stream.readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {

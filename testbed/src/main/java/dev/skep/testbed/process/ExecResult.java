@@ -3,12 +3,12 @@ package dev.skep.testbed.process;
 import java.util.List;
 
 /**
- * What a finished command left.
+ * The result of a completed command.
  *
- * @param command what was run
- * @param exitCode 0 to 255; 128 + n after signal n
- * @param stdout all of its standard output
- * @param stderr all of its standard error
+ * @param command the command line that was run
+ * @param exitCode the exit code from 0 to 255, or 128 + n if the command was killed by signal n
+ * @param stdout the complete standard output
+ * @param stderr the complete standard error
  */
 public record ExecResult(List<String> command, int exitCode, String stdout, String stderr) {
   public ExecResult {
@@ -22,18 +22,18 @@ public record ExecResult(List<String> command, int exitCode, String stdout, Stri
   /**
    * Returns this result if the command succeeded.
    *
-   * @throws BedException unless the command succeeded; the message has the command and its output
+   * @throws TestBedException if the command failed; the message includes the command and its output
    */
   public ExecResult orThrow() {
     if (!succeeded()) {
-      throw new BedException(
-          "`%s` ended with exit code %d: %s"
+      throw new TestBedException(
+          "`%s` exited with code %d: %s"
               .formatted(String.join(" ", command), exitCode, (stderr + stdout).strip()));
     }
     return this;
   }
 
-  /** Standard output without white space at its ends. */
+  /** Returns the standard output with leading and trailing whitespace removed. */
   public String text() {
     return stdout.strip();
   }

@@ -6,17 +6,20 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The end of a log, for messages. */
+/** Reads the last lines of a log file for use in error messages. */
 public final class LogTail {
-  /** Enough for the lines anyone wants to see, however large the log has grown. */
-  private static final int READ_AT_MOST = 256 * 1024;
+  /** Maximum number of bytes to read from the end of a log file. */
+  private static final int MAX_READ_BYTES = 256 * 1024;
 
   private LogTail() {}
 
-  /** The last lines of the file, at most so many; empty if there is no such file. */
+  /**
+   * Returns up to the given number of lines from the end of a file, or an empty string if the file
+   * does not exist.
+   */
   public static String of(Path log, int lines) {
     try (RandomAccessFile file = new RandomAccessFile(log.toFile(), "r")) {
-      long from = Math.max(0, file.length() - READ_AT_MOST);
+      long from = Math.max(0, file.length() - MAX_READ_BYTES);
       byte[] bytes = new byte[(int) (file.length() - from)];
       file.seek(from);
       file.readFully(bytes);

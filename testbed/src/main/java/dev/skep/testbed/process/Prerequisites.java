@@ -1,7 +1,7 @@
 package dev.skep.testbed.process;
 
 import dev.skep.testbed.Disks;
-import dev.skep.testbed.Guest;
+import dev.skep.testbed.QemuGuest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -18,21 +18,24 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What a machine needs so that a bed can be started on it: Linux, root, and programs from Debian
- * packages.
+ * Checks and installs the requirements for running a test bed: Linux, root privileges and several
+ * tools from Debian packages.
  */
 public final class Prerequisites {
   private static final Duration INSTALL_TIMEOUT = Duration.ofMinutes(10);
 
+  /** The lock file for apt-get calls. The shell scripts of the test bed use the same file. */
+  private static final String APT_LOCK = "/run/skep-apt.lock";
+
   /**
-   * The name of the loader stands in the first page of a dynamically linked program (elf(5),
-   * PT_INTERP).
+   * Number of bytes to read when checking whether a binary is statically linked. A dynamically
+   * linked binary specifies its loader in its first page (see PT_INTERP in elf(5)).
    */
-  private static final int FIRST_PAGE = 4096;
+  private static final int FIRST_PAGE_BYTES = 4096;
 
-  private record Tool(String program, String debianPackage) {}
+  private record Tool(String executable, String debianPackage) {}
 
-  private static final List<Tool> ALWAYS =
+  private static final List<Tool> BASE_TOOLS =
       List.of(
           new Tool("ip", "iproute2"),
           new Tool("nft", "nftables"),
@@ -41,7 +44,7 @@ public final class Prerequisites {
           new Tool("setsid", "util-linux"),
           new Tool("mount", "mount"));
   private static final Tool ENGINE = new Tool("dockerd", "docker.io");
-  private static final Tool FILTER = new Tool("iptables", "iptables");
+  private static final Tool IPTABLES = new Tool("iptables", "iptables");
   private static final Tool CLIENT = new Tool("docker", "docker-cli");
   private static final Tool REGISTRY = new Tool("docker-registry", "docker-registry");
   private static final List<Tool> BROWSER =
@@ -56,9 +59,9 @@ public final class Prerequisites {
   private static final List<Tool> MONITORING =
       List.of(new Tool("prometheus", "prometheus"), new Tool("promtool", "prometheus"));
   private static final Tool TERMINAL = new Tool("tmux", "tmux");
-  private static final Tool FORGETFUL = new Tool("eatmydata", "eatmydata");
+  private static final Tool EATMYDATA = new Tool("eatmydata", "eatmydata");
 
-  /** The modules are folders, of Debian's Python alone. */
+  /** The directory in which Debian installs Python modules. Only Debian's own Python uses it. */
   private static final String PYTHON_MODULES = "/usr/lib/python3/dist-packages/";
 
   private static final List<Tool> CLIENTS =
@@ -73,26 +76,25 @@ public final class Prerequisites {
   private Prerequisites() {}
 
   /**
-   * Installs what is missing if apt-get is there, and says so in one line on standard error.
+   * Installs missing tools if apt-get is available, and prints a one-line notice to standard error.
    *
-   * @throws BedException if something is still missing; the message says in one line what to
-   *     install
+   * @throws TestBedException if a tool is still missing; the message lists the packages to install
    */
   public static void ensure(boolean engines, boolean registry) {
     if (!isRoot()) {
-      throw new BedException(
-          "a bed of hosts needs root on Linux, for its namespaces: run this as root");
+      throw new TestBedException(
+          "a test bed requires root on Linux to create namespaces; run this as root");
     }
-    ensure("a bed of hosts", () -> missingTools(engines, registry));
+    ensure("the test bed", () -> missingTools(engines, registry));
   }
 
-  /** Installs what a {@link Guest} needs and this machine lacks. */
+  /** Installs any missing tools that a {@link QemuGuest} requires. */
   public static void ensureForGuest() {
     ensure(
-        "a guest",
+        "the QEMU guest",
         () -> {
           List<Tool> missing = missingTools(false, false);
-          if (Command.find(EMULATOR.program()).isEmpty()) {
+          if (Command.find(EMULATOR.executable()).isEmpty()) {
             missing.add(EMULATOR);
           }
           if (staticBusybox().isEmpty()) {
@@ -102,62 +104,76 @@ public final class Prerequisites {
         });
   }
 
-  /** Installs a browser, and what fetches programs that judge pages. */
+  /** Installs a browser, and npm for downloading the tools that check web pages. */
   public static void ensureForBrowser() {
-    ensure("a browser", () -> lacking(BROWSER));
+    ensure("the browser test", () -> findMissing(BROWSER));
   }
 
-  /** Installs what {@link Disks} need and this machine lacks. */
+  /** Installs any missing tools that {@link Disks} requires. */
   public static void ensureForDisks() {
     ensure(
-        "a disk that loses its power",
+        "the power failure simulation",
         () -> {
           List<Tool> missing = missingTools(false, false);
-          missing.addAll(lacking(FILE_SYSTEMS));
+          missing.addAll(findMissing(FILE_SYSTEMS));
           return missing;
         });
   }
 
-  /** Installs {@code eatmydata}, below which a program's orders to flush have no effect. */
-  public static void ensureForgetful() {
-    ensure("a program that flushes nothing", () -> lacking(List.of(FORGETFUL)));
+  /** Installs {@code eatmydata}, which turns a process's fsync calls into no-ops. */
+  public static void ensureEatMyData() {
+    ensure("the test that disables fsync", () -> findMissing(List.of(EATMYDATA)));
   }
 
-  /** Installs docker-py, Ansible with its modules for Docker, and npm. */
+  /** Installs docker-py, Ansible with its Docker modules, and npm. */
   public static void ensureForClients() {
-    ensure("a test with other clients of Docker's API", () -> lacking(CLIENTS));
+    ensure("the Docker API client test", () -> findMissing(CLIENTS));
   }
 
-  /** Installs Prometheus, and {@code promtool}, which checks what is for it. */
+  /**
+   * Installs Prometheus and {@code promtool}, which validates Prometheus configuration and metrics.
+   */
   public static void ensureForMonitoring() {
-    ensure("the test of metrics", () -> lacking(MONITORING));
+    ensure("the metrics test", () -> findMissing(MONITORING));
   }
 
-  /** Installs {@code tmux}, which plays a terminal. */
+  /** Installs {@code tmux}, which tests use as a terminal emulator. */
   public static void ensureForTerminals() {
-    ensure("a terminal for tests", () -> lacking(List.of(TERMINAL)));
+    ensure("the terminal test", () -> findMissing(List.of(TERMINAL)));
   }
 
-  private static void ensure(String what, Supplier<List<Tool>> missing) {
-    // The second round gets the client where the engine's package does not bring it.
+  /** Installs {@code curl}, which the tutorial uses. */
+  public static void ensureForTutorial() {
+    ensure("the tutorial test", () -> findMissing(List.of(new Tool("curl", "curl"))));
+  }
+
+  /** Installs zsh and fish, and {@code tmux} to run them in a terminal. */
+  public static void ensureForShells() {
+    ensure(
+        "shell completion tests",
+        () -> findMissing(List.of(TERMINAL, new Tool("zsh", "zsh"), new Tool("fish", "fish"))));
+  }
+
+  private static void ensure(String purpose, Supplier<List<Tool>> missing) {
+    // The second round installs the Docker CLI if the engine's package did not include it.
     for (int round = 1; round <= 2; round++) {
       List<Tool> tools = missing.get();
       if (!tools.isEmpty() && Command.find("apt-get").isPresent()) {
-        install(what, tools);
+        install(purpose, tools);
       }
     }
-    List<Tool> still = missing.get();
-    if (!still.isEmpty()) {
-      throw new BedException(
-          "%s needs %s: install %s (names of Debian's packages)"
+    List<Tool> stillMissing = missing.get();
+    if (!stillMissing.isEmpty()) {
+      throw new TestBedException(
+          "%s requires %s; install the Debian packages %s"
               .formatted(
-                  what,
-                  still.stream().map(Tool::program).collect(Collectors.joining(", ")),
-                  String.join(" ", packages(still))));
+                  purpose,
+                  stillMissing.stream().map(Tool::executable).collect(Collectors.joining(", ")),
+                  String.join(" ", packages(stillMissing))));
     }
   }
 
-  /** The statically linked busybox of this machine, of which images are made. */
+  /** Returns this machine's statically linked BusyBox, from which images are built. */
   public static Optional<Path> staticBusybox() {
     return Command.searchPath().stream()
         .map(directory -> directory.resolve("busybox"))
@@ -167,37 +183,48 @@ public final class Prerequisites {
   }
 
   private static List<Tool> missingTools(boolean engines, boolean registry) {
-    List<Tool> needed = new ArrayList<>(ALWAYS);
+    List<Tool> needed = new ArrayList<>(BASE_TOOLS);
     if (engines) {
-      needed.addAll(List.of(ENGINE, FILTER, CLIENT));
+      needed.addAll(List.of(ENGINE, IPTABLES, CLIENT));
     }
     if (registry) {
       needed.add(REGISTRY);
     }
-    List<Tool> missing = new ArrayList<>(lacking(needed));
+    List<Tool> missing = new ArrayList<>(findMissing(needed));
     if ((engines || registry) && staticBusybox().isEmpty()) {
       missing.add(STATIC_SHELL);
     }
     return missing;
   }
 
-  private static List<Tool> lacking(List<Tool> tools) {
-    return tools.stream().filter(tool -> Command.find(tool.program()).isEmpty()).toList();
+  private static List<Tool> findMissing(List<Tool> tools) {
+    return tools.stream().filter(tool -> Command.find(tool.executable()).isEmpty()).toList();
   }
 
-  private static void install(String what, List<Tool> tools) {
+  private static void install(String purpose, List<Tool> tools) {
     List<String> packages = packages(tools);
     System.err.println(
-        "Installing what " + what + " needs: apt-get install " + String.join(" ", packages));
+        "Installing prerequisites for "
+            + purpose
+            + ": apt-get install "
+            + String.join(" ", packages));
     aptGet(List.of(), "update", "-q");
     aptGet(packages, "install", "-q", "-y", "--no-install-recommends");
   }
 
-  private static void aptGet(List<String> packages, String... verb) {
-    // Another installation on this machine is waited for; a mirror may fail once.
+  private static void aptGet(List<String> packages, String... arguments) {
+    // Test JVMs run in parallel, and "apt-get update" fails instead of waiting for its lock, so
+    // serialize the calls. The options wait for other installations and retry if a mirror fails.
     Command.of(
-            List.of("apt-get", "-o", "DPkg::Lock::Timeout=300", "-o", "Acquire::Retries=3"),
-            Stream.concat(Stream.of(verb), packages.stream()).toArray(String[]::new))
+            List.of(
+                "flock",
+                APT_LOCK,
+                "apt-get",
+                "-o",
+                "DPkg::Lock::Timeout=300",
+                "-o",
+                "Acquire::Retries=3"),
+            Stream.concat(Stream.of(arguments), packages.stream()).toArray(String[]::new))
         .withEnvironment(Map.of("DEBIAN_FRONTEND", "noninteractive"))
         .run(INSTALL_TIMEOUT)
         .orThrow();
@@ -208,15 +235,16 @@ public final class Prerequisites {
     return List.copyOf(
         new TreeSet<>(
             tools.stream()
-                // The engine's package may bring it, and then there is no package of that name.
+                // The engine's package may include the CLI, in which case no separate package
+                // exists.
                 .filter(tool -> !(withEngine && tool.equals(CLIENT)))
                 .map(Tool::debianPackage)
                 .toList()));
   }
 
-  private static boolean isStatic(Path program) {
-    try (InputStream stream = Files.newInputStream(program)) {
-      String page = new String(stream.readNBytes(FIRST_PAGE), StandardCharsets.ISO_8859_1);
+  private static boolean isStatic(Path executable) {
+    try (InputStream stream = Files.newInputStream(executable)) {
+      String page = new String(stream.readNBytes(FIRST_PAGE_BYTES), StandardCharsets.ISO_8859_1);
       return page.startsWith("\u007fELF") && !page.contains("/ld-");
     } catch (IOException e) {
       return false;
@@ -224,8 +252,8 @@ public final class Prerequisites {
   }
 
   /**
-   * Whether this process is root on Linux, without which nothing works and nothing can be
-   * installed.
+   * Returns whether this process runs as root on Linux, which is required to run a test bed and to
+   * install packages.
    */
   public static boolean isRoot() {
     try {

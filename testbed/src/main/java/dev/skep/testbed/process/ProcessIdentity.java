@@ -8,83 +8,92 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A process that can be recognised later: ids are used again, but not with the same start time in
- * the same boot.
+ * Uniquely identifies a process. PIDs are reused, but never with the same start time during the
+ * same boot.
  *
- * @param pid its id in the outer process namespace
- * @param startTicks when it started, in clock ticks since boot (field 22 of /proc/PID/stat,
+ * @param pid the process ID in the outer PID namespace
+ * @param startTicks the start time in clock ticks since boot (field 22 of /proc/PID/stat; see
  *     proc(5))
- * @param boot which boot of the machine that was
+ * @param bootId the ID of the boot during which the process started
  */
-public record ProcessIdentity(long pid, long startTicks, String boot) {
-  private static final int STATE = 0; // positions after the command name, which may contain spaces
-  private static final int START = 19;
+public record ProcessIdentity(long pid, long startTicks, String bootId) {
+  private static final int STATE_FIELD =
+      0; // Field indexes start after the command name, because the name may contain spaces.
+  private static final int START_TIME_FIELD = 19;
 
-  /** Reads an identity from the text of /proc/PID/stat. */
-  static ProcessIdentity ofStat(String stat, String boot) {
+  /** Parses an identity from the content of /proc/PID/stat. */
+  static ProcessIdentity ofStat(String stat, String bootId) {
     long pid = Long.parseLong(stat.substring(0, stat.indexOf(' ')));
-    return new ProcessIdentity(pid, Long.parseLong(afterName(stat)[START]), boot);
+    return new ProcessIdentity(
+        pid, Long.parseLong(fieldsAfterName(stat)[START_TIME_FIELD]), bootId);
   }
 
-  /** The process that has this id now; empty if none has. */
+  /**
+   * Returns the identity of the process that currently has the given PID, or empty if there is
+   * none.
+   */
   public static Optional<ProcessIdentity> of(long pid) {
-    return stat(pid).map(stat -> ofStat(stat, currentBoot()));
+    return stat(pid).map(stat -> ofStat(stat, currentBootId()));
   }
 
   public static ProcessIdentity self() {
     return of(ProcessHandle.current().pid()).orElseThrow();
   }
 
-  /** Inverse of {@link #toString()}. */
+  /** Parses the output of {@link #toString()}. */
   public static ProcessIdentity parse(String text) {
     String[] parts = text.strip().split(":", 3);
     return new ProcessIdentity(Long.parseLong(parts[0]), Long.parseLong(parts[1]), parts[2]);
   }
 
-  static String currentBoot() {
+  static String currentBootId() {
     try {
       return Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
     } catch (IOException e) {
-      throw new BedException("cannot read the machine's boot id below /proc: a bed needs Linux", e);
+      throw new TestBedException(
+          "cannot read the boot ID from /proc; a test bed requires Linux", e);
     }
   }
 
-  /** Whether this very process still runs; one that ended and was not yet reaped does not. */
+  /**
+   * Returns whether this exact process is still running. A zombie process does not count as
+   * running.
+   */
   public boolean isAlive() {
-    return boot.equals(currentBoot())
+    return bootId.equals(currentBootId())
         && stat(pid)
-            .map(ProcessIdentity::afterName)
-            .filter(fields -> Long.parseLong(fields[START]) == startTicks)
-            .filter(fields -> !fields[STATE].equals("Z") && !fields[STATE].equals("X"))
+            .map(ProcessIdentity::fieldsAfterName)
+            .filter(fields -> Long.parseLong(fields[START_TIME_FIELD]) == startTicks)
+            .filter(fields -> !fields[STATE_FIELD].equals("Z") && !fields[STATE_FIELD].equals("X"))
             .isPresent();
   }
 
-  /** Sends a signal ("KILL", "STOP", …) if the process is alive. */
+  /** Sends a signal, such as "KILL" or "STOP", if the process is running. */
   public void signal(String name) {
     if (isAlive()) {
-      // It may end in between: then there is nothing left to signal.
+      // Ignore the result, because the process may have exited in the meantime.
       Command.of("kill", "-" + name, Long.toString(pid)).run();
     }
   }
 
   /**
-   * The beginning of a command line that runs the words after it in namespaces of this process.
+   * Returns a command prefix that runs a command in the given namespaces of this process.
    *
-   * @param namespaces as {@code nsenter} calls them: "mount", "net", …
-   * @return modifiable
+   * @param namespaces the namespace names as used by {@code nsenter}, such as "mount" or "net"
+   * @return a modifiable list
    */
-  public List<String> enter(String... namespaces) {
-    List<String> words = new ArrayList<>(List.of("nsenter", "--target", Long.toString(pid)));
-    for (String each : namespaces) {
-      words.add("--" + each);
+  public List<String> nsenterPrefix(String... namespaces) {
+    List<String> command = new ArrayList<>(List.of("nsenter", "--target", Long.toString(pid)));
+    for (String namespace : namespaces) {
+      command.add("--" + namespace);
     }
-    words.add("--");
-    return words;
+    command.add("--");
+    return command;
   }
 
   @Override
   public String toString() {
-    return pid + ":" + startTicks + ":" + boot;
+    return pid + ":" + startTicks + ":" + bootId;
   }
 
   private static Optional<String> stat(long pid) {
@@ -95,7 +104,7 @@ public record ProcessIdentity(long pid, long startTicks, String boot) {
     }
   }
 
-  private static String[] afterName(String stat) {
+  private static String[] fieldsAfterName(String stat) {
     return stat.substring(stat.lastIndexOf(')') + 2).strip().split(" ");
   }
 }

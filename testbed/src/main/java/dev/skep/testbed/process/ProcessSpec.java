@@ -6,13 +6,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A process to be run on a host.
+ * The specification of a process to run on a host.
  *
- * @param name by which it is found again; letters, digits, {@code -} and {@code _}
- * @param command program and arguments
- * @param environment in addition to this JVM's own, from which proxies and Docker settings are
- *     taken out
- * @param log file to which its output is appended; relative to the host's log directory
+ * @param name the name used to look the process up, consisting of letters, digits, {@code -} and
+ *     {@code _}
+ * @param command the executable and its arguments
+ * @param environment variables to add to this JVM's environment, from which proxy and Docker
+ *     settings are removed
+ * @param log the file to which output is appended, relative to the host's log directory
  */
 public record ProcessSpec(
     String name, List<String> command, Map<String, String> environment, Path log) {
@@ -20,16 +21,16 @@ public record ProcessSpec(
     command = List.copyOf(command);
     environment = Map.copyOf(environment);
     if (!name.matches("[A-Za-z0-9][A-Za-z0-9._-]*")) {
-      throw new BedException(
-          "\"%s\" names no process: use letters, digits, - and _".formatted(name));
+      throw new TestBedException(
+          "invalid process name \"%s\": use letters, digits, - and _".formatted(name));
     }
     if (command.isEmpty()) {
-      throw new BedException("the process " + name + " has no command");
+      throw new TestBedException("process " + name + " has no command");
     }
   }
 
   /**
-   * A process with nothing added to its environment, logging to NAME.log in the host's log
+   * Returns a spec with no extra environment variables that logs to NAME.log in the host's log
    * directory.
    */
   public static ProcessSpec of(String name, String... command) {
@@ -37,7 +38,7 @@ public record ProcessSpec(
   }
 
   /**
-   * A process with nothing added to its environment, logging to NAME.log in the host's log
+   * Returns a spec with no extra environment variables that logs to NAME.log in the host's log
    * directory.
    */
   public static ProcessSpec of(String name, List<String> command) {
@@ -45,8 +46,8 @@ public record ProcessSpec(
   }
 
   public ProcessSpec env(String variable, String value) {
-    Map<String, String> more = new HashMap<>(environment);
-    more.put(variable, value);
-    return new ProcessSpec(name, command, more, log);
+    Map<String, String> copy = new HashMap<>(environment);
+    copy.put(variable, value);
+    return new ProcessSpec(name, command, copy, log);
   }
 }

@@ -3,22 +3,28 @@ package dev.skep.testbed.process;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
-/** Waiting for what the kernel or another process does and nobody announces. */
+/**
+ * Polling helpers for conditions that cannot be observed through notifications, such as state
+ * changes in the kernel or in other processes.
+ */
 public final class Wait {
-  /** Short beside anything waited for. */
-  private static final long SHORTEST_PAUSE_MILLIS = 10;
+  /**
+   * Minimum polling interval, in milliseconds. It is negligible compared with typical wait times.
+   */
+  private static final long MIN_DELAY_MILLIS = 10;
 
-  private static final long LONGEST_PAUSE_MILLIS = 250;
+  private static final long MAX_DELAY_MILLIS = 250;
 
   /**
-   * How much longer a pause is than the look before it: looking at several engines takes processor
-   * time that what is waited for needs.
+   * Multiplier applied to the duration of a check to get the delay before the next one. This keeps
+   * expensive checks, such as querying several engines, from taking CPU time away from the awaited
+   * operation.
    */
-  private static final int PAUSE_PER_LOOK = 4;
+  private static final int DELAY_FACTOR = 4;
 
   private Wait() {}
 
-  /** Looks until the condition holds or the time is over; true if it held. */
+  /** Polls until the condition holds or the timeout elapses. Returns true if the condition held. */
   public static boolean until(Duration timeout, BooleanSupplier condition) {
     long deadline = System.nanoTime() + timeout.toNanos();
     long begin = System.nanoTime();
@@ -28,18 +34,17 @@ public final class Wait {
         return false;
       }
       try {
-        Thread.sleep(pause(Duration.ofNanos(end - begin)));
+        Thread.sleep(delayMillis(Duration.ofNanos(end - begin)));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new BedException("interrupted while waiting", e);
+        throw new TestBedException("interrupted while waiting", e);
       }
       begin = System.nanoTime();
     }
     return true;
   }
 
-  private static long pause(Duration look) {
-    return Math.clamp(
-        PAUSE_PER_LOOK * look.toMillis(), SHORTEST_PAUSE_MILLIS, LONGEST_PAUSE_MILLIS);
+  private static long delayMillis(Duration checkDuration) {
+    return Math.clamp(DELAY_FACTOR * checkDuration.toMillis(), MIN_DELAY_MILLIS, MAX_DELAY_MILLIS);
   }
 }

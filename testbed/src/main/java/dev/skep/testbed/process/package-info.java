@@ -1,6 +1,6 @@
 /**
- * Processes of this machine: how they are started, waited for and ended by what they are, never by
- * name; and what must be installed.
+ * Utilities for starting, waiting for, and killing local processes, and for installing required
+ * tools. Processes are identified by PID and start time, never by name.
  */
 @NullMarked
 package dev.skep.testbed.process;

@@ -23,18 +23,18 @@ class ImageSetTest {
   }
 
   @Test
-  void the_same_image_has_the_same_id_and_digest_whenever_it_is_made() {
+  void imageIdAndDigestAreReproducible() {
     assertThat(set().id(WEB)).isEqualTo(set.id(WEB)).startsWith("sha256:").hasSize(71);
     assertThat(set().digest(WEB)).isEqualTo(set.digest(WEB)).isNotEqualTo(set.id(WEB));
   }
 
   @Test
-  void images_that_differ_in_a_variable_differ() {
+  void environmentVariableChangesImageId() {
     assertThat(set.id(WEB.env("VERSION", "2"))).isNotEqualTo(set.id(WEB));
   }
 
   @Test
-  void the_configuration_says_what_the_image_says() {
+  void configurationReflectsImageSettings() {
     assertThat(text(set.configuration(WEB.label("a", "b"))))
         .contains("\"Cmd\":[\"skep-web\"]")
         .contains("\"Env\":[\"PATH=/bin:/usr/bin:/usr/sbin\",\"VERSION=1\"]")
@@ -43,14 +43,14 @@ class ImageSetTest {
   }
 
   @Test
-  void the_archive_names_each_image_and_holds_the_layer_once() {
+  void archiveListsEachImageAndStoresSharedLayerOnce() {
     String archive = text(set.archive(Map.of("one:1", WEB, "two:1", WEB)));
     assertThat(archive).contains("\"RepoTags\":[\"one:1\"]").contains("\"RepoTags\":[\"two:1\"]");
     assertThat(archive.split("/layer.tar\0", -1)).hasSize(2);
   }
 
   @Test
-  void a_further_layer_stands_on_the_others() {
+  void additionalLayerIsStackedOnExistingLayers() {
     Layer servers = Layer.ofFiles("voting", List.of("bin/skep-worker"));
     ImageSet more = set.with(servers);
     assertThat(more.layers()).startsWith(set.layers().getFirst()).endsWith(servers);
@@ -59,13 +59,13 @@ class ImageSetTest {
   }
 
   @Test
-  void architectures_have_the_names_that_engines_use() {
+  void mapsArchitecturesToDockerNames() {
     assertThat(Image.architecture("x86_64")).isEqualTo("amd64");
     assertThat(Image.architecture("aarch64")).isEqualTo("arm64");
   }
 
   @Test
-  void a_name_without_a_tag_is_refused() {
+  void rejectsNameWithoutTag() {
     assertThatThrownBy(() -> Image.of("skep/web", "sh")).hasMessageContaining("REPOSITORY:TAG");
   }
 }

@@ -8,13 +8,13 @@ import org.junit.jupiter.api.Test;
 
 class JsonTest {
   @Test
-  void values_of_all_kinds_with_members_in_order() {
+  void writesAllValueTypesWithSortedKeys() {
     assertThat(Json.write(Map.of("b", List.of(1, true, Map.of()), "a", "text")))
         .isEqualTo("{\"a\":\"text\",\"b\":[1,true,{}]}");
   }
 
   @Test
-  void characters_with_a_meaning_in_json_are_escaped() {
+  void escapesSpecialCharacters() {
     assertThat(Json.write("a\"b\\c\nd")).isEqualTo("\"a\\\"b\\\\c\\u000ad\"");
   }
 }

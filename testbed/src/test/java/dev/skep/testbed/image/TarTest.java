@@ -15,7 +15,7 @@ class TarTest {
   @TempDir Path directory;
 
   @Test
-  void tar_unpacks_what_was_packed() throws IOException, InterruptedException {
+  void systemTarExtractsArchive() throws IOException, InterruptedException {
     byte[] archive =
         new Tar()
             .directory("bin", 0755)
@@ -36,8 +36,8 @@ class TarTest {
   }
 
   @Test
-  void a_name_too_long_for_the_format_is_refused() {
+  void rejectsNameTooLongForTarFormat() {
     assertThatThrownBy(() -> new Tar().file("n".repeat(101), 0644, new byte[0]))
-        .hasMessageContaining("more than 100 bytes");
+        .hasMessageContaining("longer than 100 bytes");
   }
 }

@@ -12,20 +12,20 @@ class LogTailTest {
   @TempDir Path directory;
 
   @Test
-  void the_last_lines_of_a_large_log() throws IOException {
+  void returnsLastLinesOfLargeLog() throws IOException {
     Path log = directory.resolve("log");
     Files.writeString(log, "line\n".repeat(100_000) + "last but one\nlast\n");
     assertThat(LogTail.of(log, 2)).isEqualTo("last but one\nlast");
   }
 
   @Test
-  void fewer_lines_than_asked_for_are_all() throws IOException {
+  void returnsWholeLogWhenShorterThanRequested() throws IOException {
     assertThat(LogTail.of(Files.writeString(directory.resolve("log"), "only\n"), 5))
         .isEqualTo("only");
   }
 
   @Test
-  void nothing_of_a_log_that_is_not_there() {
+  void returnsEmptyForMissingLog() {
     assertThat(LogTail.of(directory.resolve("none"), 5)).isEmpty();
   }
 }

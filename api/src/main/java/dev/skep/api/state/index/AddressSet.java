@@ -7,11 +7,12 @@ import io.vavr.collection.Map;
 import java.util.Optional;
 
 /**
- * A persistent set of addresses: a bit for each, in words of 64 neighbours, so that a full network
- * costs about a byte per address and a change copies next to nothing.
+ * A persistent set of IPv4 addresses, stored as a sparse bitmap of 64-bit words. A full network
+ * takes about one byte per address, and an update copies very little data.
  *
- * @param words 64 addresses each, by the upper bits they have in common; never zero
- * @param size how many addresses it holds
+ * @param words the non-zero bitmap words, each covering 64 addresses and keyed by their common
+ *     upper bits
+ * @param size the number of addresses in the set
  */
 public record AddressSet(Map<Integer, Long> words, int size) {
   public static final AddressSet EMPTY = new AddressSet(HashMap.empty(), 0);
@@ -30,17 +31,23 @@ public record AddressSet(Map<Integer, Long> words, int size) {
     return (words.getOrElse(word(address), 0L) & bit(address)) != 0;
   }
 
-  /** Whether an address of a block, of 64 at most, is in here. */
+  /**
+   * Returns whether the set contains any address in the given CIDR block, which must have at most
+   * 64 addresses.
+   */
   boolean containsAnyOf(Cidr block) {
     if (block.size() > Long.SIZE) {
       throw new IllegalArgumentException(block + " has more than " + Long.SIZE + " addresses");
     }
     long all = block.size() == Long.SIZE ? -1 : (1L << block.size()) - 1;
-    long wanted = all << (block.first().bits() & Long.SIZE - 1);
-    return (words.getOrElse(word(block.first()), 0L) & wanted) != 0;
+    long mask = all << (block.first().bits() & Long.SIZE - 1);
+    return (words.getOrElse(word(block.first()), 0L) & mask) != 0;
   }
 
-  /** The lowest address from one to another, both included, that is not in here. */
+  /**
+   * Returns the lowest address in the inclusive range that is not in the set, or empty if there is
+   * none.
+   */
   public Optional<Ipv4> firstAbsent(Ipv4 from, Ipv4 last) {
     long below = bit(from) - 1;
     for (int word = word(from); word <= word(last); word++) {
@@ -55,18 +62,18 @@ public record AddressSet(Map<Integer, Long> words, int size) {
   }
 
   public AddressSet with(Ipv4 address) {
-    long present = words.getOrElse(word(address), 0L);
-    long changed = present | bit(address);
-    return changed == present ? this : new AddressSet(words.put(word(address), changed), size + 1);
+    long current = words.getOrElse(word(address), 0L);
+    long updated = current | bit(address);
+    return updated == current ? this : new AddressSet(words.put(word(address), updated), size + 1);
   }
 
   public AddressSet without(Ipv4 address) {
-    long present = words.getOrElse(word(address), 0L);
-    long changed = present & ~bit(address);
-    if (changed == present) {
+    long current = words.getOrElse(word(address), 0L);
+    long updated = current & ~bit(address);
+    if (updated == current) {
       return this;
     }
     return new AddressSet(
-        changed == 0 ? words.remove(word(address)) : words.put(word(address), changed), size - 1);
+        updated == 0 ? words.remove(word(address)) : words.put(word(address), updated), size - 1);
   }
 }

@@ -9,7 +9,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
-import dev.skep.api.state.Tables;
+import dev.skep.api.state.StateTables;
 import dev.skep.api.value.Kind;
 import io.vavr.collection.HashMap;
 import io.vavr.collection.Map;
@@ -19,25 +19,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The look-ups that planners need, kept level with {@link Tables} by {@link #added} and {@link
- * #removed}. Nothing here is primary: all of it can be rebuilt from the resources.
+ * The secondary indexes that planners use. {@link #added} and {@link #removed} keep them in sync
+ * with {@link StateTables}, and they can be rebuilt from the resources.
  *
- * @param names whose a unique name is
- * @param tasks where they are
- * @param revisions of services, by service
- * @param dependents revisions that name a service as a dependency, by that name
- * @param ports of services
- * @param numbers of networks
- * @param allocations who holds which addresses of the networks
+ * @param names the resource IDs, by kind and unique name
+ * @param tasks the task indexes
+ * @param revisions the service revision IDs, by service ID
+ * @param dependents the IDs of the revisions that depend on a service, by that service's name
+ * @param ports the index of published ports
+ * @param networks the index of subnets and VNIs
+ * @param allocations the address usage of each network
  */
 @Withers
 public record Indexes(
     Map<NameKey, Id> names,
     TaskIndex tasks,
-    IdGroups<Id> revisions,
-    IdGroups<String> dependents,
+    IdMultimap<Id> revisions,
+    IdMultimap<String> dependents,
     PortIndex ports,
-    NetworkNumbers numbers,
+    NetworkIndex networks,
     NetworkAllocations allocations)
     implements IndexesBuilder.With {
 
@@ -45,16 +45,17 @@ public record Indexes(
       new Indexes(
           HashMap.empty(),
           TaskIndex.EMPTY,
-          IdGroups.none(),
-          IdGroups.none(),
+          IdMultimap.empty(),
+          IdMultimap.empty(),
           PortIndex.EMPTY,
-          NetworkNumbers.EMPTY,
+          NetworkIndex.EMPTY,
           NetworkAllocations.EMPTY);
 
   public record NameKey(Kind kind, String name) {}
 
   /**
-   * The unique name of a resource; null for kinds without unique names and for removed services.
+   * Returns the name index key of a resource. Returns null for kinds without unique names and for
+   * services that are being removed.
    */
   public static @Nullable NameKey nameOf(Resource resource) {
     return switch (resource.kind()) {
@@ -70,87 +71,85 @@ public record Indexes(
 
   public Indexes added(Resource resource, Function<Id, ServiceSpec> specOfRevision) {
     @Nullable NameKey key = nameOf(resource);
-    Indexes named = key == null ? this : withNames(names.put(key, resource.id()));
+    Indexes base = key == null ? this : withNames(names.put(key, resource.id()));
     return switch (resource) {
       case Task task -> {
         ServiceSpec spec = specOfRevision.apply(task.revision());
-        yield named.with(tasks.added(task, spec), allocations.withTask(task, spec));
+        yield base.with(tasks.added(task, spec), allocations.withTask(task, spec));
       }
       case Service service ->
-          named
-              .withPorts(ports.added(service, specOfRevision.apply(service.revision())))
+          base.withPorts(ports.added(service, specOfRevision.apply(service.revision())))
               .withAllocations(allocations.withService(service));
       case Network network ->
-          named
-              .withNumbers(numbers.added(network))
+          base.withNetworks(networks.added(network))
               .withAllocations(allocations.withNetwork(network));
-      case Node node -> named.withAllocations(allocations.withNode(node));
+      case Node node -> base.withAllocations(allocations.withNode(node));
       case ServiceRevision revision ->
-          named
-              .withRevisions(revisions.with(revision.service(), revision.id()))
+          base.withRevisions(revisions.with(revision.service(), revision.id()))
               .withDependents(dependents.withAll(dependencies(revision), revision.id()));
-      default -> named;
+      default -> base;
     };
   }
 
   public Indexes removed(Resource resource, Function<Id, ServiceSpec> specOfRevision) {
     @Nullable NameKey key = nameOf(resource);
-    Indexes unnamed = key == null ? this : withNames(names.remove(key));
+    Indexes base = key == null ? this : withNames(names.remove(key));
     return switch (resource) {
       case Task task -> {
         ServiceSpec spec = specOfRevision.apply(task.revision());
-        yield unnamed.with(tasks.removed(task, spec), allocations.withoutTask(task, spec));
+        yield base.with(tasks.removed(task, spec), allocations.withoutTask(task, spec));
       }
       case Service service ->
-          unnamed
-              .withPorts(ports.removed(service, specOfRevision.apply(service.revision())))
+          base.withPorts(ports.removed(service, specOfRevision.apply(service.revision())))
               .withAllocations(allocations.withoutService(service));
       case Network network ->
-          unnamed
-              .withNumbers(numbers.removed(network))
+          base.withNetworks(networks.removed(network))
               .withAllocations(allocations.withoutNetwork(network));
-      case Node node -> unnamed.withAllocations(allocations.withoutNode(node));
+      case Node node -> base.withAllocations(allocations.withoutNode(node));
       case ServiceRevision revision ->
-          unnamed
-              .withRevisions(revisions.without(revision.service(), revision.id()))
+          base.withRevisions(revisions.without(revision.service(), revision.id()))
               .withDependents(dependents.withoutAll(dependencies(revision), revision.id()));
-      default -> unnamed;
+      default -> base;
     };
   }
 
-  /** The indexes after a resource has changed; most changes of tasks leave them as they are. */
+  /**
+   * Returns the indexes updated for a changed resource. Most task changes leave the indexes
+   * unchanged.
+   */
   public Indexes replaced(
       Resource old, Resource changed, Function<Id, ServiceSpec> specOfRevision) {
     return switch (old) {
-      case Task before when changed instanceof Task after && TaskIndex.samePlace(before, after) ->
-          TaskIndex.alike(before, after)
+      case Task before
+          when changed instanceof Task after && TaskIndex.hasSameSlotAndRevision(before, after) ->
+          TaskIndex.hasSameIndexEntries(before, after)
               ? this
-              : moved(before, after, specOfRevision.apply(after.revision()));
+              : replaceTask(before, after, specOfRevision.apply(after.revision()));
       case Network before when changed instanceof Network after ->
-          withNumbers(numbers.replaced(before, after))
+          withNetworks(networks.replaced(before, after))
               .withAllocations(allocations.withNetwork(before, after));
-      // Nothing in here tells two versions of a node apart.
+      // The indexes depend only on a node's ID, which does not change.
       case Node ignored -> this;
       default -> removed(old, specOfRevision).added(changed, specOfRevision);
     };
   }
 
-  /** Of a task that stays in its slot. */
-  private Indexes moved(Task before, Task after, ServiceSpec spec) {
+  /** Updates the indexes for a task whose slot and revision are unchanged. */
+  private Indexes replaceTask(Task before, Task after, ServiceSpec spec) {
     return with(
         tasks.replaced(before, after, spec),
         allocations.withoutTask(before, spec).withTask(after, spec));
   }
 
-  private Indexes with(TaskIndex changed, NetworkAllocations held) {
-    return new Indexes(names, changed, revisions, dependents, ports, numbers, held);
+  private Indexes with(TaskIndex changed, NetworkAllocations newAllocations) {
+    return new Indexes(names, changed, revisions, dependents, ports, networks, newAllocations);
   }
 
   private static Stream<String> dependencies(ServiceRevision revision) {
     return revision.spec().dependencies().stream().map(ServiceSpec.Dependency::service);
   }
 
-  public Optional<Id> named(Kind kind, String name) {
+  public Optional<Id> idByName(Kind kind, String name) {
     return names.get(new NameKey(kind, name)).toJavaOptional();
   }
 }

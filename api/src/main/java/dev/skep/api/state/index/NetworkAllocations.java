@@ -3,13 +3,12 @@ package dev.skep.api.state.index;
 import dev.skep.api.Id;
 import dev.skep.api.Withers;
 import dev.skep.api.model.Network;
-import dev.skep.api.model.Network.Balancer;
+import dev.skep.api.model.Network.LoadBalancer;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceEndpoint;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
-import dev.skep.api.state.Change;
 import dev.skep.api.value.Ipv4;
 import io.vavr.collection.HashMap;
 import io.vavr.collection.HashSet;
@@ -18,158 +17,179 @@ import io.vavr.collection.Set;
 import java.util.List;
 
 /**
- * Who holds which part of the networks, and who still lacks something. Networks go by their names:
- * as long as anybody is on one, it cannot go and come back as another.
+ * Tracks the allocated IP addresses of each network, and which networks need load balancer changes.
+ * Networks are keyed by name, which is safe because a network cannot be deleted and recreated while
+ * it is in use.
  *
- * @param networks what is taken, by the network's name
- * @param unbalanced networks with nodes that lack a balancer or need theirs no more
- * @param everywhere what is on all nodes
+ * @param networks the allocated addresses, by network name
+ * @param outOfSync the networks for which a per-node load balancer must be allocated or released
+ * @param globalMembership the membership of networks that span all nodes
  */
 @Withers
 public record NetworkAllocations(
-    Map<String, NetworkUse> networks, Set<String> unbalanced, Everywhere everywhere)
+    Map<String, NetworkUsage> networks, Set<String> outOfSync, GlobalMembership globalMembership)
     implements NetworkAllocationsBuilder.With {
 
   /**
-   * The networks that every node is on: the mesh's, and those that plain containers may join, for
-   * they come to any node unannounced.
+   * Tracks the membership of networks that span all nodes: the ingress network and the attachable
+   * networks. Attachable networks span all nodes because a standalone container can attach on any
+   * node at any time.
    *
-   * @param nodes all there are
-   * @param open networks that plain containers may join
+   * @param nodes the IDs of all nodes
+   * @param attachable the names of the attachable networks
    */
-  record Everywhere(Set<Id> nodes, Set<String> open) {
-    static final Everywhere NONE = new Everywhere(HashSet.empty(), HashSet.empty());
+  record GlobalMembership(Set<Id> nodes, Set<String> attachable) {
+    static final GlobalMembership NONE = new GlobalMembership(HashSet.empty(), HashSet.empty());
   }
 
   static final NetworkAllocations EMPTY =
-      new NetworkAllocations(HashMap.empty(), HashSet.empty(), Everywhere.NONE);
+      new NetworkAllocations(HashMap.empty(), HashSet.empty(), GlobalMembership.NONE);
 
-  public NetworkUse use(String network) {
-    return networks.getOrElse(network, NetworkUse.NONE);
+  public NetworkUsage usage(String network) {
+    return networks.getOrElse(network, NetworkUsage.NONE);
   }
 
   NetworkAllocations withNetwork(Network network) {
     return withMembers(network, true)
-        .withBalancers(network.meta().name(), List.of(), balancers(network));
+        .withLoadBalancers(network.meta().name(), List.of(), loadBalancers(network));
   }
 
-  /** All nodes join a network that is open to plain containers, or leave it. */
-  private NetworkAllocations withMembers(Network network, boolean come) {
+  /** Adds all nodes to an attachable network, or removes them from it. */
+  private NetworkAllocations withMembers(Network network, boolean join) {
     String name = network.meta().name();
-    if (!network.isOpen()) {
+    if (!network.allowsStandaloneContainers()) {
       return this;
     }
-    NetworkUse use = use(name);
-    for (Id node : everywhere.nodes) {
-      use = come ? use.withTaskOn(node) : use.withoutTaskOn(node);
+    NetworkUsage usage = usage(name);
+    for (Id node : globalMembership.nodes) {
+      usage = join ? usage.withTaskOn(node) : usage.withoutTaskOn(node);
     }
-    Set<String> open = come ? everywhere.open.add(name) : everywhere.open.remove(name);
-    return with(name, use).withEverywhere(new Everywhere(everywhere.nodes, open));
+    Set<String> attachable =
+        join ? globalMembership.attachable.add(name) : globalMembership.attachable.remove(name);
+    return with(name, usage)
+        .withGlobalMembership(new GlobalMembership(globalMembership.nodes, attachable));
   }
 
   NetworkAllocations withoutNetwork(Network network) {
-    return withBalancers(network.meta().name(), balancers(network), List.of())
+    return withLoadBalancers(network.meta().name(), loadBalancers(network), List.of())
         .withMembers(network, false);
   }
 
-  /** A network of many nodes changes often, and little. */
+  /**
+   * Returns the index updated for a changed network. The update is incremental because a network
+   * with many nodes has frequent small changes.
+   */
   NetworkAllocations withNetwork(Network before, Network after) {
-    return before.isOpen() == after.isOpen()
-        ? withBalancers(after.meta().name(), balancers(before), balancers(after))
+    return before.allowsStandaloneContainers() == after.allowsStandaloneContainers()
+        ? withLoadBalancers(after.meta().name(), loadBalancers(before), loadBalancers(after))
         : withoutNetwork(before).withNetwork(after);
   }
 
-  private static List<Balancer> balancers(Network network) {
-    return network.status() == null ? List.of() : network.status().balancers();
+  private static List<LoadBalancer> loadBalancers(Network network) {
+    return network.status() == null ? List.of() : network.status().loadBalancers();
   }
 
-  private NetworkAllocations withBalancers(
-      String name, List<Balancer> before, List<Balancer> after) {
-    java.util.Set<Balancer> gone = new java.util.HashSet<>(before);
-    after.forEach(gone::remove);
-    java.util.Set<Balancer> come = new java.util.LinkedHashSet<>(after);
-    before.forEach(come::remove);
-    NetworkUse use = use(name);
-    for (Balancer balancer : gone) {
-      use = use.withoutBalancer(balancer);
+  private NetworkAllocations withLoadBalancers(
+      String name, List<LoadBalancer> before, List<LoadBalancer> after) {
+    java.util.Set<LoadBalancer> removed = new java.util.HashSet<>(before);
+    after.forEach(removed::remove);
+    java.util.Set<LoadBalancer> added = new java.util.LinkedHashSet<>(after);
+    before.forEach(added::remove);
+    NetworkUsage usage = usage(name);
+    for (LoadBalancer loadBalancer : removed) {
+      usage = usage.withoutLoadBalancer(loadBalancer);
     }
-    for (Balancer balancer : come) {
-      use = use.withBalancer(balancer, everywhere.open.contains(name));
+    for (LoadBalancer loadBalancer : added) {
+      usage = usage.withLoadBalancer(loadBalancer, globalMembership.attachable.contains(name));
     }
-    return gone.isEmpty() && come.isEmpty() ? this : with(name, use);
+    return removed.isEmpty() && added.isEmpty() ? this : with(name, usage);
   }
 
   NetworkAllocations withNode(Node node) {
-    return withNode(node, NetworkUse::withTaskOn)
-        .withEverywhere(new Everywhere(everywhere.nodes.add(node.id()), everywhere.open));
+    return withNode(node, NetworkUsage::withTaskOn)
+        .withGlobalMembership(
+            new GlobalMembership(
+                globalMembership.nodes.add(node.id()), globalMembership.attachable));
   }
 
   NetworkAllocations withoutNode(Node node) {
-    return withNode(node, NetworkUse::withoutTaskOn)
-        .withEverywhere(new Everywhere(everywhere.nodes.remove(node.id()), everywhere.open));
+    return withNode(node, NetworkUsage::withoutTaskOn)
+        .withGlobalMembership(
+            new GlobalMembership(
+                globalMembership.nodes.remove(node.id()), globalMembership.attachable));
   }
 
-  private NetworkAllocations withNode(Node node, Move move) {
+  private NetworkAllocations withNode(Node node, NodeUpdate nodeUpdate) {
     NetworkAllocations changed = this;
-    for (String network : everywhere.open.add(Network.INGRESS)) {
-      changed = changed.with(network, move.apply(changed.use(network), node.id()));
+    for (String network : globalMembership.attachable.add(Network.INGRESS)) {
+      changed = changed.with(network, nodeUpdate.apply(changed.usage(network), node.id()));
     }
     return changed;
   }
 
-  /** The virtual addresses stay a service's own until it is gone. */
+  /**
+   * Reserves a service's virtual IP addresses, which stay reserved until the service is deleted.
+   */
   NetworkAllocations withService(Service service) {
-    return withVirtualAddresses(service.chosen(), NetworkUse::with);
+    return withVirtualAddresses(service.allocatedEndpoint(), NetworkUsage::with);
   }
 
   NetworkAllocations withoutService(Service service) {
-    return withVirtualAddresses(service.chosen(), NetworkUse::without);
+    return withVirtualAddresses(service.allocatedEndpoint(), NetworkUsage::without);
   }
 
-  private interface Change {
-    NetworkUse apply(NetworkUse use, Ipv4 address);
+  private interface AddressUpdate {
+    NetworkUsage apply(NetworkUsage usage, Ipv4 address);
   }
 
-  private NetworkAllocations withVirtualAddresses(ServiceEndpoint endpoint, Change change) {
+  private NetworkAllocations withVirtualAddresses(
+      ServiceEndpoint endpoint, AddressUpdate addressUpdate) {
     NetworkAllocations changed = this;
-    for (ServiceEndpoint.VirtualAddress virtual : endpoint.addresses()) {
-      NetworkUse use = changed.use(virtual.network());
-      changed = changed.with(virtual.network(), change.apply(use, virtual.address()));
+    for (ServiceEndpoint.VirtualAddress vip : endpoint.addresses()) {
+      NetworkUsage usage = changed.usage(vip.network());
+      changed = changed.with(vip.network(), addressUpdate.apply(usage, vip.address()));
     }
     return changed;
   }
 
   NetworkAllocations withTask(Task task, ServiceSpec spec) {
-    return withTaskOn(task, spec, NetworkUse::with, NetworkUse::withTaskOn);
+    return withTaskOn(task, spec, NetworkUsage::with, NetworkUsage::withTaskOn);
   }
 
   NetworkAllocations withoutTask(Task task, ServiceSpec spec) {
-    return withTaskOn(task, spec, NetworkUse::without, NetworkUse::withoutTaskOn);
+    return withTaskOn(task, spec, NetworkUsage::without, NetworkUsage::withoutTaskOn);
   }
 
-  private interface Move {
-    NetworkUse apply(NetworkUse use, Id node);
+  private interface NodeUpdate {
+    NetworkUsage apply(NetworkUsage usage, Id node);
   }
 
-  /** Most tasks of large clusters are on no network, so this shall cost nothing then. */
-  private NetworkAllocations withTaskOn(Task task, ServiceSpec spec, Change lease, Move move) {
+  /**
+   * Applies an address and node membership update for a task. Tasks without addresses are skipped
+   * early, because most tasks in large clusters are not on an overlay network.
+   */
+  private NetworkAllocations withTaskOn(
+      Task task, ServiceSpec spec, AddressUpdate addressUpdate, NodeUpdate nodeUpdate) {
     if (!task.holdsAddresses()) {
       return this;
     }
     NetworkAllocations changed = this;
     List<String> names = spec.addressedNetworks();
     for (int i = 0; i < names.size(); i++) {
-      NetworkUse use = lease.apply(changed.use(names.get(i)), task.addresses().get(i));
+      NetworkUsage usage =
+          addressUpdate.apply(changed.usage(names.get(i)), task.addresses().get(i));
       changed =
-          changed.with(names.get(i), task.node() == null ? use : move.apply(use, task.node()));
+          changed.with(
+              names.get(i), task.node() == null ? usage : nodeUpdate.apply(usage, task.node()));
     }
     return changed;
   }
 
-  private NetworkAllocations with(String network, NetworkUse use) {
-    Map<String, NetworkUse> known =
-        use.equals(NetworkUse.NONE) ? networks.remove(network) : networks.put(network, use);
-    Set<String> open = use.isBalanced() ? unbalanced.remove(network) : unbalanced.add(network);
-    return withNetworks(known).withUnbalanced(open);
+  private NetworkAllocations with(String network, NetworkUsage usage) {
+    Map<String, NetworkUsage> newNetworks =
+        usage.equals(NetworkUsage.NONE) ? networks.remove(network) : networks.put(network, usage);
+    Set<String> newOutOfSync =
+        usage.isInSync() ? outOfSync.remove(network) : outOfSync.add(network);
+    return withNetworks(newNetworks).withOutOfSync(newOutOfSync);
   }
 }

@@ -5,7 +5,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
-import dev.skep.api.state.index.NodeUse.HostPortKey;
+import dev.skep.api.state.index.NodeReservations.HostPortKey;
 import dev.skep.api.value.Protocol;
 import io.vavr.collection.HashMap;
 import io.vavr.collection.HashSet;
@@ -15,20 +15,22 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The ports of living services.
+ * Indexes the published ports of services that are not being removed.
  *
- * @param mesh who has published a port on all nodes
- * @param host ports that are opened on the hosts of tasks, and how many services do
- * @param unserved services whose endpoint is not what their spec asks for
+ * @param ingress the ID of the service that publishes each routing mesh port
+ * @param host the number of services that publish each host-mode port
+ * @param needingAllocation the IDs of the services whose allocated endpoint does not match their
+ *     spec
  */
 public record PortIndex(
-    Map<HostPortKey, Id> mesh, Map<HostPortKey, Integer> host, Set<Id> unserved) {
+    Map<HostPortKey, Id> ingress, Map<HostPortKey, Integer> host, Set<Id> needingAllocation) {
   static final PortIndex EMPTY = new PortIndex(HashMap.empty(), HashMap.empty(), HashSet.empty());
 
-  /** The mesh ports of a service: those its spec names, and those that the system chose. */
-  public static Stream<HostPortKey> mesh(Service service, ServiceSpec spec) {
+  /** Returns a service's routing mesh ports, both user-specified and automatically allocated. */
+  public static Stream<HostPortKey> ingress(Service service, ServiceSpec spec) {
     return ports(
-        Stream.concat(spec.endpoint().ports().stream(), service.chosen().ports().stream()),
+        Stream.concat(
+            spec.endpoint().ports().stream(), service.allocatedEndpoint().ports().stream()),
         PublishMode.INGRESS);
   }
 
@@ -38,36 +40,38 @@ public record PortIndex(
         .map(port -> new HostPortKey(port.protocol(), port.published()));
   }
 
-  /** The service that has published a port on all nodes. */
-  public Optional<Id> mesh(Protocol protocol, int port) {
-    return mesh.get(new HostPortKey(protocol, port)).toJavaOptional();
+  /** Returns the ID of the service that publishes the given routing mesh port, if any. */
+  public Optional<Id> ingress(Protocol protocol, int port) {
+    return ingress.get(new HostPortKey(protocol, port)).toJavaOptional();
   }
 
   PortIndex added(Service service, ServiceSpec spec) {
     return service.isRemoving()
         ? this
         : new PortIndex(
-            mesh(service, spec)
-                .reduce(mesh, (map, port) -> map.put(port, service.id()), (a, b) -> b),
-            counted(spec, 1),
-            service.chosen().serves(spec) ? unserved : unserved.add(service.id()));
+            ingress(service, spec)
+                .reduce(ingress, (map, port) -> map.put(port, service.id()), (a, b) -> b),
+            adjustHostPorts(spec, 1),
+            service.allocatedEndpoint().satisfies(spec)
+                ? needingAllocation
+                : needingAllocation.add(service.id()));
   }
 
   PortIndex removed(Service service, ServiceSpec spec) {
     return service.isRemoving()
         ? this
         : new PortIndex(
-            mesh(service, spec).reduce(mesh, Map::remove, (a, b) -> b),
-            counted(spec, -1),
-            unserved.remove(service.id()));
+            ingress(service, spec).reduce(ingress, Map::remove, (a, b) -> b),
+            adjustHostPorts(spec, -1),
+            needingAllocation.remove(service.id()));
   }
 
-  private Map<HostPortKey, Integer> counted(ServiceSpec spec, int more) {
+  private Map<HostPortKey, Integer> adjustHostPorts(ServiceSpec spec, int delta) {
     return ports(spec.endpoint().ports().stream(), PublishMode.HOST)
         .reduce(
             host,
             (map, port) -> {
-              int holders = map.getOrElse(port, 0) + more;
+              int holders = map.getOrElse(port, 0) + delta;
               return holders == 0 ? map.remove(port) : map.put(port, holders);
             },
             (a, b) -> b);

@@ -18,13 +18,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tasks of one service by slot, in the order of the slots. Immutable: a change gives another
- * one that shares what did not change.
+ * The task IDs of one service, ordered by slot. The structure is persistent: an update returns a
+ * new instance that shares unchanged data.
  *
- * <p>Slots are small numbers without large gaps, and nearly all have one or two tasks. So this is a
- * tree of small arrays in which the slot's number is the way: some six bytes for each task, where a
- * sorted map of sets takes more than a hundred, which counts with a million tasks. Slots that are
- * nodes are few, and in a map.
+ * <p>Slot numbers are small and dense, and nearly every slot has one or two tasks. Numbered slots
+ * are therefore stored in a trie of small arrays, indexed by slot number. This takes about six
+ * bytes per task, compared with more than 100 for a sorted map of sets, which matters with a
+ * million tasks. Node slots are few and are stored in a map.
  */
 final class SlotTasks {
   static final SlotTasks EMPTY = new SlotTasks(null, 0, HashMap.empty());
@@ -33,62 +33,65 @@ final class SlotTasks {
   private static final int WIDTH = 1 << BITS;
   private static final int MASK = WIDTH - 1;
 
-  /** Arrays of a slot with more tasks than that are replaced by a set. */
-  private static final int FEW = 8;
+  /** Maximum number of tasks in an array leaf. A slot with more tasks uses a set. */
+  private static final int MAX_ARRAY_SIZE = 8;
 
   /**
-   * An {@code Object[]} of {@link #WIDTH} parts on each level; below the last one an {@link Id}, an
-   * {@code Id[]} or a set of ids.
+   * The root of the trie. Each inner node is an {@code Object[]} with {@link #WIDTH} children. A
+   * leaf is an {@link Id}, an {@code Id[]}, or a set of IDs.
    */
   private final Object @Nullable [] root;
 
-  /** By how much a slot is shifted to find its part of the root. */
+  /** Number of bits to shift a slot number to get its index in the root node. */
   private final int shift;
 
-  /** The tasks of slots that are nodes. */
-  private final Map<Id, Set<Id>> onNodes;
+  /** The IDs of tasks in per-node slots (used by global services), keyed by node ID. */
+  private final Map<Id, Set<Id>> nodeSlots;
 
-  private SlotTasks(Object @Nullable [] root, int shift, Map<Id, Set<Id>> onNodes) {
+  private SlotTasks(Object @Nullable [] root, int shift, Map<Id, Set<Id>> nodeSlots) {
     this.root = root;
     this.shift = shift;
-    this.onNodes = onNodes;
+    this.nodeSlots = nodeSlots;
   }
 
   boolean isEmpty() {
-    return root == null && onNodes.isEmpty();
+    return root == null && nodeSlots.isEmpty();
   }
 
-  /** The ids of all tasks, those of numbered slots first. */
+  /** Returns the IDs of all tasks, starting with those in numbered slots. */
   Stream<Id> all() {
-    return Stream.of(this).mapMulti(SlotTasks::each);
+    return Stream.of(this).mapMulti(SlotTasks::forEach);
   }
 
-  /** Plain loops: nearly all services are small, and every planner goes through their tasks. */
-  private void each(Consumer<? super Id> to) {
+  /**
+   * Visits all task IDs with plain loops, for speed: most services are small, and every planner
+   * iterates over their tasks.
+   */
+  private void forEach(Consumer<? super Id> action) {
     if (root != null) {
-      below(root, shift, to);
+      visit(root, shift, action);
     }
-    onNodes.valuesIterator().forEachRemaining(tasks -> tasks.iterator().forEachRemaining(to));
+    nodeSlots.valuesIterator().forEachRemaining(tasks -> tasks.iterator().forEachRemaining(action));
   }
 
   @SuppressWarnings("unchecked")
-  private static void below(Object[] node, int shift, Consumer<? super Id> to) {
-    for (Object part : node) {
-      switch (part) {
+  private static void visit(Object[] node, int shift, Consumer<? super Id> action) {
+    for (Object child : node) {
+      switch (child) {
         case null -> {}
-        case Id id -> to.accept(id);
-        case Id[] few -> List.of(few).forEach(to);
-        case Object[] parts -> below(parts, shift - BITS, to);
-        default -> ((HashSet<Id>) part).iterator().forEachRemaining(to);
+        case Id id -> action.accept(id);
+        case Id[] ids -> List.of(ids).forEach(action);
+        case Object[] children -> visit(children, shift - BITS, action);
+        default -> ((HashSet<Id>) child).iterator().forEachRemaining(action);
       }
     }
   }
 
-  /** The tasks of one slot. */
-  Stream<Id> in(SlotKey slot) {
+  /** Returns the IDs of the tasks in one slot. */
+  Stream<Id> inSlot(SlotKey slot) {
     @Nullable Id node = slot.node();
     if (node != null) {
-      return Iteration.stream(onNodes.getOrElse(node, HashSet.empty()).iterator());
+      return PersistentIterators.stream(nodeSlots.getOrElse(node, HashSet.empty()).iterator());
     }
     @Nullable Object leaf = leaf(slot.number());
     return leaf == null ? Stream.empty() : tasks(leaf);
@@ -106,71 +109,73 @@ final class SlotTasks {
   private static Stream<Id> tasks(Object leaf) {
     return switch (leaf) {
       case Id id -> Stream.of(id);
-      case Id[] few -> Arrays.stream(few);
-      default -> Iteration.stream(((HashSet<Id>) leaf).iterator());
+      case Id[] ids -> Arrays.stream(ids);
+      default -> PersistentIterators.stream(((HashSet<Id>) leaf).iterator());
     };
   }
 
-  /** A copy with one more task in a slot. */
+  /** Returns a copy with a task added to a slot. */
   SlotTasks with(SlotKey slot, Id task) {
     @Nullable Id node = slot.node();
     if (node != null) {
-      Set<Id> tasks = onNodes.getOrElse(node, HashSet.empty()).add(task);
-      return new SlotTasks(root, shift, onNodes.put(node, tasks));
+      Set<Id> tasks = nodeSlots.getOrElse(node, HashSet.empty()).add(task);
+      return new SlotTasks(root, shift, nodeSlots.put(node, tasks));
     }
     return with(slot.number(), task);
   }
 
   private SlotTasks with(int slot, Id task) {
-    Object @Nullable [] top = root;
+    Object @Nullable [] newRoot = root;
     int level = shift;
     while (slot >>> level >= WIDTH) {
-      if (top != null) {
-        Object[] above = new Object[WIDTH];
-        above[0] = top;
-        top = above;
+      if (newRoot != null) {
+        Object[] parent = new Object[WIDTH];
+        parent[0] = newRoot;
+        newRoot = parent;
       }
       level += BITS;
     }
-    return new SlotTasks(with(top, level, slot, task), level, onNodes);
+    return new SlotTasks(with(newRoot, level, slot, task), level, nodeSlots);
   }
 
   private static Object[] with(Object @Nullable [] node, int level, int slot, Id task) {
     Object[] changed = node == null ? new Object[WIDTH] : node.clone();
-    int at = slot >>> level & MASK;
-    changed[at] =
+    int index = slot >>> level & MASK;
+    changed[index] =
         level == 0
-            ? plus(changed[at], task)
-            : with((Object[]) changed[at], level - BITS, slot, task);
+            ? addToLeaf(changed[index], task)
+            : with((Object[]) changed[index], level - BITS, slot, task);
     return changed;
   }
 
   @SuppressWarnings("unchecked")
-  private static Object plus(@Nullable Object leaf, Id task) {
+  private static Object addToLeaf(@Nullable Object leaf, Id task) {
     return switch (leaf) {
       case null -> task;
-      case HashSet<?> many -> ((HashSet<Id>) many).add(task);
+      case HashSet<?> set -> ((HashSet<Id>) set).add(task);
       default -> {
-        List<Id> few = new ArrayList<>(tasks(leaf).toList());
-        if (!few.contains(task)) {
-          few.add(task);
+        List<Id> ids = new ArrayList<>(tasks(leaf).toList());
+        if (!ids.contains(task)) {
+          ids.add(task);
         }
-        yield few.size() > FEW ? HashSet.ofAll(few) : leafOf(few);
+        yield ids.size() > MAX_ARRAY_SIZE ? HashSet.ofAll(ids) : leafOf(ids);
       }
     };
   }
 
-  private static Object leafOf(List<Id> few) {
-    return few.size() == 1 ? few.getFirst() : few.toArray(Id[]::new);
+  private static Object leafOf(List<Id> ids) {
+    return ids.size() == 1 ? ids.getFirst() : ids.toArray(Id[]::new);
   }
 
-  /** A copy without a task of a slot; one that is not there is no error. */
+  /** Returns a copy with a task removed from a slot. A task that is not in the slot is ignored. */
   SlotTasks without(SlotKey slot, Id task) {
     @Nullable Id node = slot.node();
     if (node != null) {
-      Set<Id> left = onNodes.getOrElse(node, HashSet.empty()).remove(task);
+      Set<Id> remaining = nodeSlots.getOrElse(node, HashSet.empty()).remove(task);
       return new SlotTasks(
-          root, shift, left.isEmpty() ? onNodes.remove(node) : onNodes.put(node, left));
+          root,
+          shift,
+          remaining.isEmpty() ? nodeSlots.remove(node) : nodeSlots.put(node, remaining));
     }
     return without(slot.number(), task);
   }
@@ -180,63 +185,63 @@ final class SlotTasks {
       return this;
     }
     Object @Nullable [] changed = without(root, shift, slot, task);
-    return new SlotTasks(changed, changed == null ? 0 : shift, onNodes);
+    return new SlotTasks(changed, changed == null ? 0 : shift, nodeSlots);
   }
 
   private static Object @Nullable [] without(Object[] node, int level, int slot, Id task) {
     Object[] changed = node.clone();
-    int at = slot >>> level & MASK;
-    changed[at] =
+    int index = slot >>> level & MASK;
+    changed[index] =
         level == 0
-            ? minus(changed[at], task)
-            : without((Object[]) changed[at], level - BITS, slot, task);
+            ? removeFromLeaf(changed[index], task)
+            : without((Object[]) changed[index], level - BITS, slot, task);
     return IntStream.range(0, WIDTH).allMatch(i -> changed[i] == null) ? null : changed;
   }
 
   @SuppressWarnings("unchecked")
-  private static @Nullable Object minus(Object leaf, Id task) {
-    if (leaf instanceof HashSet<?> many) {
-      HashSet<Id> left = ((HashSet<Id>) many).remove(task);
-      return left.size() > FEW ? left : leafOf(left.toJavaList());
+  private static @Nullable Object removeFromLeaf(Object leaf, Id task) {
+    if (leaf instanceof HashSet<?> set) {
+      HashSet<Id> remaining = ((HashSet<Id>) set).remove(task);
+      return remaining.size() > MAX_ARRAY_SIZE ? remaining : leafOf(remaining.toJavaList());
     }
-    List<Id> left = tasks(leaf).filter(id -> !id.equals(task)).toList();
-    return left.isEmpty() ? null : leafOf(left);
+    List<Id> remaining = tasks(leaf).filter(id -> !id.equals(task)).toList();
+    return remaining.isEmpty() ? null : leafOf(remaining);
   }
 
-  /** Whether the same tasks are in the same slots, however they came there. */
+  /** Compares the tasks in each slot, regardless of the trie's internal structure. */
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof SlotTasks tasks
-        && onNodes.equals(tasks.onNodes)
+        && nodeSlots.equals(tasks.nodeSlots)
         && bySlot().equals(tasks.bySlot());
   }
 
   @Override
   public int hashCode() {
-    return bySlot().hashCode() ^ onNodes.hashCode();
+    return bySlot().hashCode() ^ nodeSlots.hashCode();
   }
 
   @Override
   public String toString() {
-    return bySlot() + " " + onNodes;
+    return bySlot() + " " + nodeSlots;
   }
 
   private SortedMap<Integer, java.util.Set<Id>> bySlot() {
-    SortedMap<Integer, java.util.Set<Id>> found = new TreeMap<>();
+    SortedMap<Integer, java.util.Set<Id>> result = new TreeMap<>();
     if (root != null) {
-      collect(root, shift, 0, found);
+      collect(root, shift, 0, result);
     }
-    return found;
+    return result;
   }
 
   private static void collect(
-      Object[] node, int level, int from, SortedMap<Integer, java.util.Set<Id>> found) {
+      Object[] node, int level, int from, SortedMap<Integer, java.util.Set<Id>> result) {
     for (int i = 0; i < WIDTH; i++) {
       int slot = from | i << level;
       if (node[i] != null && level == 0) {
-        found.put(slot, tasks(node[i]).collect(Collectors.toSet()));
+        result.put(slot, tasks(node[i]).collect(Collectors.toSet()));
       } else if (node[i] != null) {
-        collect((Object[]) node[i], level - BITS, slot, found);
+        collect((Object[]) node[i], level - BITS, slot, result);
       }
     }
   }

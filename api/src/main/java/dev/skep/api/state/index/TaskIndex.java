@@ -13,61 +13,71 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where tasks are, and what they take there.
+ * Indexes tasks by slot, node, and scheduling state, and tracks each node's reservations.
  *
- * @param bySlot all of them, by service and slot
- * @param byNode those that were assigned to a node
- * @param use what they occupy of each node
- * @param unassigned wanted ones without a node, by service
- * @param unaddressed wanted ones that wait for addresses, by service
+ * @param bySlot all tasks, by service and slot
+ * @param byNode the assigned tasks, by node
+ * @param reservations the reservations, by node
+ * @param unassigned the tasks that are waiting to be scheduled, by service
+ * @param awaitingAddresses the tasks that are waiting for address allocation, by service
  */
 public record TaskIndex(
     Map<Id, SlotTasks> bySlot,
-    IdGroups<Id> byNode,
-    Map<Id, NodeUse> use,
-    IdGroups<Id> unassigned,
-    IdGroups<Id> unaddressed) {
+    IdMultimap<Id> byNode,
+    Map<Id, NodeReservations> reservations,
+    IdMultimap<Id> unassigned,
+    IdMultimap<Id> awaitingAddresses) {
 
   static final TaskIndex EMPTY =
       new TaskIndex(
-          HashMap.empty(), IdGroups.none(), HashMap.empty(), IdGroups.none(), IdGroups.none());
+          HashMap.empty(),
+          IdMultimap.empty(),
+          HashMap.empty(),
+          IdMultimap.empty(),
+          IdMultimap.empty());
 
   TaskIndex added(Task task, ServiceSpec spec) {
     SlotTasks slots = slotsOf(task.service()).with(task.slotKey(), task.id());
-    return changed(bySlot.put(task.service(), slots), task.id(), null, task, spec);
+    return update(bySlot.put(task.service(), slots), task.id(), null, task, spec);
   }
 
   TaskIndex removed(Task task, ServiceSpec spec) {
-    SlotTasks left = slotsOf(task.service()).without(task.slotKey(), task.id());
+    SlotTasks remaining = slotsOf(task.service()).without(task.slotKey(), task.id());
     Map<Id, SlotTasks> slots =
-        left.isEmpty() ? bySlot.remove(task.service()) : bySlot.put(task.service(), left);
-    return changed(slots, task.id(), task, null, spec);
+        remaining.isEmpty() ? bySlot.remove(task.service()) : bySlot.put(task.service(), remaining);
+    return update(slots, task.id(), task, null, spec);
   }
 
-  /** Of a task that stays in its slot; every assignment comes here. */
+  /**
+   * Returns the index updated for a task whose slot is unchanged. This is the hot path for task
+   * assignments.
+   */
   TaskIndex replaced(Task before, Task after, ServiceSpec spec) {
-    return changed(bySlot, after.id(), before, after, spec);
+    return update(bySlot, after.id(), before, after, spec);
   }
 
-  /** Whether both are in one slot, and of one revision. */
-  static boolean samePlace(Task before, Task after) {
+  /** Returns whether both tasks have the same service, slot, and revision. */
+  static boolean hasSameSlotAndRevision(Task before, Task after) {
     return before.slot() == after.slot()
         && Objects.equals(before.slotNode(), after.slotNode())
         && before.service().equals(after.service())
         && before.revision().equals(after.revision());
   }
 
-  /** Whether no index tells two versions of a task in one place apart, as after most reports. */
-  static boolean alike(Task before, Task after) {
+  /**
+   * Returns whether two versions of a task in the same slot have identical index entries, as is the
+   * case after most status reports.
+   */
+  static boolean hasSameIndexEntries(Task before, Task after) {
     return Objects.equals(before.node(), after.node())
-        && before.isWanted() == after.isWanted()
+        && before.shouldRun() == after.shouldRun()
         && before.occupiesNode() == after.occupiesNode()
         && before.holdsAddresses() == after.holdsAddresses()
         && before.isNew() == after.isNew()
         && isUnassigned(before) == isUnassigned(after);
   }
 
-  private TaskIndex changed(
+  private TaskIndex update(
       Map<Id, SlotTasks> slots,
       Id id,
       @Nullable Task before,
@@ -75,42 +85,43 @@ public record TaskIndex(
       ServiceSpec spec) {
     return new TaskIndex(
         slots,
-        byNode.moved(nodeOf(before), nodeOf(after), id),
-        used(used(use, before, spec, false), after, spec, true),
-        unassigned.moved(
+        byNode.move(nodeOf(before), nodeOf(after), id),
+        updateReservations(
+            updateReservations(reservations, before, spec, false), after, spec, true),
+        unassigned.move(
             serviceOf(before, TaskIndex::isUnassigned),
             serviceOf(after, TaskIndex::isUnassigned),
             id),
-        unaddressed.moved(serviceOf(before, Task::isNew), serviceOf(after, Task::isNew), id));
+        awaitingAddresses.move(serviceOf(before, Task::isNew), serviceOf(after, Task::isNew), id));
   }
 
   private static @Nullable Id nodeOf(@Nullable Task task) {
     return task == null ? null : task.node();
   }
 
-  /** The service of a task that is of a kind, otherwise null. */
-  private static @Nullable Id serviceOf(@Nullable Task task, Predicate<Task> kind) {
-    return task != null && kind.test(task) ? task.service() : null;
+  /** Returns the task's service ID if the task matches the predicate, or null otherwise. */
+  private static @Nullable Id serviceOf(@Nullable Task task, Predicate<Task> predicate) {
+    return task != null && predicate.test(task) ? task.service() : null;
   }
 
-  private static Map<Id, NodeUse> used(
-      Map<Id, NodeUse> uses, @Nullable Task task, ServiceSpec spec, boolean come) {
+  private static Map<Id, NodeReservations> updateReservations(
+      Map<Id, NodeReservations> current, @Nullable Task task, ServiceSpec spec, boolean add) {
     @Nullable Id node = nodeOf(task);
     if (task == null || node == null) {
-      return uses;
+      return current;
     }
-    NodeUse before = uses.getOrElse(node, NodeUse.NONE);
-    NodeUse after =
-        come
-            ? before.with(spec, task.occupiesNode(), task.isWanted())
-            : before.without(spec, task.occupiesNode(), task.isWanted());
-    return after.equals(NodeUse.NONE) ? uses.remove(node) : uses.put(node, after);
+    NodeReservations before = current.getOrElse(node, NodeReservations.NONE);
+    NodeReservations after =
+        add
+            ? before.with(spec, task.occupiesNode(), task.shouldRun())
+            : before.without(spec, task.occupiesNode(), task.shouldRun());
+    return after.equals(NodeReservations.NONE) ? current.remove(node) : current.put(node, after);
   }
 
   private static boolean isUnassigned(Task task) {
     return task.node() == null
-        && task.isWanted()
-        && !task.state().terminal()
+        && task.shouldRun()
+        && !task.state().isTerminal()
         && task.state() != TaskState.NEW;
   }
 
@@ -118,18 +129,18 @@ public record TaskIndex(
     return bySlot.getOrElse(service, SlotTasks.EMPTY);
   }
 
-  /** The tasks of a service, by ascending slot. */
-  public Stream<Id> of(Id service) {
+  /** Returns the task IDs of a service, sorted by slot. */
+  public Stream<Id> forService(Id service) {
     return slotsOf(service).all();
   }
 
-  /** The tasks of one slot of a service. */
-  public Stream<Id> in(Id service, SlotKey slot) {
-    return slotsOf(service).in(slot);
+  /** Returns the IDs of the tasks in one slot of a service. */
+  public Stream<Id> inSlot(Id service, SlotKey slot) {
+    return slotsOf(service).inSlot(slot);
   }
 
-  /** What the tasks of a node occupy. */
-  public NodeUse useOf(Id node) {
-    return use.getOrElse(node, NodeUse.NONE);
+  /** Returns the resources and host ports that a node's tasks have reserved. */
+  public NodeReservations reservationsOf(Id node) {
+    return reservations.getOrElse(node, NodeReservations.NONE);
   }
 }

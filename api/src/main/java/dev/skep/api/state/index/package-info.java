@@ -1,5 +1,5 @@
 /**
- * The look-ups of a state, kept level with its resources. Nothing here is primary: all of it can be
+ * Secondary indexes of the cluster state. They are kept in sync with the resources and can be
  * rebuilt from them.
  */
 @NullMarked

@@ -1,16 +1,19 @@
 package dev.skep.cli.command.base;
 
-/** How a command ended, for scripts. The numbers are part of the interface; see docs/cli.md. */
+/**
+ * Exit codes of the CLI. Scripts rely on these numbers, so they are part of the public interface;
+ * see docs/reference/cli-conventions.md.
+ */
 public enum ExitCode {
-  /** The command did what it was asked to. */
+  /** The command succeeded. */
   OK(0),
-  /** The command was refused, or failed. */
+  /** The command was rejected or failed. */
   FAILED(1),
-  /** The command was called wrongly. */
+  /** The command line was invalid. */
   USAGE(2),
-  /** The request is committed, but is not fulfilled in time, or cannot be. */
+  /** The change was committed, but it did not converge in time or cannot converge. */
   NOT_CONVERGED(3),
-  /** No daemon answers, it is still loading, or too few managers can be reached. */
+  /** The daemon is unreachable or still loading, or the cluster has no quorum. */
   UNREACHABLE(4);
 
   private final int number;
@@ -19,7 +22,7 @@ public enum ExitCode {
     this.number = number;
   }
 
-  /** The number that the shell sees. */
+  /** Returns the numeric exit status. */
   public int number() {
     return number;
   }

@@ -1,8 +1,8 @@
 package dev.skep.cli.command.base;
 
 import dev.skep.manifests.flags.ServiceFlag;
-import dev.skep.manifests.flags.ServiceFlag.Form;
-import dev.skep.manifests.flags.ServiceFlag.Verb;
+import dev.skep.manifests.flags.ServiceFlag.Arity;
+import dev.skep.manifests.flags.ServiceFlag.Scope;
 import dev.skep.manifests.flags.ServiceFlags;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -12,16 +12,16 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** The flags of services as options of a command. */
+/** Exposes the service flags as picocli options. */
 public final class FlagOptions {
   private final Map<ServiceFlag, OptionSpec> options = new LinkedHashMap<>();
 
   /**
-   * The options of a command.
+   * Creates the options for a service command.
    *
-   * @param command create or update
+   * @param command the command, either create or update
    */
-  public FlagOptions(Verb command) {
+  public FlagOptions(Scope command) {
     ServiceFlags.of(command).forEach(flag -> options.put(flag, option(flag)));
   }
 
@@ -31,23 +31,28 @@ public final class FlagOptions {
 
   private static OptionSpec option(ServiceFlag flag) {
     OptionSpec.Builder option =
-        flag.letter().isEmpty()
-            ? OptionSpec.builder(flag.written())
-            : OptionSpec.builder("-" + flag.letter(), flag.written());
+        flag.shorthand().isEmpty()
+            ? OptionSpec.builder(flag.longName())
+            : OptionSpec.builder("-" + flag.shorthand(), flag.longName());
     option.description(flag.description());
-    return flag.form() == Form.SWITCH
-        ? option.type(Boolean.class).arity("0..1").fallbackValue("true").build()
+    return flag.arity() == Arity.SWITCH
+        ? option
+            .type(Boolean.class)
+            .arity("0..1")
+            .fallbackValue("true")
+            .paramLabel("true|false")
+            .build()
         : option
             .type(List.class)
             .auxiliaryTypes(String.class)
             .arity("1")
-            .paramLabel(flag.value())
+            .paramLabel(flag.placeholder())
             .build();
   }
 
-  /** The flags that were given, by name, each with its values in order. */
-  public Map<String, List<String>> given() {
-    Map<String, List<String>> given = new LinkedHashMap<>();
+  /** Returns the flags that were set, keyed by name, with their values in command-line order. */
+  public Map<String, List<String>> specifiedFlags() {
+    Map<String, List<String>> specifiedFlags = new LinkedHashMap<>();
     options.forEach((flag, option) -> {
       @Nullable Object value = option.getValue();
       List<String> values = new ArrayList<>();
@@ -57,9 +62,9 @@ public final class FlagOptions {
         values.add(value.toString());
       }
       if (!values.isEmpty()) {
-        given.put(flag.name(), values);
+        specifiedFlags.put(flag.name(), values);
       }
     });
-    return given;
+    return specifiedFlags;
   }
 }

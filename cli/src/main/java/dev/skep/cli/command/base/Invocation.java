@@ -1,10 +1,10 @@
 package dev.skep.cli.command.base;
 
 import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.progress.ConvergenceWait;
-import dev.skep.cli.progress.PlainScreen;
-import dev.skep.cli.progress.Screen;
-import dev.skep.cli.progress.TerminalScreen;
+import dev.skep.cli.progress.ConvergenceWaiter;
+import dev.skep.cli.progress.PlainDisplay;
+import dev.skep.cli.progress.ProgressDisplay;
+import dev.skep.cli.progress.TerminalDisplay;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -12,17 +12,17 @@ import java.time.InstantSource;
 import java.util.Map;
 
 /**
- * What a command has of the process it runs in.
+ * The process context in which a command runs.
  *
  * @param in standard input
  * @param out standard output
  * @param err standard error
- * @param terminal whether a person looks at standard output
- * @param environment variables
- * @param directory the working directory, absolute
- * @param clock the time
- * @param pause lets time pass
- * @param interrupts tells of Ctrl-C
+ * @param terminal whether standard output is a terminal
+ * @param environment the environment variables
+ * @param directory the absolute path of the working directory
+ * @param clock the source of the current time
+ * @param sleeper the function used to sleep
+ * @param interrupts registers handlers for Ctrl-C
  */
 public record Invocation(
     InputStream in,
@@ -32,29 +32,29 @@ public record Invocation(
     Map<String, String> environment,
     Path directory,
     InstantSource clock,
-    ConvergenceWait.Pause pause,
-    Interrupts interrupts) {
-  /** Where skepd listens unless told otherwise. */
+    ConvergenceWaiter.Sleeper sleeper,
+    InterruptRegistry interrupts) {
+  /** Default path of the skepd socket. */
   public static final String DEFAULT_SOCKET = "/run/skep/skep.sock";
 
-  /** The variable that names another socket. */
+  /** Environment variable that overrides the socket path. */
   public static final String SOCKET_VARIABLE = "SKEP_SOCKET";
 
   public Invocation {
     environment = Map.copyOf(environment);
   }
 
-  /** Tells of Ctrl-C. */
+  /** Registers handlers for Ctrl-C. */
   @FunctionalInterface
-  public interface Interrupts {
+  public interface InterruptRegistry {
     /**
-     * Runs an action if the user interrupts the program before the result is closed.
+     * Registers an action that runs if the user interrupts the process.
      *
-     * @return to be closed when the action no longer applies
+     * @return a registration that removes the action when it is closed
      */
-    Registration on(Runnable action);
+    Registration register(Runnable action);
 
-    /** An action that is registered. */
+    /** A registered interrupt handler. Closing it removes the handler. */
     @FunctionalInterface
     interface Registration extends AutoCloseable {
       @Override
@@ -62,17 +62,20 @@ public record Invocation(
     }
   }
 
-  /** The daemon at the default socket or the one that the environment names. */
+  /**
+   * Returns a client for the socket given by the option, the environment or the default, in that
+   * order of precedence.
+   */
   public DaemonClient daemon(String socketOption) {
-    String named =
+    String socketPath =
         socketOption.isEmpty()
             ? environment.getOrDefault(SOCKET_VARIABLE, DEFAULT_SOCKET)
             : socketOption;
-    return new DaemonClient(Path.of(named.isEmpty() ? DEFAULT_SOCKET : named));
+    return new DaemonClient(Path.of(socketPath.isEmpty() ? DEFAULT_SOCKET : socketPath));
   }
 
-  /** Where progress is shown. */
-  public Screen screen() {
-    return terminal ? new TerminalScreen(out) : new PlainScreen(out);
+  /** Returns the progress display for standard output, depending on whether it is a terminal. */
+  public ProgressDisplay progressDisplay() {
+    return terminal ? new TerminalDisplay(out) : new PlainDisplay(out);
   }
 }

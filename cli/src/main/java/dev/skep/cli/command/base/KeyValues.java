@@ -4,18 +4,18 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Labels and options as they are written on the command line: {@code KEY=VALUE}. */
+/** Parses labels and options given as {@code KEY=VALUE} on the command line. */
 public final class KeyValues {
   private KeyValues() {}
 
   /**
-   * Values by key, as Docker reads them: the first {@code =} ends the key, without one the value is
-   * empty, and of several values the last one counts.
+   * Parses the pairs as Docker does. The key ends at the first {@code =}, a missing value is empty,
+   * and the last value of a repeated key wins.
    */
-  public static Map<String, String> of(List<String> texts) {
+  public static Map<String, String> parse(List<String> pairs) {
     Map<String, String> values = new LinkedHashMap<>();
-    for (String text : texts) {
-      String[] parts = text.split("=", 2);
+    for (String pair : pairs) {
+      String[] parts = pair.split("=", 2);
       values.put(parts[0], parts.length == 2 ? parts[1] : "");
     }
     return values;

@@ -1,6 +1,6 @@
 package dev.skep.cli.command.base;
 
-import dev.skep.cli.command.base.Invocation.Interrupts;
+import dev.skep.cli.command.base.Invocation.InterruptRegistry;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -14,17 +14,18 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The terminal of this process while a program has it that takes every key, Ctrl-C too. It is as
- * before when this is closed, or the process is ended by a signal.
+ * Puts the controlling terminal into raw mode, so that every key, including Ctrl-C, is delivered as
+ * input. The previous settings are restored on close or when a signal terminates the process.
  */
 public final class RawTerminal implements AutoCloseable {
   private static final File TERMINAL = new File("/dev/tty");
 
   /**
-   * Prints the size now and whenever the window changes, which the kernel tells the processes in
-   * front. It ends with its input, so nothing is left however this process ends.
+   * Shell script that prints the terminal size at startup and on every SIGWINCH, which the kernel
+   * sends to the foreground process group. The script exits when its input closes, so it never
+   * outlives this process.
    */
-  private static final String SIZES =
+  private static final String SIZE_MONITOR_SCRIPT =
       """
       exec 3<&0
       cat <&3 >/dev/null &
@@ -33,27 +34,27 @@ public final class RawTerminal implements AutoCloseable {
       while kill -0 $! 2>/dev/null; do wait $!; done
       """;
 
-  /** Of a terminal, in characters. */
+  /** The size of a terminal, in characters. */
   public record Size(int rows, int columns) {
-    /** What {@code stty size} prints. */
+    /** Parses the output of {@code stty size}. */
     static Size parse(String line) {
       String[] numbers = line.strip().split(" ");
       return new Size(Integer.parseInt(numbers[0]), Integer.parseInt(numbers[1]));
     }
   }
 
-  private final String before;
-  private final Process sizes;
-  private final Interrupts.Registration interrupted;
+  private final String savedSettings;
+  private final Process sizeMonitor;
+  private final InterruptRegistry.Registration interruptHandler;
 
-  private RawTerminal(String before, Process sizes, Interrupts interrupts) {
-    this.before = before;
-    this.sizes = sizes;
-    this.interrupted = interrupts.on(this::restore);
+  private RawTerminal(String savedSettings, Process sizeMonitor, InterruptRegistry interrupts) {
+    this.savedSettings = savedSettings;
+    this.sizeMonitor = sizeMonitor;
+    this.interruptHandler = interrupts.register(this::restore);
   }
 
-  /** Whether standard input is one. */
-  public static boolean isThere() {
+  /** Returns whether standard input is a terminal. */
+  public static boolean isStdinTerminal() {
     try {
       String input = Files.readSymbolicLink(Path.of("/proc/self/fd/0")).toString();
       return input.startsWith("/dev/pts/") || input.startsWith("/dev/tty");
@@ -63,31 +64,32 @@ public final class RawTerminal implements AutoCloseable {
   }
 
   /**
-   * Takes the terminal.
+   * Switches the terminal to raw mode.
    *
-   * @param wayOut what to do where that fails, for example {@code leave out -t}
-   * @param resized told the size, at once and after each change, on a thread of its own
+   * @param hint a hint to append to the error message on failure, for example {@code omit -t}
+   * @param onResize receives the initial size and every later change, on a dedicated thread
    */
-  public static RawTerminal take(Interrupts interrupts, String wayOut, Consumer<Size> resized) {
+  public static RawTerminal open(
+      InterruptRegistry interrupts, String hint, Consumer<Size> onResize) {
     try {
-      String before = stty("-g").strip();
-      Process sizes = new ProcessBuilder("sh", "-c", SIZES).start();
-      RawTerminal taken = new RawTerminal(before, sizes, interrupts);
+      String savedSettings = stty("-g").strip();
+      Process sizeMonitor = new ProcessBuilder("sh", "-c", SIZE_MONITOR_SCRIPT).start();
+      RawTerminal terminal = new RawTerminal(savedSettings, sizeMonitor, interrupts);
       stty("raw", "-echo");
-      Thread.ofPlatform().daemon().start(() -> tell(sizes, resized));
-      return taken;
+      Thread.ofPlatform().daemon().start(() -> reportSizes(sizeMonitor, onResize));
+      return terminal;
     } catch (IOException e) {
-      throw CliFailure.failed("the terminal cannot be used: " + e.getMessage() + "; " + wayOut);
+      throw CliException.failed("cannot set up the terminal: " + e.getMessage() + "; " + hint);
     }
   }
 
-  private static void tell(Process sizes, Consumer<Size> resized) {
+  private static void reportSizes(Process sizeMonitor, Consumer<Size> onResize) {
     try (BufferedReader lines =
         new BufferedReader(
-            new InputStreamReader(sizes.getInputStream(), StandardCharsets.US_ASCII))) {
-      lines.lines().map(Size::parse).forEach(resized);
+            new InputStreamReader(sizeMonitor.getInputStream(), StandardCharsets.US_ASCII))) {
+      lines.lines().map(Size::parse).forEach(onResize);
     } catch (IOException | UncheckedIOException e) {
-      return; // The command is over.
+      return; // The command has finished.
     }
   }
 
@@ -110,16 +112,17 @@ public final class RawTerminal implements AutoCloseable {
 
   private void restore() {
     try {
-      stty(before);
+      stty(savedSettings);
     } catch (IOException e) {
-      System.err.println("the terminal may behave oddly; 'stty sane' mends it: " + e.getMessage());
+      System.err.println(
+          "failed to restore the terminal (run 'stty sane' to reset it): " + e.getMessage());
     }
   }
 
   @Override
   public void close() {
     restore();
-    interrupted.close();
-    sizes.destroy();
+    interruptHandler.close();
+    sizeMonitor.destroy();
   }
 }

@@ -1,10 +1,17 @@
 package dev.skep.cli.command.base;
 
+import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
-/** A command that stands below another one, from which it knows the process that it runs in. */
+/** Base class for subcommands, which obtain the {@link Invocation} from their parent command. */
 public abstract class Subcommand {
-  @ParentCommand private Group group;
+  @ParentCommand private CommandGroup group;
+
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      description = "Show help for this command")
+  private boolean help;
 
   public Invocation invocation() {
     return group.invocation();

@@ -1,6 +1,6 @@
 /**
- * What every command shares: its invocation, failures with their exit codes, groups, and the way to
- * the daemon.
+ * Infrastructure shared by all commands: the invocation context, errors and exit codes, command
+ * groups, and daemon access.
  */
 @NullMarked
 package dev.skep.cli.command.base;

@@ -4,17 +4,17 @@ import dev.skep.api.http.ManifestProblem;
 import dev.skep.api.tree.JsonWriter;
 import dev.skep.api.tree.Mapping;
 import dev.skep.api.value.Kind;
-import dev.skep.cli.command.base.CliFailure;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.base.ExitCode;
-import dev.skep.cli.command.base.Group;
 import dev.skep.cli.command.manifest.ManifestFiles;
-import dev.skep.cli.command.manifest.ProblemText;
-import dev.skep.cli.command.manifest.ReadingOptions;
+import dev.skep.cli.command.manifest.ParseOptions;
+import dev.skep.cli.command.manifest.ProblemFormatter;
 import dev.skep.manifests.ManifestReader;
-import dev.skep.manifests.Normalised;
-import dev.skep.manifests.Options;
+import dev.skep.manifests.NormalizeResult;
+import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReferencedFiles;
-import dev.skep.manifests.normalise.PrintedForm;
+import dev.skep.manifests.normalize.PrintedForm;
 import dev.skep.manifests.support.Feature;
 import dev.skep.manifests.yaml.YamlWriter;
 import java.util.Map;
@@ -25,47 +25,46 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * {@code skep config}: with files, what they come to once they are read, as one file in the normal
- * form or as the requests that {@code docker stack deploy} would send, without asking a daemon;
- * with a command, the configs of the cluster.
+ * Implements {@code skep config}. With files, it prints the merged Compose files in canonical form,
+ * or the requests that {@code docker stack deploy} would send, without contacting a daemon. With a
+ * subcommand, it manages the cluster's configs.
  */
 @Command(
     name = "config",
     synopsisSubcommandLabel = "[COMMAND]",
-    description = {
-      "Print what Compose files come to, as one file or as requests of the Docker API;",
-      "or, with a command, look at configs, make and remove them"
-    })
-public final class ConfigCommand extends Group implements Callable<Integer> {
-  /** The name of a stack where it does not matter. */
-  private static final String UNNAMED = "stack";
+    description = "Manage configs, or render Compose files in canonical form (with -f)")
+public final class ConfigCommand extends CommandGroup implements Callable<Integer> {
+  /** Placeholder stack name for output formats that do not depend on it. */
+  private static final String PLACEHOLDER_STACK_NAME = "stack";
 
   @Mixin private ManifestFiles manifest = new ManifestFiles();
-  @Mixin private ReadingOptions reading = new ReadingOptions();
+  @Mixin private ParseOptions parseOptions = new ParseOptions();
 
   @Option(
       names = {"-o", "--format"},
-      paramLabel = "FORM",
-      converter = FormName.class,
-      description = "yaml, json, or docker-api: the requests of 'docker stack deploy'")
-  private Form form = Form.YAML;
+      paramLabel = "FORMAT",
+      converter = FormatConverter.class,
+      description =
+          "Output format: yaml, json, or docker-api (the requests that 'docker stack deploy'"
+              + " sends)")
+  private Format format = Format.YAML;
 
-  /** Forms of output. */
-  enum Form {
+  /** Output formats. */
+  enum Format {
     YAML,
     JSON,
     DOCKER_API
   }
 
-  /** The forms by name. */
-  static final class FormName implements picocli.CommandLine.ITypeConverter<Form> {
+  /** Parses the name of an output format. */
+  static final class FormatConverter implements picocli.CommandLine.ITypeConverter<Format> {
     @Override
-    public Form convert(String name) {
+    public Format convert(String name) {
       return switch (name) {
-        case "yaml" -> Form.YAML;
-        case "json" -> Form.JSON;
-        case "docker-api" -> Form.DOCKER_API;
-        default -> throw new TypeConversionException("it is one of yaml, json, docker-api");
+        case "yaml" -> Format.YAML;
+        case "json" -> Format.JSON;
+        case "docker-api" -> Format.DOCKER_API;
+        default -> throw new TypeConversionException("must be yaml, json or docker-api");
       };
     }
   }
@@ -77,24 +76,26 @@ public final class ConfigCommand extends Group implements Callable<Integer> {
   @Override
   public Integer call() {
     if (manifest.isEmpty()) {
-      throw CliFailure.usage("no files: name them with -f, or use -f - for standard input");
+      throw CliException.usage(
+          "no files specified: use -f FILE, or -f - to read from standard input");
     }
-    ManifestFiles.Loaded loaded =
-        manifest.load(invocation(), form == Form.DOCKER_API ? "" : UNNAMED);
-    Options options = reading.of(loaded, Feature.ALL);
-    Normalised result =
-        form == Form.DOCKER_API
+    ManifestFiles.LoadedStack loaded =
+        manifest.load(invocation(), format == Format.DOCKER_API ? "" : PLACEHOLDER_STACK_NAME);
+    ReadOptions options = parseOptions.toReadOptions(loaded, Feature.ALL);
+    NormalizeResult result =
+        format == Format.DOCKER_API
             ? ManifestReader.requests(
                 loaded.sources(), loaded.environment(), ReferencedFiles.onDisk(), options)
-            : ManifestReader.normalise(
+            : ManifestReader.normalize(
                 loaded.sources(), loaded.environment(), ReferencedFiles.onDisk(), options);
-    ProblemText text = new ProblemText(loaded.sources(), Map.of());
+    ProblemFormatter formatter = new ProblemFormatter(loaded.sources(), Map.of());
     result
         .problems()
-        .forEach(problem -> invocation().err().print(text.of(ManifestProblem.of(problem))));
+        .forEach(
+            problem -> invocation().err().print(formatter.format(ManifestProblem.of(problem))));
     invocation().err().flush();
-    boolean refused = reading.refusesWarnings() && !result.problems().isEmpty();
-    if (refused || !(result instanceof Normalised.Accepted accepted)) {
+    boolean rejected = parseOptions.treatsWarningsAsErrors() && !result.problems().isEmpty();
+    if (rejected || !(result instanceof NormalizeResult.Accepted accepted)) {
       return ExitCode.FAILED.number();
     }
     print(accepted.file());
@@ -102,9 +103,11 @@ public final class ConfigCommand extends Group implements Callable<Integer> {
   }
 
   private void print(Mapping tree) {
-    Mapping printed = reading.isStrict() && form == Form.YAML ? PrintedForm.of(tree) : tree;
+    Mapping printed =
+        parseOptions.isStrict() && format == Format.YAML ? PrintedForm.of(tree) : tree;
     invocation()
         .out()
-        .print(form == Form.YAML ? YamlWriter.write(printed) : JsonWriter.pretty(printed) + "\n");
+        .print(
+            format == Format.YAML ? YamlWriter.write(printed) : JsonWriter.pretty(printed) + "\n");
   }
 }

@@ -1,29 +1,29 @@
 package dev.skep.cli.command.cluster;
 
-import dev.skep.api.http.Changes;
+import dev.skep.api.http.ChangeReport;
 import dev.skep.api.http.NetworkView;
 import dev.skep.api.model.Network;
-import dev.skep.api.swarm.NetworkAnswer;
-import dev.skep.api.tree.Records;
+import dev.skep.api.swarm.NetworkResponse;
+import dev.skep.api.tree.RecordMapper;
 import dev.skep.api.tree.Tree;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Connected;
-import dev.skep.cli.command.base.Group;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.base.KeyValues;
 import dev.skep.cli.command.list.Filters;
 import dev.skep.cli.command.list.InspectCommand;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
-import dev.skep.cli.text.NetworkText;
+import dev.skep.cli.text.NetworkFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep network …}. */
-@Command(name = "network", description = "Make networks of the cluster, look at them, remove them")
-public final class NetworkCommands extends Group {
+/** Implements the {@code skep network} commands. */
+@Command(name = "network", description = "Manage networks")
+public final class NetworkCommands extends CommandGroup {
   public NetworkCommands() {
     commands.put("create", Create::new);
     commands.put("ls", Ls::new);
@@ -31,50 +31,52 @@ public final class NetworkCommands extends Group {
     commands.put("rm", Rm::new);
   }
 
-  @Command(name = "create", description = "Make a network that spans the cluster")
-  static final class Create extends Connected {
+  @Command(name = "create", description = "Create a cluster-wide network")
+  static final class Create extends ClientCommand {
     @Option(
         names = {"-d", "--driver"},
         paramLabel = "DRIVER",
-        description = "overlay, which is the only one")
+        description = "Network driver (only overlay is supported)")
     private String driver = "overlay";
 
     @Option(
         names = "--subnet",
         paramLabel = "CIDR",
-        description = "Where its addresses come from; by default the cluster chooses")
+        description = "Subnet in CIDR format (default: allocated automatically)")
     private List<String> subnets = new ArrayList<>();
 
     @Option(
         names = "--gateway",
         paramLabel = "ADDRESS",
-        description = "The way out of a subnet; by default its first address")
+        description = "Gateway address of the subnet (default: its first address)")
     private List<String> gateways = new ArrayList<>();
 
     @Option(
         names = "--ip-range",
         paramLabel = "CIDR",
-        description = "Give only these addresses of a subnet away")
+        description = "Allocate container addresses from this sub-range of the subnet")
     private List<String> ranges = new ArrayList<>();
 
     @Option(
         names = "--ingress",
-        description = "It carries the published ports; it is called ingress")
+        description = "Create the routing mesh network (must be named ingress)")
     private boolean ingress;
 
-    @Option(names = "--attachable", description = "Plain containers may join")
+    @Option(
+        names = "--attachable",
+        description = "Allow standalone containers to attach to the network")
     private boolean attachable;
 
-    @Option(names = "--internal", description = "It has no way out")
+    @Option(names = "--internal", description = "Restrict external access to the network")
     private boolean internal;
 
-    @Option(names = "--ipv6", description = "Not supported: networks carry IPv4")
+    @Option(names = "--ipv6", description = "Enable IPv6 (not supported: networks are IPv4 only)")
     private boolean ipv6;
 
     @Option(
         names = {"-o", "--opt"},
         paramLabel = "KEY=VALUE",
-        description = "Set an option of the driver")
+        description = "Set a driver-specific option")
     private List<String> options = new ArrayList<>();
 
     @Option(
@@ -83,83 +85,83 @@ public final class NetworkCommands extends Group {
         description = "Set a label")
     private List<String> labels = new ArrayList<>();
 
-    @Parameters(paramLabel = "NAME")
+    @Parameters(paramLabel = "NAME", description = "Name of the new network")
     private String name = "";
 
     @Override
     public Integer call() {
       if (ingress && !name.equals(Network.INGRESS)) {
-        throw CliFailure.usage(
-            "the network that carries the published ports is called ingress, not '" + name + "'");
+        throw CliException.usage(
+            "the routing mesh network must be named 'ingress', not '" + name + "'");
       }
-      NetworkView.New wanted =
-          new NetworkView.New(
+      NetworkView.CreateRequest request =
+          new NetworkView.CreateRequest(
               name,
               driver,
               attachable,
               internal,
               ipv6,
-              KeyValues.of(options),
+              KeyValues.parse(options),
               subnets,
               gateways,
               ranges,
-              KeyValues.of(labels));
-      Changes made = daemon().post(Listing.NETWORKS.path(), wanted, Changes.class);
-      println(made.changes().getFirst().id());
+              KeyValues.parse(labels));
+      ChangeReport report = daemon().post(Listing.NETWORKS.path(), request, ChangeReport.class);
+      println(report.changes().getFirst().id());
       return ok();
     }
   }
 
-  @Command(name = "ls", aliases = "list", description = "List the networks")
+  @Command(name = "ls", aliases = "list", description = "List networks")
   static final class Ls extends ListCommand {
     @Option(
         names = {"-f", "--filter"},
         paramLabel = "KEY=VALUE",
-        description = "id, name, label, driver or scope; may be repeated")
+        description = "Filter by id, name, label, driver or scope (can be repeated)")
     private List<String> filters = new ArrayList<>();
 
-    @Option(names = "--no-trunc", description = "Show ids in full")
-    private boolean whole;
+    @Option(names = "--no-trunc", description = "Do not truncate IDs")
+    private boolean noTrunc;
 
     @Override
     public Integer call() {
-      if (whole) {
-        showWhole();
+      if (noTrunc) {
+        disableTruncation();
       }
-      Filters wanted = Filters.of(filters, "id", "name", "label", "driver", "scope");
+      Filters filter = Filters.parse(filters, "id", "name", "label", "driver", "scope");
       return list(
           Listing.NETWORKS,
           Listing.NETWORKS.path(),
           item ->
-              wanted.begins("id", item.at("id").text())
-                  && wanted.fits("name", item.at("name").text()::contains)
-                  && wanted.fits("driver", item.at("driver").text()::equals)
-                  && wanted.fits("scope", "swarm"::equals)
-                  && wanted.labelled("label", item.at("labels")));
+              filter.matchesPrefix("id", item.at("id").text())
+                  && filter.matches("name", item.at("name").text()::contains)
+                  && filter.matches("driver", item.at("driver").text()::equals)
+                  && filter.matches("scope", "swarm"::equals)
+                  && filter.matchesLabels("label", item.at("labels")));
     }
   }
 
-  @Command(name = "inspect", description = "Show all there is to know of networks")
+  @Command(name = "inspect", description = "Display detailed information on one or more networks")
   static final class Inspect extends InspectCommand {
     @Override
-    protected Tree look(String name) {
+    protected Tree fetch(String name) {
       return daemon().get(Listing.NETWORKS.path(name));
     }
 
     @Override
-    protected Tree swarm(Tree detail) {
-      return NetworkAnswer.of(Records.read(detail, NetworkView.class));
+    protected Tree toSwarmJson(Tree detail) {
+      return NetworkResponse.of(RecordMapper.read(detail, NetworkView.class));
     }
 
     @Override
     protected String pretty(Tree detail) {
-      return NetworkText.pretty(Records.read(detail, NetworkView.class));
+      return NetworkFormatter.pretty(RecordMapper.read(detail, NetworkView.class));
     }
   }
 
-  @Command(name = "rm", aliases = "remove", description = "Remove networks that nothing uses")
-  static final class Rm extends Connected {
-    @Parameters(paramLabel = "NETWORK", arity = "1..*")
+  @Command(name = "rm", aliases = "remove", description = "Remove one or more unused networks")
+  static final class Rm extends ClientCommand {
+    @Parameters(paramLabel = "NETWORK", arity = "1..*", description = "Network name or ID")
     private List<String> names = new ArrayList<>();
 
     @Override

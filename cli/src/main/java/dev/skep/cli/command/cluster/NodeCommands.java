@@ -1,20 +1,20 @@
 package dev.skep.cli.command.cluster;
 
 import dev.skep.api.http.NodeView;
-import dev.skep.api.swarm.NodeAnswer;
-import dev.skep.api.tree.Records;
+import dev.skep.api.swarm.NodeResponse;
+import dev.skep.api.tree.RecordMapper;
 import dev.skep.api.tree.Tree;
 import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Connected;
-import dev.skep.cli.command.base.Group;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.base.KeyValues;
 import dev.skep.cli.command.list.Filters;
 import dev.skep.cli.command.list.InspectCommand;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.command.service.TaskListCommand;
-import dev.skep.cli.text.NodePretty;
+import dev.skep.cli.text.NodePrettyPrinter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,9 +23,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep node …}. */
-@Command(name = "node", description = "Look at the nodes, change and remove them")
-public final class NodeCommands extends Group {
+/** Implements the {@code skep node} commands. */
+@Command(name = "node", description = "Manage nodes")
+public final class NodeCommands extends CommandGroup {
   public NodeCommands() {
     commands.put("ls", Ls::new);
     commands.put("inspect", Inspect::new);
@@ -37,156 +37,174 @@ public final class NodeCommands extends Group {
   }
 
   static String path(String node) {
-    return "/nodes/" + DaemonClient.part(node);
+    return "/nodes/" + DaemonClient.encode(node);
   }
 
-  @Command(name = "ls", aliases = "list", description = "List the nodes")
+  @Command(name = "ls", aliases = "list", description = "List nodes")
   static final class Ls extends ListCommand {
-    /** Who is listed has joined; nobody waits to be let in. */
+    /**
+     * The membership state of every node. skep has no pending state, because nodes are accepted
+     * when they join.
+     */
     private static final String MEMBERSHIP = "accepted";
 
     @Option(
         names = {"-f", "--filter"},
         paramLabel = "KEY=VALUE",
         description =
-            "id, name, role, node.label, label (of the engine) or membership; may be repeated")
+            "Filter by id, name, role, node.label, label (engine label) or membership (can be"
+                + " repeated)")
     private List<String> filters = new ArrayList<>();
 
     @Override
     public Integer call() {
-      Filters wanted =
-          Filters.of(filters, "id", "name", "role", "node.label", "label", "membership");
+      Filters filter =
+          Filters.parse(filters, "id", "name", "role", "node.label", "label", "membership");
       return list(
           Listing.NODES,
           "/nodes",
           node ->
-              wanted.begins("id", node.at("id").text())
-                  && wanted.begins("name", node.at("hostname").text())
-                  && wanted.fits("role", node.at("role").text()::equals)
-                  && wanted.fits("membership", MEMBERSHIP::equals)
-                  && wanted.labelled("node.label", node.at("labels"))
-                  && wanted.labelled("label", node.at("host").at("engineLabels")));
+              filter.matchesPrefix("id", node.at("id").text())
+                  && filter.matchesPrefix("name", node.at("hostname").text())
+                  && filter.matches("role", node.at("role").text()::equals)
+                  && filter.matches("membership", MEMBERSHIP::equals)
+                  && filter.matchesLabels("node.label", node.at("labels"))
+                  && filter.matchesLabels("label", node.at("host").at("engineLabels")));
     }
   }
 
-  @Command(name = "inspect", description = "Show all there is to know of nodes")
+  @Command(name = "inspect", description = "Display detailed information on one or more nodes")
   static final class Inspect extends InspectCommand {
     @Override
-    protected Tree look(String node) {
-      // Whom the managers' log reaches is known to their leader alone.
+    protected Tree fetch(String node) {
+      // Only the leader knows which managers are reachable for Raft replication.
       return daemon().get(path(node) + "?fresh=true");
     }
 
     @Override
-    protected Tree swarm(Tree detail) {
-      return NodeAnswer.of(Records.read(detail, NodeView.Detail.class));
+    protected Tree toSwarmJson(Tree detail) {
+      return NodeResponse.of(RecordMapper.read(detail, NodeView.Detail.class));
     }
 
     @Override
     protected String pretty(Tree detail) {
-      return NodePretty.of(Records.read(detail, NodeView.Detail.class));
+      return NodePrettyPrinter.format(RecordMapper.read(detail, NodeView.Detail.class));
     }
   }
 
-  @Command(name = "ps", description = "List the tasks of nodes")
+  @Command(name = "ps", description = "List the tasks on one or more nodes")
   static final class Ps extends TaskListCommand {
-    @Parameters(paramLabel = "NODE", arity = "0..*", description = "By default this one")
+    @Parameters(
+        paramLabel = "NODE",
+        arity = "0..*",
+        description = "Node name or ID (default: the current node)")
     private List<String> nodes = new ArrayList<>();
 
     @Override
     public Integer call() {
       return list(
           nodes.isEmpty() ? List.of("self") : nodes,
-          node -> daemon().get(fresh("/tasks?node=" + DaemonClient.part(node))));
+          node -> read("/tasks?node=" + DaemonClient.encode(node)));
     }
   }
 
-  @Command(name = "update", description = "Change a node")
-  static final class Update extends Connected {
+  @Command(name = "update", description = "Update a node")
+  static final class Update extends ClientCommand {
     @Option(
         names = "--availability",
         paramLabel = "active|pause|drain",
-        description = "Whether it takes tasks, keeps those it has, or gives them away")
+        description =
+            "Availability of the node: active accepts new tasks, pause keeps only existing tasks,"
+                + " drain moves tasks to other nodes")
     private @Nullable String availability;
 
-    @Option(
-        names = "--role",
-        paramLabel = "manager|worker",
-        description = "Whether it is one of the managers")
+    @Option(names = "--role", paramLabel = "manager|worker", description = "Role of the node")
     private @Nullable String role;
 
-    @Option(names = "--label-add", paramLabel = "KEY=VALUE", description = "Set a node label")
-    private List<String> add = new ArrayList<>();
+    @Option(
+        names = "--label-add",
+        paramLabel = "KEY=VALUE",
+        description = "Add or update a node label")
+    private List<String> labelsToAdd = new ArrayList<>();
 
-    @Option(names = "--label-rm", paramLabel = "KEY", description = "Take a node label away")
-    private List<String> remove = new ArrayList<>();
+    @Option(names = "--label-rm", paramLabel = "KEY", description = "Remove a node label")
+    private List<String> labelsToRemove = new ArrayList<>();
 
-    @Parameters(paramLabel = "NODE", description = "Id, unique part of it, or host name")
+    @Parameters(paramLabel = "NODE", description = "Hostname, ID or unique ID prefix")
     private String node = "";
 
     @Override
     public Integer call() {
-      if (role == null && availability == null && add.isEmpty() && remove.isEmpty()) {
-        throw CliFailure.usage(
+      if (role == null
+          && availability == null
+          && labelsToAdd.isEmpty()
+          && labelsToRemove.isEmpty()) {
+        throw CliException.usage(
             "nothing to change: use --role, --availability, --label-add or --label-rm");
       }
-      daemon().patch(path(node), new NodeView.Patch(role, availability, KeyValues.of(add), remove));
+      daemon()
+          .patch(
+              path(node),
+              new NodeView.Patch(role, availability, KeyValues.parse(labelsToAdd), labelsToRemove));
       println(node);
       return ok();
     }
   }
 
-  @Command(name = "promote", description = "Make nodes managers")
+  @Command(name = "promote", description = "Promote one or more nodes to manager")
   static final class Promote extends RoleCommand {
     Promote() {
       super("manager", "Node %s promoted to a manager in the swarm.");
     }
   }
 
-  @Command(name = "demote", description = "Make managers workers")
+  @Command(name = "demote", description = "Demote one or more managers to worker")
   static final class Demote extends RoleCommand {
     Demote() {
       super("worker", "Manager %s demoted in the swarm.");
     }
   }
 
-  /** Changes the roles of nodes, with swarm's texts. */
-  abstract static class RoleCommand extends Connected {
+  /** Base class for commands that change node roles. The output matches Docker Swarm's. */
+  abstract static class RoleCommand extends ClientCommand {
     private final String role;
-    private final String done;
+    private final String successMessage;
 
-    @Parameters(paramLabel = "NODE", arity = "1..*")
+    @Parameters(paramLabel = "NODE", arity = "1..*", description = "Node name or ID")
     private List<String> nodes = new ArrayList<>();
 
-    RoleCommand(String role, String done) {
+    RoleCommand(String role, String successMessage) {
       this.role = role;
-      this.done = done;
+      this.successMessage = successMessage;
     }
 
     @Override
     public Integer call() {
-      return each(nodes, this::change);
+      return forEachArgument(nodes, this::changeRole);
     }
 
-    private void change(String node) {
-      NodeView.Detail present = Records.read(daemon().get(path(node)), NodeView.Detail.class);
-      if (present.node().role().equals(role)) {
-        println("Node " + present.node().id() + " is already a " + role + ".");
+    private void changeRole(String node) {
+      NodeView.Detail current = RecordMapper.read(daemon().get(path(node)), NodeView.Detail.class);
+      if (current.node().role().equals(role)) {
+        println("Node " + current.node().id() + " is already a " + role + ".");
         return;
       }
       daemon().patch(path(node), new NodeView.Patch(role, null, Map.of(), List.of()));
-      println(done.formatted(node));
+      println(successMessage.formatted(node));
     }
   }
 
-  @Command(name = "rm", aliases = "remove", description = "Remove nodes from the cluster")
-  static final class Rm extends Connected {
+  @Command(
+      name = "rm",
+      aliases = "remove",
+      description = "Remove one or more nodes from the cluster")
+  static final class Rm extends ClientCommand {
     @Option(
         names = {"-f", "--force"},
-        description = "Also if the node is not down")
+        description = "Remove the node even if it is not down")
     private boolean force;
 
-    @Parameters(paramLabel = "NODE", arity = "1..*")
+    @Parameters(paramLabel = "NODE", arity = "1..*", description = "Node name or ID")
     private List<String> nodes = new ArrayList<>();
 
     @Override

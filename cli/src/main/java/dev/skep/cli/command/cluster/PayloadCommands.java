@@ -1,20 +1,20 @@
 package dev.skep.cli.command.cluster;
 
-import dev.skep.api.http.Changes;
+import dev.skep.api.http.ChangeReport;
 import dev.skep.api.http.PayloadView;
 import dev.skep.api.intent.DesiredPayload;
-import dev.skep.api.swarm.PayloadAnswer;
-import dev.skep.api.tree.Records;
+import dev.skep.api.swarm.PayloadResponse;
+import dev.skep.api.tree.RecordMapper;
 import dev.skep.api.tree.Tree;
 import dev.skep.api.value.Kind;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Connected;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.KeyValues;
 import dev.skep.cli.command.list.Filters;
 import dev.skep.cli.command.list.InspectCommand;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
-import dev.skep.cli.text.PayloadText;
+import dev.skep.cli.text.PayloadFormatter;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -27,13 +27,19 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep secret …} and {@code skep config …}, which differ in nothing but the noun. */
+/**
+ * The subcommands of {@code skep secret} and {@code skep config}, which differ only in the kind of
+ * object.
+ */
 final class PayloadCommands {
+  /** A variable that picocli replaces with "secret" or "config" in help text. */
+  private static final String KIND = "${PARENT-COMMAND-NAME}";
+
   private final Kind kind;
   private final Listing<PayloadView> listing;
 
   /**
-   * The commands of a noun.
+   * Creates the subcommands for one kind of object.
    *
    * @param kind {@link Kind#SECRET} or {@link Kind#CONFIG}
    */
@@ -49,8 +55,8 @@ final class PayloadCommands {
     commands.put("rm", Rm::new);
   }
 
-  @Command(name = "create", description = "Make one from a file or from standard input")
-  final class Create extends Connected {
+  @Command(name = "create", description = "Create a " + KIND + " from a file or standard input")
+  final class Create extends ClientCommand {
     private static final String STDIN = "-";
 
     @Option(
@@ -62,113 +68,117 @@ final class PayloadCommands {
     @Option(
         names = {"-d", "--driver"},
         paramLabel = "DRIVER",
-        description = "Not supported: the cluster keeps the content itself")
+        description = "External driver (not supported: the cluster stores the content)")
     private String driver = "";
 
     @Option(
         names = "--template-driver",
         paramLabel = "DRIVER",
-        description = "'golang' if the content has placeholders that nodes fill in for each task")
+        description =
+            "Template driver: use 'golang' to expand placeholders in the content for each task")
     private String templateDriver = "";
 
-    @Parameters(index = "0", paramLabel = "NAME")
+    @Parameters(index = "0", paramLabel = "NAME", description = "Name of the new " + KIND)
     private String name = "";
 
     @Parameters(
         index = "1",
         arity = "0..1",
         paramLabel = "FILE",
-        description = "- is standard input")
+        description = "File to read the content from, or - for standard input")
     private String file = "";
 
     @Override
     public Integer call() {
       if (!driver.isEmpty()) {
-        throw CliFailure.failed(
+        throw CliException.failed(
             "--driver: "
-                + kind.word()
-                + " drivers are not supported; name a file, or - for standard input");
+                + kind.displayName()
+                + " drivers are not supported; specify a file, or - for standard input");
       }
       if (file.isEmpty()) {
-        throw CliFailure.usage("name a file with the content, or - for standard input");
+        throw CliException.usage("specify a file with the content, or - for standard input");
       }
       String content = Base64.getEncoder().encodeToString(content());
-      Changes made =
+      ChangeReport report =
           daemon()
               .post(
                   listing.path(),
-                  new PayloadView.New(name, KeyValues.of(labels), templateDriver, content),
-                  Changes.class);
-      println(made.changes().getFirst().id());
+                  new PayloadView.CreateRequest(
+                      name, KeyValues.parse(labels), templateDriver, content),
+                  ChangeReport.class);
+      println(report.changes().getFirst().id());
       return ok();
     }
 
     private byte[] content() {
       String source = file.equals(STDIN) ? "STDIN" : file;
-      int limit = DesiredPayload.limit(kind);
+      int limit = DesiredPayload.sizeLimit(kind);
       try (InputStream in =
           file.equals(STDIN)
               ? invocation().in()
               : Files.newInputStream(invocation().directory().resolve(file))) {
         byte[] content = in.readNBytes(limit);
         if (content.length == 0) {
-          throw CliFailure.failed("error reading from " + source + ": data is empty");
+          throw CliException.failed("error reading from " + source + ": data is empty");
         }
         if (content.length >= limit) {
-          throw CliFailure.failed(
-              kind.word() + " data must be larger than 0 and less than " + limit + " bytes");
+          throw CliException.failed(
+              kind.displayName() + " data must be larger than 0 and less than " + limit + " bytes");
         }
         return content;
       } catch (IOException e) {
-        throw CliFailure.failed("error reading from " + source + ": " + e.getMessage());
+        throw CliException.failed("error reading from " + source + ": " + e.getMessage());
       }
     }
   }
 
-  @Command(name = "ls", aliases = "list", description = "List them")
+  @Command(name = "ls", aliases = "list", description = "List " + KIND + "s")
   final class Ls extends ListCommand {
     @Option(
         names = {"-f", "--filter"},
         paramLabel = "KEY=VALUE",
-        description = "id, name or label; may be repeated")
+        description = "Filter by id, name or label (can be repeated)")
     private List<String> filters = new ArrayList<>();
 
     @Override
     public Integer call() {
-      Filters wanted = Filters.of(filters, "id", "name", "label");
+      Filters filter = Filters.parse(filters, "id", "name", "label");
       return list(
           listing,
           listing.path(),
           item ->
-              wanted.begins("id", item.at("id").text())
-                  && wanted.begins("name", item.at("name").text())
-                  && wanted.labelled("label", item.at("labels")));
+              filter.matchesPrefix("id", item.at("id").text())
+                  && filter.matchesPrefix("name", item.at("name").text())
+                  && filter.matchesLabels("label", item.at("labels")));
     }
   }
 
-  @Command(name = "inspect", description = "Show all there is to know of them")
+  @Command(
+      name = "inspect",
+      description = "Display detailed information on one or more " + KIND + "s")
   final class Inspect extends InspectCommand {
     @Override
-    protected Tree look(String name) {
+    protected Tree fetch(String name) {
       return daemon().get(listing.path(name));
     }
 
     @Override
-    protected Tree swarm(Tree detail) {
+    protected Tree toSwarmJson(Tree detail) {
       return kind == Kind.SECRET
-          ? PayloadAnswer.of(Records.read(detail, PayloadView.class))
-          : PayloadAnswer.of(Records.read(detail, PayloadView.Config.class));
+          ? PayloadResponse.of(RecordMapper.read(detail, PayloadView.class))
+          : PayloadResponse.of(RecordMapper.read(detail, PayloadView.Config.class));
     }
 
     @Override
     protected String pretty(Tree detail) {
-      return PayloadText.pretty(detail, kind == Kind.SECRET);
+      return PayloadFormatter.pretty(detail, kind == Kind.SECRET);
     }
   }
 
-  @Command(name = "rm", aliases = "remove", description = "Remove those that nothing uses")
-  final class Rm extends Connected {
-    @Parameters(paramLabel = "NAME", arity = "1..*")
+  @Command(name = "rm", aliases = "remove", description = "Remove one or more unused " + KIND + "s")
+  final class Rm extends ClientCommand {
+    @Parameters(paramLabel = "NAME", arity = "1..*", description = "Name or ID")
     private List<String> names = new ArrayList<>();
 
     @Override

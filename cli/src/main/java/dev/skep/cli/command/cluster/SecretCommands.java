@@ -1,12 +1,12 @@
 package dev.skep.cli.command.cluster;
 
 import dev.skep.api.value.Kind;
-import dev.skep.cli.command.base.Group;
+import dev.skep.cli.command.base.CommandGroup;
 import picocli.CommandLine.Command;
 
-/** {@code skep secret …}. */
-@Command(name = "secret", description = "Make secrets, look at them and remove them")
-public final class SecretCommands extends Group {
+/** Implements the {@code skep secret} commands. */
+@Command(name = "secret", description = "Manage secrets")
+public final class SecretCommands extends CommandGroup {
   public SecretCommands() {
     new PayloadCommands(Kind.SECRET).addTo(commands);
   }

@@ -2,13 +2,13 @@ package dev.skep.cli.command.cluster;
 
 import dev.skep.api.http.ClusterView;
 import dev.skep.api.http.JoinToken;
-import dev.skep.api.http.SwarmInit;
-import dev.skep.api.http.SwarmJoin;
-import dev.skep.api.http.SwarmLeave;
+import dev.skep.api.http.SwarmInitRequest;
+import dev.skep.api.http.SwarmJoinRequest;
+import dev.skep.api.http.SwarmLeaveRequest;
 import dev.skep.api.model.Cluster;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Connected;
-import dev.skep.cli.command.base.Group;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.CommandGroup;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -16,10 +16,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep swarm …}. */
-@Command(name = "swarm", description = "Make a cluster, join and leave one")
-public final class SwarmCommands extends Group {
-  private static final String USUAL_PORT = "2377";
+/** Implements the {@code skep swarm} commands. */
+@Command(name = "swarm", description = "Create, join or leave a cluster")
+public final class SwarmCommands extends CommandGroup {
+  private static final String DEFAULT_PORT = "2377";
 
   public SwarmCommands() {
     commands.put("init", Init::new);
@@ -28,156 +28,172 @@ public final class SwarmCommands extends Group {
     commands.put("leave", Leave::new);
   }
 
-  private static String howToJoin(JoinToken token) {
+  private static String joinInstructions(JoinToken token) {
     return ("To add a %s to this swarm, run the following command:\n\n    skep swarm join --token"
             + " %s %s\n")
         .formatted(token.role(), token.token(), token.address());
   }
 
-  /** What a node says of itself when it becomes a member. */
-  static final class Addresses {
+  /** Address and availability options shared by {@code init} and {@code join}. */
+  static final class NodeOptions {
     @Option(
         names = "--advertise-addr",
         paramLabel = "ADDRESS",
-        description = "How others reach this node: an address, interface or host name[:port]")
+        description = "Address advertised to other nodes (format: <ip|interface|hostname>[:port])")
     private String advertise = "";
 
     @Option(
         names = "--listen-addr",
         paramLabel = "ADDRESS",
-        description = "Where to serve the API and the sessions; by default 0.0.0.0:2377")
+        description = "Listen address for the API and agent sessions (default: 0.0.0.0:2377)")
     private String listen = "";
 
     @Option(
         names = "--data-path-addr",
         paramLabel = "ADDRESS",
-        description = "Address or interface of the containers' traffic")
+        description = "Address or interface to use for container traffic")
     private String dataPath = "";
 
     @Option(
         names = "--availability",
         paramLabel = "active|pause|drain",
-        description = "Whether this node takes tasks")
+        description = "Availability of the node")
     private String availability = "";
   }
 
-  @Command(name = "init", description = "Make a new cluster with this node as its first manager")
-  static final class Init extends Connected {
-    @Mixin private Addresses addresses = new Addresses();
+  @Command(name = "init", description = "Initialize a cluster with this node as its first manager")
+  static final class Init extends ClientCommand {
+    @Mixin private NodeOptions nodeOptions = new NodeOptions();
 
     @Option(
         names = "--force-new-cluster",
         description =
-            "Go on alone with the data of this manager, after the quorum is lost for good")
+            "Create a single-manager cluster from this manager's state, to recover from a permanent"
+                + " loss of quorum")
     private boolean force;
 
     @Option(
         names = "--default-addr-pool",
         paramLabel = "CIDR",
-        description = "Where networks get their subnets from")
+        description = "Address pool from which network subnets are allocated")
     private String pool = "";
 
     @Option(
         names = "--default-addr-pool-mask-length",
         paramLabel = "BITS",
-        description = "Prefix length of such a subnet")
+        description = "Prefix length of the subnets allocated from the address pool")
     private int subnetSize;
 
     @Option(
         names = "--data-path-port",
         paramLabel = "PORT",
         description =
-            "UDP port of the containers' traffic, 1024 to 49151; by default 4789, which Docker's"
-                + " swarm has, too")
+            "UDP port for container traffic, from 1024 to 49151 (default: 4789, as in Docker"
+                + " Swarm)")
     private int dataPathPort;
 
     @Override
     public Integer call() {
-      SwarmInit request =
-          new SwarmInit(
-              addresses.advertise,
-              addresses.listen,
-              addresses.dataPath,
+      SwarmInitRequest request =
+          new SwarmInitRequest(
+              nodeOptions.advertise,
+              nodeOptions.listen,
+              nodeOptions.dataPath,
               force,
-              addresses.availability,
+              nodeOptions.availability,
               pool,
               subnetSize,
               dataPathPort);
-      SwarmInit.Done done = daemon().post("/swarm/init", request, SwarmInit.Done.class);
-      println("Swarm initialized: current node (" + done.nodeId() + ") is now a manager.\n");
-      println(howToJoin(done.worker()));
+      SwarmInitRequest.Response result =
+          daemon().post("/swarm/init", request, SwarmInitRequest.Response.class);
+      println("Swarm initialized: current node (" + result.nodeId() + ") is now a manager.\n");
+      println(joinInstructions(result.worker()));
       println(
           "To add a manager to this swarm, run 'skep swarm join-token manager' and follow the"
               + " instructions.\n");
-      print(unusual(done.worker().address(), daemon().get("/cluster", ClusterView.class)));
+      print(
+          nonDefaultPortsNote(
+              result.worker().address(), daemon().get("/cluster", ClusterView.class)));
       return ok();
     }
   }
 
-  /** What firewalls should know; nothing where all is as documented. */
-  private static String unusual(String address, ClusterView cluster) {
+  /**
+   * Returns a note about non-default ports for firewall configuration, or an empty string if the
+   * defaults are used.
+   */
+  private static String nonDefaultPortsNote(String address, ClusterView cluster) {
     String port = address.replaceFirst(".*:", "");
-    return port.equals(USUAL_PORT) && cluster.dataPathPort() == Cluster.Spec.DATA_PATH_PORT
+    return port.equals(DEFAULT_PORT)
+            && cluster.dataPathPort() == Cluster.Spec.DEFAULT_DATA_PATH_PORT
         ? ""
-        : "Hosts talk over TCP port "
+        : "Cluster management uses TCP port "
             + port
-            + ", containers over UDP port "
+            + " and container traffic uses UDP port "
             + cluster.dataPathPort()
-            + "; networks get their subnets from "
+            + ". Network subnets are allocated from "
             + cluster.addressPool()
             + ".\n";
   }
 
-  @Command(name = "join", description = "Join a cluster; the token decides as what")
-  static final class Join extends Connected {
-    @Mixin private Addresses addresses = new Addresses();
+  @Command(
+      name = "join",
+      description = "Join a cluster as a worker or manager, depending on the token")
+  static final class Join extends ClientCommand {
+    @Mixin private NodeOptions nodeOptions = new NodeOptions();
 
-    @Option(names = "--token", paramLabel = "TOKEN", required = true, description = "SWMTKN-1-…")
+    @Option(
+        names = "--token",
+        paramLabel = "TOKEN",
+        required = true,
+        description = "Join token (SWMTKN-1-…)")
     private String token = "";
 
     @Parameters(
         paramLabel = "HOST[:PORT]",
         arity = "1..*",
-        description = "Managers, tried in order")
+        description = "Manager addresses, tried in order")
     private List<String> managers = new ArrayList<>();
 
     @Override
     public Integer call() {
-      SwarmJoin request =
-          new SwarmJoin(
+      SwarmJoinRequest request =
+          new SwarmJoinRequest(
               managers,
               token,
-              addresses.advertise,
-              addresses.listen,
-              addresses.dataPath,
-              addresses.availability);
-      SwarmJoin.Done done = daemon().post("/swarm/join", request, SwarmJoin.Done.class);
-      println("This node joined a swarm as a " + done.role() + ".");
+              nodeOptions.advertise,
+              nodeOptions.listen,
+              nodeOptions.dataPath,
+              nodeOptions.availability);
+      SwarmJoinRequest.Response result =
+          daemon().post("/swarm/join", request, SwarmJoinRequest.Response.class);
+      println("This node joined a swarm as a " + result.role() + ".");
       return ok();
     }
   }
 
-  @Command(name = "join-token", description = "Show the command with which others join")
-  static final class Token extends Connected {
+  @Command(name = "join-token", description = "Display or rotate a join token")
+  static final class Token extends ClientCommand {
     @Option(
         names = {"-q", "--quiet"},
-        description = "Only the token")
+        description = "Only display the token")
     private boolean quiet;
 
-    @Option(names = "--rotate", description = "Make a new token; the old one becomes worthless")
+    @Option(names = "--rotate", description = "Generate a new token and invalidate the old one")
     private boolean rotate;
 
-    @Parameters(paramLabel = "worker|manager")
+    @Parameters(paramLabel = "worker|manager", description = "Role of the joining node")
     private String role = "";
 
     @Override
     public Integer call() {
       if (!role.equals("worker") && !role.equals("manager")) {
-        throw CliFailure.usage("unknown role " + role + ": write worker or manager");
+        throw CliException.usage("unknown role " + role + ": use worker or manager");
       }
       JoinToken token =
           rotate
-              ? daemon().post("/swarm/join-token", new JoinToken.Rotate(role), JoinToken.class)
+              ? daemon()
+                  .post("/swarm/join-token", new JoinToken.RotateRequest(role), JoinToken.class)
               : daemon().get("/swarm/join-token?role=" + role, JoinToken.class);
       if (quiet) {
         println(token.token());
@@ -186,21 +202,21 @@ public final class SwarmCommands extends Group {
       if (rotate) {
         println("Successfully rotated " + role + " join token.\n");
       }
-      println(howToJoin(token));
+      println(joinInstructions(token));
       return ok();
     }
   }
 
   @Command(name = "leave", description = "Leave the cluster")
-  static final class Leave extends Connected {
+  static final class Leave extends ClientCommand {
     @Option(
         names = {"-f", "--force"},
-        description = "Also if the cluster loses its quorum or its last manager by it")
+        description = "Leave even if this breaks quorum or removes the last manager")
     private boolean force;
 
     @Override
     public Integer call() {
-      daemon().post("/swarm/leave", new SwarmLeave(force));
+      daemon().post("/swarm/leave", new SwarmLeaveRequest(force));
       println("Node left the swarm.");
       return ok();
     }

@@ -1,4 +1,4 @@
-/** Commands of the cluster and its objects: swarm, nodes, networks, configs and secrets. */
+/** Commands that manage the cluster and its nodes, networks, configs and secrets. */
 @NullMarked
 package dev.skep.cli.command.cluster;
 

@@ -3,17 +3,17 @@ package dev.skep.cli.command.container;
 import dev.skep.api.http.ExecRequest;
 import dev.skep.api.http.ExecView;
 import dev.skep.api.http.TaskView;
-import dev.skep.api.tree.RecordBuilder;
+import dev.skep.api.tree.JsonObjectBuilder;
 import dev.skep.api.tree.Tree;
-import dev.skep.cli.client.Conversation;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Connected;
+import dev.skep.cli.client.HijackedConnection;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.DynamicOptions;
+import dev.skep.cli.command.base.EnvironmentResolver;
 import dev.skep.cli.command.base.ExitCode;
-import dev.skep.cli.command.base.OwnOptions;
 import dev.skep.cli.command.base.RawTerminal;
-import dev.skep.cli.command.base.Variables;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,155 +24,168 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep exec}: a command in the container of a task, on whichever node that is. */
-@Command(
-    name = "exec",
-    description = "Run a command in the container of a task, on whichever node that is")
-public final class ExecCommand extends Connected implements OwnOptions {
-  /** What is a matter of milliseconds is given a second. */
-  private static final int TRIES = 20;
+/** Implements {@code skep exec}, which runs a command in a task's container on any node. */
+@Command(name = "exec", description = "Execute a command in a task's container on any node")
+public final class ExecCommand extends ClientCommand implements DynamicOptions {
+  /**
+   * Maximum number of attempts to resize the terminal. This allows one second for the command to
+   * start, which normally takes milliseconds.
+   */
+  private static final int MAX_RESIZE_ATTEMPTS = 20;
 
-  /** A busy engine notes the end of a command some seconds late. */
-  private static final int TRIES_TO_END = 200;
+  /**
+   * Maximum number of polls for the exit code. A busy Docker Engine can take several seconds to
+   * record that a command has exited.
+   */
+  private static final int MAX_EXIT_POLLS = 200;
 
-  private static final Duration PAUSE = Duration.ofMillis(50);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   @Option(
       names = {"-i", "--interactive"},
-      description = "Give the command this program's standard input")
+      description = "Attach standard input to the command")
   private boolean interactive;
 
   @Option(
       names = {"-t", "--tty"},
-      description = "Give the command a terminal")
+      description = "Allocate a pseudo-TTY")
   private boolean terminal;
 
   @Option(
       names = {"-u", "--user"},
       paramLabel = "USER[:GROUP]",
-      description = "Who runs the command; by default who runs the container")
+      description = "User to run the command as (default: the container's user)")
   private String user = "";
 
   @Option(
       names = {"-w", "--workdir"},
       paramLabel = "DIR",
-      description = "Where in the container it runs")
+      description = "Working directory inside the container")
   private String directory = "";
 
   @Option(
       names = {"-e", "--env"},
       paramLabel = "NAME[=VALUE]",
-      description = "A variable for the command; without a value it is taken from here")
+      description = "Set an environment variable (without a value, the local value is used)")
   private List<String> variables = new ArrayList<>();
 
   @Parameters(
       arity = "2..*",
-      paramLabel = "TASK COMMAND",
-      description = "SERVICE, SERVICE.SLOT or the id of a task; all that follows is the command")
-  private List<String> words = new ArrayList<>();
+      paramLabel = "TASK COMMAND [ARG...]",
+      hideParamSyntax = true,
+      description = "SERVICE, SERVICE.SLOT or a task ID, followed by the command and its arguments")
+  private List<String> arguments = new ArrayList<>();
 
   @Override
-  public CommandLine line() {
+  public CommandLine commandLine() {
     return new CommandLine(this).setStopAtPositional(true);
   }
 
   @Override
   public Integer call() throws InterruptedException {
-    int first = words.get(1).equals("--") ? 2 : 1;
-    if (first == words.size()) {
-      throw CliFailure.usage("there is no command after --");
+    int first = arguments.get(1).equals("--") ? 2 : 1;
+    if (first == arguments.size()) {
+      throw CliException.usage("missing command after --");
     }
-    if (terminal && interactive && !RawTerminal.isThere()) {
-      throw CliFailure.failed("the input device is not a TTY: leave out -t");
+    if (terminal && interactive && !RawTerminal.isStdinTerminal()) {
+      throw CliException.failed("the input device is not a TTY: omit -t");
     }
     DaemonClient daemon = daemon();
-    TaskView task = RunningTask.find(daemon, words.getFirst(), invocation().err());
-    ExecRequest wanted =
+    TaskView task = RunningTaskResolver.find(daemon, arguments.getFirst(), invocation().err());
+    ExecRequest request =
         new ExecRequest(
-            List.copyOf(words.subList(first, words.size())),
+            List.copyOf(arguments.subList(first, arguments.size())),
             interactive,
             terminal,
             user,
             directory,
-            new Variables(invocation()).of(variables));
-    String commands = "/tasks/" + task.id() + "/exec";
-    String command = commands + "/" + daemon.post(commands, wanted, ExecView.class).id();
-    try (Conversation conversation = daemon.converse(command + "/start", start())) {
-      attend(daemon, command, conversation);
+            new EnvironmentResolver(invocation()).resolve(variables));
+    String execsPath = "/tasks/" + task.id() + "/exec";
+    String execPath = execsPath + "/" + daemon.post(execsPath, request, ExecView.class).id();
+    try (HijackedConnection connection = daemon.hijack(execPath + "/start", startRequest())) {
+      attach(daemon, execPath, connection);
     } catch (IOException e) {
-      throw new CliFailure(
+      throw new CliException(
           ExitCode.UNREACHABLE,
-          "the connection to %s on %s broke: %s"
-              .formatted(task.name(), task.node(), e.getMessage()));
+          "lost connection to %s on %s: %s".formatted(task.name(), task.node(), e.getMessage()));
     }
-    return exitCode(daemon, command, task);
+    return exitCode(daemon, execPath, task);
   }
 
-  private Tree start() {
-    return new RecordBuilder().put("Detach", Tree.of(false)).put("Tty", Tree.of(terminal)).build();
+  private Tree startRequest() {
+    return new JsonObjectBuilder()
+        .put("Detach", Tree.of(false))
+        .put("Tty", Tree.of(terminal))
+        .build();
   }
 
-  private void attend(DaemonClient daemon, String command, Conversation conversation)
+  private void attach(DaemonClient daemon, String execPath, HijackedConnection connection)
       throws IOException {
     if (interactive) {
-      Thread.ofPlatform().daemon().start(() -> send(conversation));
+      Thread.ofPlatform().daemon().start(() -> forwardInput(connection));
     }
     if (!terminal) {
-      Frames.copy(conversation.answers(), invocation().out(), invocation().err());
+      StreamDemultiplexer.copy(connection.input(), invocation().out(), invocation().err());
     } else if (interactive) {
-      try (RawTerminal taken =
-          RawTerminal.take(
-              invocation().interrupts(), "leave out -t", size -> resize(daemon, command, size))) {
-        show(conversation);
+      try (RawTerminal rawTerminal =
+          RawTerminal.open(
+              invocation().interrupts(), "omit -t", size -> resize(daemon, execPath, size))) {
+        copyOutput(connection);
       }
     } else {
-      show(conversation);
+      copyOutput(connection);
     }
   }
 
-  private void show(Conversation conversation) throws IOException {
+  private void copyOutput(HijackedConnection connection) throws IOException {
     byte[] buffer = new byte[1 << 14];
-    var answers = conversation.answers();
-    for (int count = answers.read(buffer); count >= 0; count = answers.read(buffer)) {
+    var output = connection.input();
+    for (int count = output.read(buffer); count >= 0; count = output.read(buffer)) {
       invocation().out().write(buffer, 0, count);
       invocation().out().flush();
     }
   }
 
-  private void send(Conversation conversation) {
+  private void forwardInput(HijackedConnection connection) {
     try {
-      conversation.sendAll(invocation().in());
+      connection.sendAll(invocation().in());
     } catch (IOException e) {
-      return; // The command has ended, and wants nothing more.
+      return; // The command has exited and accepts no more input.
     }
   }
 
-  /** The command may not have begun yet, or have ended already. */
-  private static void resize(DaemonClient daemon, String command, RawTerminal.Size size) {
-    for (int tries = 0; tries < TRIES; tries++) {
+  /**
+   * Resizes the command's terminal. Retries for a short time and then gives up, because the command
+   * may not have started yet or may have already exited.
+   */
+  private static void resize(DaemonClient daemon, String execPath, RawTerminal.Size size) {
+    for (int attempt = 0; attempt < MAX_RESIZE_ATTEMPTS; attempt++) {
       try {
-        daemon.post(command + "/resize?h=" + size.rows() + "&w=" + size.columns());
+        daemon.post(execPath + "/resize?h=" + size.rows() + "&w=" + size.columns());
         return;
       } catch (DaemonException e) {
-        LockSupport.parkNanos(PAUSE.toNanos());
+        LockSupport.parkNanos(POLL_INTERVAL.toNanos());
       }
     }
   }
 
-  /** The engine notes the end of a command a moment after that of its output. */
-  private int exitCode(DaemonClient daemon, String command, TaskView task)
+  /**
+   * Polls for the exit code, which the Docker Engine records shortly after the command's output
+   * ends.
+   */
+  private int exitCode(DaemonClient daemon, String execPath, TaskView task)
       throws InterruptedException {
-    ExecView ended = daemon.get(command, ExecView.class);
-    for (int tries = 0; ended.running(); tries++) {
-      if (tries == TRIES_TO_END) {
-        throw new CliFailure(
+    ExecView exec = daemon.get(execPath, ExecView.class);
+    for (int attempt = 0; exec.running(); attempt++) {
+      if (attempt == MAX_EXIT_POLLS) {
+        throw new CliException(
             ExitCode.UNREACHABLE,
-            "the connection to the command has ended, but it still runs in %s on %s"
+            ("the connection was closed, but the command is still running in %s on %s")
                 .formatted(task.name(), task.node()));
       }
-      invocation().pause().pause(PAUSE);
-      ended = daemon.get(command, ExecView.class);
+      invocation().sleeper().sleep(POLL_INTERVAL);
+      exec = daemon.get(execPath, ExecView.class);
     }
-    return ended.exitCode();
+    return exec.exitCode();
   }
 }

@@ -1,4 +1,4 @@
-/** Commands that reach into the containers of tasks: to run something, to copy files. */
+/** Commands that access task containers, for example to run a command or copy files. */
 @NullMarked
 package dev.skep.cli.command.container;
 

@@ -2,8 +2,8 @@ package dev.skep.cli.command.dashboard;
 
 import dev.skep.api.http.DaemonInfo;
 import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Connected;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.HexFormat;
@@ -12,38 +12,41 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code skep dashboard}: the cluster in a browser. */
+/** Implements {@code skep dashboard}, which serves the web dashboard to a local browser. */
 @Command(
     name = "dashboard",
     description =
-        "Show the cluster in a browser: prints a link that signs in once, and serves it until"
-            + " Ctrl-C; from another computer through 'ssh -L PORT:127.0.0.1:PORT HOST'")
-public final class DashboardCommand extends Connected {
+        "Serve the web dashboard until interrupted and print a one-time sign-in link (for remote"
+            + " access, use 'ssh -L PORT:127.0.0.1:PORT HOST')")
+public final class DashboardCommand extends ClientCommand {
   private static final int COOKIE_BYTES = 8;
 
   @Option(
       names = "--port",
       paramLabel = "PORT",
-      description = "On 127.0.0.1 and [::1]; 0 takes any that is free (default: ${DEFAULT-VALUE})")
+      description =
+          "Port to listen on at 127.0.0.1 and [::1], or 0 for any free port (default:"
+              + " ${DEFAULT-VALUE})")
   private int port = 2370;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    DaemonClient daemon = cluster();
+    DaemonClient daemon = clusterClient();
     requireManager(daemon.get("/info", DaemonInfo.class));
     SecureRandom random = new SecureRandom();
     byte[] name = new byte[COOKIE_BYTES];
     random.nextBytes(name);
-    Sessions sessions = new Sessions(invocation().clock(), random);
-    BrowserGate gate = new BrowserGate(sessions, "skep-" + HexFormat.of().formatHex(name));
-    try (Loopback loopback = Loopback.listen(port)) {
-      BrowserRelay relay = new BrowserRelay(gate, daemon, invocation().clock());
-      loopback.servers().forEach(it -> Thread.startVirtualThread(() -> relay.serve(it)));
-      offer(loopback, gate);
-      // Each line makes a link, until there are no more lines; then until Ctrl-C.
+    SessionStore sessions = new SessionStore(invocation().clock(), random);
+    BrowserRequestFilter filter =
+        new BrowserRequestFilter(sessions, "skep-" + HexFormat.of().formatHex(name));
+    try (LoopbackListener listener = LoopbackListener.listen(port)) {
+      DashboardProxy proxy = new DashboardProxy(filter, daemon, invocation().clock());
+      listener.servers().forEach(server -> Thread.startVirtualThread(() -> proxy.serve(server)));
+      printSignInLink(listener, filter);
+      // Print a new link for each line of input. After the input ends, keep serving until Ctrl-C.
       for (int key = invocation().in().read(); key >= 0; key = invocation().in().read()) {
         if (key == '\n') {
-          offer(loopback, gate);
+          printSignInLink(listener, filter);
         }
       }
       new CountDownLatch(1).await();
@@ -51,20 +54,20 @@ public final class DashboardCommand extends Connected {
     return ok();
   }
 
-  /** Whoever gets no page shall know now, and where there is one. */
+  /** Fails early on a worker, which cannot serve the dashboard, and lists the managers that can. */
   private static void requireManager(DaemonInfo info) {
     if (info.role().equals("worker")) {
-      throw CliFailure.failed(
-          "this node is a worker, and only managers know the cluster: run 'skep dashboard' at "
+      throw CliException.failed(
+          "this node is a worker, and the dashboard requires a manager: run 'skep dashboard' on "
               + info.managers().stream()
                   .map(manager -> manager.address().replaceFirst(":\\d+$", ""))
                   .collect(Collectors.joining(" or ")));
     }
   }
 
-  private void offer(Loopback loopback, BrowserGate gate) {
-    String place = "http://" + gate.host() + ":" + loopback.port();
-    println(place + BrowserGate.SIGN_IN + gate.sessions().newLink());
+  private void printSignInLink(LoopbackListener listener, BrowserRequestFilter filter) {
+    String baseUrl = "http://" + filter.host() + ":" + listener.port();
+    println(baseUrl + BrowserRequestFilter.SIGN_IN + filter.sessions().newLink());
     invocation().out().flush();
   }
 }

@@ -11,16 +11,16 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The head of a request (RFC 9112).
+ * The request line and headers of an HTTP request (RFC 9112).
  *
- * @param target as it was sent: a path with its query
- * @param headers in their order
+ * @param target the path and query, exactly as received
+ * @param headers the headers, in the order received
  */
 record RequestHead(String method, String target, List<Header> headers) {
-  /** More than any browser sends. */
+  /** Maximum size of a request head, well above what any browser sends. */
   private static final int MAX_BYTES = 64 * 1024;
 
-  /** They are about the connection to the browser, or nobody's business behind it. */
+  /** Headers that are not forwarded, because they are hop-by-hop or must not reach the daemon. */
   private static final Set<String> NOT_FORWARDED =
       Set.of("connection", "cookie", "host", "keep-alive", "origin", "proxy-connection", "referer");
 
@@ -29,82 +29,93 @@ record RequestHead(String method, String target, List<Header> headers) {
   }
 
   /**
-   * A header.
+   * An HTTP header.
    *
-   * @param name in lower case
+   * @param name the header name, in lowercase
    */
   record Header(String name, String value) {}
 
   /**
-   * Reads up to the empty line.
+   * Reads a request head up to the blank line that ends it.
    *
-   * @throws IOException if what comes is no head of a request, or too long
+   * @throws IOException if the head is malformed or too long
    */
   static RequestHead read(InputStream in) throws IOException {
-    String[] lines = text(in).split("\r\n");
-    String[] first = lines[0].split(" ");
-    if (first.length != 3 || !first[1].startsWith("/") || !first[2].equals("HTTP/1.1")) {
-      throw new IOException("no request");
+    String[] lines = readHead(in).split("\r\n");
+    String[] requestLine = lines[0].split(" ");
+    if (requestLine.length != 3
+        || !requestLine[1].startsWith("/")
+        || !requestLine[2].equals("HTTP/1.1")) {
+      throw new IOException("invalid request line");
     }
     List<Header> headers = new ArrayList<>();
     for (int i = 1; i < lines.length; i++) {
       int colon = lines[i].indexOf(':');
       if (colon < 1 || !lines[i].substring(0, colon).matches("[\\w!#$%&'*+.^`|~-]+")) {
-        throw new IOException("no header");
+        throw new IOException("invalid header line");
       }
       String name = lines[i].substring(0, colon).toLowerCase(Locale.ROOT);
       headers.add(new Header(name, lines[i].substring(colon + 1).strip()));
     }
-    return new RequestHead(first[0], first[1], headers);
+    return new RequestHead(requestLine[0], requestLine[1], headers);
   }
 
-  /** Byte by byte, so that what follows the head stays where it is. */
-  private static String text(InputStream in) throws IOException {
+  /** Reads the head one byte at a time, so that the body remains in the stream. */
+  private static String readHead(InputStream in) throws IOException {
     ByteArrayOutputStream head = new ByteArrayOutputStream();
-    int ends = 0;
-    while (ends < 4) {
+    int terminatorBytes = 0;
+    while (terminatorBytes < 4) {
       int next = in.read();
       if (next < 0 || head.size() == MAX_BYTES) {
-        throw new IOException("no whole head");
+        throw new IOException("request head is incomplete or too large");
       }
       head.write(next);
-      ends = next == (ends % 2 == 0 ? '\r' : '\n') ? ends + 1 : next == '\r' ? 1 : 0;
+      terminatorBytes =
+          next == (terminatorBytes % 2 == 0 ? '\r' : '\n')
+              ? terminatorBytes + 1
+              : next == '\r' ? 1 : 0;
     }
     return head.toString(StandardCharsets.ISO_8859_1);
   }
 
-  /** The one value of a header; also empty if there are several, which no browser sends. */
+  /**
+   * Returns the value of a header, or empty if it is missing or repeated. Browsers do not repeat
+   * these headers.
+   */
   Optional<String> header(String name) {
     List<String> values =
-        headers.stream().filter(it -> it.name().equals(name)).map(Header::value).toList();
+        headers.stream().filter(header -> header.name().equals(name)).map(Header::value).toList();
     return values.size() == 1 ? Optional.of(values.getFirst()) : Optional.empty();
   }
 
-  boolean has(String name) {
-    return headers.stream().anyMatch(it -> it.name().equals(name));
+  boolean hasHeader(String name) {
+    return headers.stream().anyMatch(header -> header.name().equals(name));
   }
 
-  /** The value of a cookie. */
+  /** Returns the value of a cookie. */
   Optional<String> cookie(String name) {
     return header("cookie").stream()
-        .flatMap(all -> List.of(all.split("; *")).stream())
-        .filter(each -> each.startsWith(name + "="))
-        .map(each -> each.substring(name.length() + 1))
+        .flatMap(cookies -> List.of(cookies.split("; *")).stream())
+        .filter(cookie -> cookie.startsWith(name + "="))
+        .map(cookie -> cookie.substring(name.length() + 1))
         .findFirst();
   }
 
-  /** The path without its query. */
+  /** Returns the path without the query. */
   String path() {
     return target.split("\\?", 2)[0];
   }
 
-  /** For the daemon, which ends the connection after its answer unless both sides go on. */
-  byte[] forwarded() {
+  /**
+   * Serializes the head for the daemon. Unless the request is an upgrade, the daemon closes the
+   * connection after its response.
+   */
+  byte[] toForwardedBytes() {
     StringBuilder head = new StringBuilder(method + " " + target + " HTTP/1.1\r\nHost: skepd\r\n");
-    head.append(has("upgrade") ? "Connection: Upgrade\r\n" : "Connection: close\r\n");
+    head.append(hasHeader("upgrade") ? "Connection: Upgrade\r\n" : "Connection: close\r\n");
     headers.stream()
-        .filter(it -> !NOT_FORWARDED.contains(it.name()))
-        .forEach(it -> head.append(it.name() + ": " + it.value() + "\r\n"));
+        .filter(header -> !NOT_FORWARDED.contains(header.name()))
+        .forEach(header -> head.append(header.name() + ": " + header.value() + "\r\n"));
     return head.append("\r\n").toString().getBytes(StandardCharsets.ISO_8859_1);
   }
 }

@@ -1,9 +1,10 @@
 /**
- * {@code skep dashboard}: lets a browser of this host reach the dashboard behind the daemon's
- * socket.
+ * Implements {@code skep dashboard}, a proxy that gives a local browser access to the dashboard on
+ * the daemon's socket.
  *
- * <p>What always holds: nothing passes but requests of a browser that signed in with a link, from a
- * page that came from here; {@link dev.skep.cli.command.dashboard.BrowserGate} alone decides that.
+ * <p>Invariant: a request is forwarded only if it comes from a browser that signed in with a link,
+ * and from a page that this proxy served. {@link
+ * dev.skep.cli.command.dashboard.BrowserRequestFilter} makes all of these decisions.
  */
 @NullMarked
 package dev.skep.cli.command.dashboard;

@@ -1,57 +1,72 @@
 package dev.skep.cli.command.list;
 
 import dev.skep.api.tree.Tree;
-import dev.skep.cli.command.base.CliFailure;
+import dev.skep.cli.command.base.CliException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/** Filters of a list, as Docker has them: of one key any value fits, of several keys each must. */
+/**
+ * List filters with Docker's semantics: values of the same key are combined with OR, and different
+ * keys with AND.
+ */
 public final class Filters {
-  private final Map<String, List<String>> wanted;
+  private final Map<String, List<String>> valuesByKey;
 
-  private Filters(Map<String, List<String>> wanted) {
-    this.wanted = wanted;
+  private Filters(Map<String, List<String>> valuesByKey) {
+    this.valuesByKey = valuesByKey;
   }
 
   /**
-   * From {@code key=value} texts.
+   * Parses {@code key=value} filters.
    *
-   * @param known the keys that there are
+   * @param supportedKeys the supported filter keys
    */
-  public static Filters of(List<String> texts, String... known) {
-    Map<String, List<String>> wanted = new LinkedHashMap<>();
-    for (String text : texts) {
+  public static Filters parse(List<String> filters, String... supportedKeys) {
+    Map<String, List<String>> valuesByKey = new LinkedHashMap<>();
+    for (String text : filters) {
       int equals = text.indexOf('=');
       if (equals <= 0) {
-        throw CliFailure.usage(
-            "invalid filter '" + text + "': write KEY=VALUE, for example name=web");
+        throw CliException.usage(
+            "invalid filter '" + text + "': use KEY=VALUE, for example name=web");
       }
       String key = text.substring(0, equals).strip();
-      if (!List.of(known).contains(key)) {
-        throw CliFailure.usage("Invalid filter '" + key + "'; it is one of " + List.of(known));
+      if (!List.of(supportedKeys).contains(key)) {
+        throw CliException.usage(
+            "Invalid filter '" + key + "'; supported filters are " + List.of(supportedKeys));
       }
-      wanted.computeIfAbsent(key, k -> new ArrayList<>()).add(text.substring(equals + 1).strip());
+      valuesByKey
+          .computeIfAbsent(key, k -> new ArrayList<>())
+          .add(text.substring(equals + 1).strip());
     }
-    return new Filters(wanted);
+    return new Filters(valuesByKey);
   }
 
-  /** Whether a key is not filtered by, or one of its values fits. */
-  public boolean fits(String key, Predicate<String> test) {
-    List<String> values = wanted.getOrDefault(key, List.of());
+  /**
+   * Returns whether any filter value for the key satisfies the predicate. Returns true if there is
+   * no filter for the key.
+   */
+  public boolean matches(String key, Predicate<String> test) {
+    List<String> values = valuesByKey.getOrDefault(key, List.of());
     return values.isEmpty() || values.stream().anyMatch(test);
   }
 
-  /** Whether a text is or begins like one of the key's values. */
-  public boolean begins(String key, String text) {
-    return fits(key, text::startsWith);
+  /**
+   * Returns whether a string starts with any filter value for the key. Returns true if there is no
+   * filter for the key.
+   */
+  public boolean matchesPrefix(String key, String text) {
+    return matches(key, text::startsWith);
   }
 
-  /** Whether an object has all labels that a key wants: {@code KEY}, or {@code KEY=VALUE}. */
-  public boolean labelled(String key, Tree labels) {
-    return wanted.getOrDefault(key, List.of()).stream()
+  /**
+   * Returns whether the labels match every filter value for the key. Each value has the form {@code
+   * KEY} or {@code KEY=VALUE}.
+   */
+  public boolean matchesLabels(String key, Tree labels) {
+    return valuesByKey.getOrDefault(key, List.of()).stream()
         .allMatch(label -> {
           String[] parts = label.split("=", 2);
           return labels.fields().containsKey(parts[0])

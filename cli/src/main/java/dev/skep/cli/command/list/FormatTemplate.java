@@ -1,7 +1,7 @@
 package dev.skep.cli.command.list;
 
 import dev.skep.api.tree.Tree;
-import dev.skep.cli.command.base.CliFailure;
+import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.template.GoTemplate;
 import dev.skep.cli.template.TemplateException;
 import dev.skep.cli.text.TextTable;
@@ -11,12 +11,15 @@ import java.util.function.UnaryOperator;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** What users of Docker write after {@code --format}, and what comes of it. */
+/** A Docker-style {@code --format} value, which renders objects with a Go template. */
 public final class FormatTemplate {
   private static final String TABLE = "table";
   private static final String JSON = "json";
 
-  /** The usual table, or all there is to know. */
+  /**
+   * The value used when {@code --format} is not specified, which selects the command's default
+   * output.
+   */
   public static final FormatTemplate NONE = new FormatTemplate("");
 
   private final String text;
@@ -25,12 +28,12 @@ public final class FormatTemplate {
     this.text = text;
   }
 
-  /** Refuses what is no template before anybody is asked for anything. */
-  public static final class Reader implements ITypeConverter<FormatTemplate> {
+  /** Validates the template while the arguments are parsed, before any request is sent. */
+  public static final class Converter implements ITypeConverter<FormatTemplate> {
     @Override
     public FormatTemplate convert(String text) {
       try {
-        GoTemplate.of(text);
+        GoTemplate.parse(text);
         return new FormatTemplate(text);
       } catch (TemplateException e) {
         throw new TypeConversionException(e.getMessage());
@@ -38,45 +41,45 @@ public final class FormatTemplate {
     }
   }
 
-  /** Whether the user asked for another form than the usual table. */
-  public boolean isGiven() {
+  /** Returns whether the user specified a format other than the default table. */
+  public boolean isSpecified() {
     return !text.isEmpty() && !text.equals(TABLE);
   }
 
   /**
-   * Objects of a list, each on a line of its own or in a row of a table.
+   * Renders a list of objects, one per line or table row.
    *
-   * @param titles the title of a field's column
+   * @param titles maps a field name to its column heading
    */
-  String list(List<Tree> objects, UnaryOperator<String> titles) {
-    return reading(() -> {
+  String renderList(List<Tree> objects, UnaryOperator<String> titles) {
+    return renderOrFail(() -> {
       boolean table = text.startsWith(TABLE + " ");
-      // In lists, unlike in 'inspect', a backslash and a letter stand for a tab or a line break.
-      String written =
+      // As in Docker, list templates expand \t and \n, while 'inspect' templates do not.
+      String source =
           (table ? text.substring(TABLE.length() + 1) : text)
               .strip()
               .replace("\\t", "\t")
               .replace("\\n", "\n");
-      return table ? table(GoTemplate.of(written), objects, titles) : lines(written, objects);
+      return table ? table(GoTemplate.parse(source), objects, titles) : lines(source, objects);
     });
   }
 
-  /** Objects that were looked at, each on a line of its own. */
-  public String inspect(List<Tree> objects) {
-    return reading(() -> lines(text, objects));
+  /** Renders inspected objects, one per line. */
+  public String renderInspect(List<Tree> objects) {
+    return renderOrFail(() -> lines(text, objects));
   }
 
   private static String lines(String template, List<Tree> objects) {
-    GoTemplate read = GoTemplate.of(template.equals(JSON) ? "{{json .}}" : template);
+    GoTemplate parsed = GoTemplate.parse(template.equals(JSON) ? "{{json .}}" : template);
     StringBuilder out = new StringBuilder();
-    objects.forEach(object -> out.append(read.on(object)).append('\n'));
+    objects.forEach(object -> out.append(parsed.render(object)).append('\n'));
     return out.toString();
   }
 
   private static String table(
       GoTemplate template, List<Tree> objects, UnaryOperator<String> titles) {
-    TextTable table = TextTable.of(cells(template.head(titles)));
-    objects.forEach(object -> table.row(cells(template.on(object))));
+    TextTable table = TextTable.of(cells(template.renderHeader(titles)));
+    objects.forEach(object -> table.addRow(cells(template.render(object))));
     return table.toString();
   }
 
@@ -84,15 +87,15 @@ public final class FormatTemplate {
     return Arrays.asList(line.split("\t", -1));
   }
 
-  private interface Reading {
-    String read();
+  private interface Renderer {
+    String render();
   }
 
-  private static String reading(Reading template) {
+  private static String renderOrFail(Renderer template) {
     try {
-      return template.read();
+      return template.render();
     } catch (TemplateException e) {
-      throw CliFailure.usage("--format: " + e.getMessage());
+      throw CliException.usage("--format: " + e.getMessage());
     }
   }
 }

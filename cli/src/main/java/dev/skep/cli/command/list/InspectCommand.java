@@ -2,36 +2,43 @@ package dev.skep.cli.command.list;
 
 import dev.skep.api.tree.JsonWriter;
 import dev.skep.api.tree.Tree;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Connected;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Shows all there is to know of some objects, as a JSON array unless it is for people. */
-public abstract class InspectCommand extends Connected {
-  @Option(names = "--pretty", description = "For people")
+/**
+ * Base class for {@code inspect} commands, which print the details of objects as a JSON array or in
+ * a human-readable format.
+ */
+public abstract class InspectCommand extends ClientCommand {
+  @Option(names = "--pretty", description = "Print the information in a human-readable format")
   private boolean pretty;
 
   @Option(
       names = {"-f", "--format"},
       paramLabel = "TEMPLATE",
-      converter = FormatTemplate.Reader.class,
-      description = "Print only this, for example '{{.ID}}' or '{{json .Spec}}'; json is one line")
+      converter = FormatTemplate.Converter.class,
+      description =
+          "Format output using a Go template, such as '{{.ID}}' or '{{json .Spec}}', or 'json' for"
+              + " one JSON object per line")
   private FormatTemplate template = FormatTemplate.NONE;
 
-  @Parameters(paramLabel = "NAME", arity = "1..*", description = "Id, unique part of it, or name")
+  @Parameters(paramLabel = "NAME", arity = "1..*", description = "Name, ID or unique ID prefix")
   private List<String> names = new ArrayList<>();
 
-  protected abstract Tree look(String name);
+  protected abstract Tree fetch(String name);
 
-  /** What swarm's JSON says of the same. */
-  protected abstract Tree swarm(Tree detail);
+  /** Converts an object to its Docker Swarm JSON representation. */
+  protected abstract Tree toSwarmJson(Tree detail);
 
-  /** The same for a template, which may ask for what the text leaves out. */
-  protected Tree record(Tree detail) {
-    return swarm(detail);
+  /**
+   * Returns the data for a format template, which may include fields that the JSON output omits.
+   */
+  protected Tree toTemplateData(Tree detail) {
+    return toSwarmJson(detail);
   }
 
   protected abstract String pretty(Tree detail);
@@ -39,16 +46,16 @@ public abstract class InspectCommand extends Connected {
   @Override
   public Integer call() {
     List<Tree> found = new ArrayList<>();
-    if (pretty && template.isGiven()) {
-      throw CliFailure.usage("--format is incompatible with human friendly format");
+    if (pretty && template.isSpecified()) {
+      throw CliException.usage("--format is incompatible with human friendly format");
     }
-    int code = each(names, name -> found.add(look(name)));
-    if (template.isGiven()) {
-      print(template.inspect(found.stream().map(this::record).toList()));
+    int code = forEachArgument(names, name -> found.add(fetch(name)));
+    if (template.isSpecified()) {
+      print(template.renderInspect(found.stream().map(this::toTemplateData).toList()));
     } else if (pretty) {
       found.forEach(detail -> print(pretty(detail)));
     } else {
-      println(JsonWriter.pretty(Tree.of(found.stream().map(this::swarm).toList())));
+      println(JsonWriter.pretty(Tree.of(found.stream().map(this::toSwarmJson).toList())));
     }
     return code;
   }

@@ -1,70 +1,94 @@
 package dev.skep.cli.command.list;
 
+import dev.skep.api.http.ErrorResponse;
 import dev.skep.api.tree.Tree;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Connected;
+import dev.skep.cli.client.DaemonException;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.text.ListFields;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import picocli.CommandLine.Option;
 
-/** What every command that lists objects has. */
-public abstract class ListCommand extends Connected {
+/** Base class for commands that list objects. */
+public abstract class ListCommand extends ClientCommand {
   @Option(
       names = {"-o", "--output"},
-      paramLabel = "FORM",
-      description = "table, wide, json, yaml or name")
-  protected Listing.Form form = Listing.Form.table;
+      paramLabel = "FORMAT",
+      description = "Output format: table, wide, json, yaml or name")
+  protected Listing.Format format = Listing.Format.table;
 
   @Option(
       names = {"-q", "--quiet"},
-      description = "Only the ids")
+      description = "Only display IDs")
   private boolean quiet;
 
   @Option(
       names = "--stale",
-      description = "Read what this manager knows, even if it cannot reach the others")
+      description = "Read this manager's local state, even if it cannot reach the other managers")
   private boolean stale;
 
   @Option(
       names = "--format",
       paramLabel = "TEMPLATE",
-      converter = FormatTemplate.Reader.class,
+      converter = FormatTemplate.Converter.class,
       description = {
-        "What to print of each, for example '{{.ID}}: {{.Name}}'; with 'table ' before it in"
-            + " columns; json is a line of JSON"
+        "Format output using a Go template, such as '{{.ID}}: {{.Name}}'. Prefix it with 'table '"
+            + " for columns, or use 'json' for one JSON object per line"
       })
   private FormatTemplate template = FormatTemplate.NONE;
 
-  /** A path to read from, up to date unless the user wants less. */
-  protected String fresh(String path) {
+  /**
+   * Appends the query parameter that requests up-to-date state to an API path, unless {@code
+   * --stale} is set.
+   */
+  protected String withFreshness(String path) {
     return stale ? path : path + (path.contains("?") ? "&" : "?") + "fresh=true";
   }
 
-  /** Docker's {@code --no-trunc}: the table holds nothing back. */
-  protected void showWhole() {
-    if (form == Listing.Form.table) {
-      form = Listing.Form.wide;
+  /** Fetches an API path. The state is up to date unless {@code --stale} is set. */
+  protected Tree read(String path) {
+    return withStaleHint(() -> daemon().get(withFreshness(path)));
+  }
+
+  /** Runs a request, and suggests {@code --stale} if it fails because there is no quorum. */
+  protected Tree withStaleHint(Supplier<Tree> request) {
+    try {
+      return request.get();
+    } catch (DaemonException e) {
+      if (stale || !e.hasCode(ErrorResponse.NO_QUORUM)) {
+        throw e;
+      }
+      String hint = "To show the last state known to this manager, add --stale.";
+      throw new DaemonException(ErrorResponse.of(e.error().code(), e.getMessage() + "\n" + hint));
     }
   }
 
-  /** Lists those of the objects at a path that are wanted. */
-  protected int list(Listing<?> listing, String path, Predicate<Tree> wanted) {
-    print(listing, Tree.of(daemon().get(fresh(path)).items().stream().filter(wanted).toList()));
+  /** Switches to the wide, untruncated table, like Docker's {@code --no-trunc}. */
+  protected void disableTruncation() {
+    if (format == Listing.Format.table) {
+      format = Listing.Format.wide;
+    }
+  }
+
+  /** Lists the objects at a path that match the filter. */
+  protected int list(Listing<?> listing, String path, Predicate<Tree> filter) {
+    print(listing, Tree.of(read(path).items().stream().filter(filter).toList()));
     return ok();
   }
 
   protected void print(Listing<?> listing, Tree items) {
-    if (template.isGiven()) {
-      if (form != Listing.Form.table && form != Listing.Form.wide) {
-        throw CliFailure.usage("--format and -o " + form + " exclude each other");
+    if (template.isSpecified()) {
+      if (format != Listing.Format.table && format != Listing.Format.wide) {
+        throw CliException.usage("--format and -o " + format + " cannot be used together");
       }
-      boolean whole = form == Listing.Form.wide;
+      boolean noTrunc = format == Listing.Format.wide;
       print(
-          template.list(
-              listing.fields(items, whole, now()),
+          template.renderList(
+              listing.fields(items, noTrunc, now()),
               field -> ListFields.title(listing.kind(), field)));
     } else {
-      print(quiet ? listing.quiet(items) : listing.print(items, form, now()));
+      print(quiet ? listing.renderIds(items) : listing.render(items, format, now()));
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.list;
 
+import dev.skep.api.http.ApplySetView;
 import dev.skep.api.http.ClusterView;
 import dev.skep.api.http.NetworkView;
 import dev.skep.api.http.NodeView;
@@ -8,11 +9,10 @@ import dev.skep.api.http.PayloadView;
 import dev.skep.api.http.PolicyView;
 import dev.skep.api.http.RegistryView;
 import dev.skep.api.http.ServiceView;
-import dev.skep.api.http.SetView;
 import dev.skep.api.http.StackView;
 import dev.skep.api.http.TaskView;
 import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.Records;
+import dev.skep.api.tree.RecordMapper;
 import dev.skep.api.tree.Tree;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.text.HistoryTable;
@@ -32,23 +32,23 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * How objects of a kind are listed.
+ * Describes how to list the objects of one kind.
  *
- * @param <T> what the daemon says of one
- * @param kind the word, for example {@code node}
- * @param type of {@code T}
- * @param sorted puts them in the order of the table
- * @param table makes the table
- * @param fields what a template can print of one
- * @param name what {@code -o name} prints
- * @param id what {@code --quiet} prints
+ * @param <T> the API view of an object
+ * @param kind the singular name of the kind, for example {@code node}
+ * @param type the class of {@code T}
+ * @param sorted sorts objects into display order
+ * @param table builds the table
+ * @param fields extracts the fields that format templates can use
+ * @param name extracts the name printed by {@code -o name}
+ * @param id extracts the ID printed by {@code --quiet}
  */
 public record Listing<T extends Record>(
     String kind,
     Class<T> type,
     UnaryOperator<List<T>> sorted,
-    Tables<T> table,
-    Fields<T> fields,
+    TableBuilder<T> table,
+    FieldExtractor<T> fields,
     Function<T, String> name,
     Function<T, String> id) {
 
@@ -58,7 +58,7 @@ public record Listing<T extends Record>(
           NodeView.class,
           NodeTable::sorted,
           (nodes, wide, now) -> NodeTable.of(nodes, wide),
-          (node, whole, now) -> ListFields.of(node),
+          (node, noTrunc, now) -> ListFields.of(node),
           NodeView::hostname,
           NodeView::id);
 
@@ -68,7 +68,7 @@ public record Listing<T extends Record>(
           ServiceView.class,
           ServiceTable::sorted,
           (services, wide, now) -> ServiceTable.of(services, wide),
-          (service, whole, now) -> ListFields.of(service),
+          (service, noTrunc, now) -> ListFields.of(service),
           ServiceView::name,
           ServiceView::id);
 
@@ -78,7 +78,7 @@ public record Listing<T extends Record>(
           TaskView.class,
           TaskTable::sorted,
           (tasks, wide, now) -> TaskTable.of(tasks, now, wide),
-          (task, whole, now) -> ListFields.of(task, now, whole),
+          (task, noTrunc, now) -> ListFields.of(task, now, noTrunc),
           TaskView::id,
           TaskView::id);
 
@@ -88,7 +88,7 @@ public record Listing<T extends Record>(
           StackView.class,
           StackTable::sorted,
           (stacks, wide, now) -> StackTable.of(stacks, wide),
-          (stack, whole, now) -> ListFields.of(stack),
+          (stack, noTrunc, now) -> ListFields.of(stack),
           StackView::name,
           StackView::name);
 
@@ -98,7 +98,7 @@ public record Listing<T extends Record>(
           StackView.Revision.class,
           UnaryOperator.identity(),
           (revisions, wide, now) -> HistoryTable.of(revisions, now, wide),
-          (revision, whole, now) -> Records.write(revision),
+          (revision, noTrunc, now) -> RecordMapper.write(revision),
           revision -> String.valueOf(revision.number()),
           revision -> String.valueOf(revision.number()));
 
@@ -106,7 +106,7 @@ public record Listing<T extends Record>(
       ofFields(
           "network",
           NetworkView.class,
-          (network, whole, now) -> ListFields.of(network, whole),
+          (network, noTrunc, now) -> ListFields.of(network, noTrunc),
           NetworkView::name,
           NetworkView::id,
           List.of("ID", "Name", "Driver", "Scope"));
@@ -123,7 +123,7 @@ public record Listing<T extends Record>(
           PolicyView.class,
           UnaryOperator.identity(),
           (policies, wide, now) -> ObjectTables.policies(policies),
-          (policy, whole, now) -> Records.write(policy),
+          (policy, noTrunc, now) -> RecordMapper.write(policy),
           PolicyView::name,
           PolicyView::id);
 
@@ -133,7 +133,7 @@ public record Listing<T extends Record>(
           NotificationView.class,
           UnaryOperator.identity(),
           (notifications, wide, now) -> ObjectTables.notifications(notifications),
-          (notification, whole, now) -> Records.write(notification),
+          (notification, noTrunc, now) -> RecordMapper.write(notification),
           NotificationView::name,
           NotificationView::id);
 
@@ -143,19 +143,19 @@ public record Listing<T extends Record>(
           RegistryView.class,
           UnaryOperator.identity(),
           (logins, wide, now) -> ObjectTables.logins(logins, now),
-          (login, whole, now) -> Records.write(login),
+          (login, noTrunc, now) -> RecordMapper.write(login),
           RegistryView::registry,
           RegistryView::registry);
 
-  public static final Listing<SetView> SETS =
+  public static final Listing<ApplySetView> SETS =
       new Listing<>(
           "set",
-          SetView.class,
+          ApplySetView.class,
           UnaryOperator.identity(),
           (sets, wide, now) -> ObjectTables.sets(sets, now),
-          (set, whole, now) -> Records.write(set),
-          SetView::name,
-          SetView::name);
+          (set, noTrunc, now) -> RecordMapper.write(set),
+          ApplySetView::name,
+          ApplySetView::name);
 
   public static final Listing<ClusterView> CLUSTERS =
       new Listing<>(
@@ -163,7 +163,7 @@ public record Listing<T extends Record>(
           ClusterView.class,
           UnaryOperator.identity(),
           (clusters, wide, now) -> ObjectTables.clusters(clusters),
-          (cluster, whole, now) -> Records.write(cluster),
+          (cluster, noTrunc, now) -> RecordMapper.write(cluster),
           ClusterView::name,
           ClusterView::id);
 
@@ -171,70 +171,91 @@ public record Listing<T extends Record>(
     return ofFields(
         kind,
         PayloadView.class,
-        (payload, whole, now) -> ListFields.of(payload, now),
+        (payload, noTrunc, now) -> ListFields.of(payload, now),
         PayloadView::name,
         PayloadView::id,
         columns);
   }
 
-  /** Of objects whose table has some of the fields that templates have, in the daemon's order. */
+  /**
+   * Creates a listing whose table columns are a subset of the template fields. Rows keep the order
+   * returned by the daemon.
+   */
   private static <T extends Record> Listing<T> ofFields(
       String kind,
       Class<T> type,
-      Fields<T> fields,
+      FieldExtractor<T> fields,
       Function<T, String> name,
       Function<T, String> id,
       List<String> columns) {
-    Tables<T> table =
+    TableBuilder<T> table =
         (items, wide, now) ->
             ListFields.table(
                 kind, columns, items.stream().map(item -> fields.of(item, wide, now)).toList());
     return new Listing<>(kind, type, UnaryOperator.identity(), table, fields, name, id);
   }
 
-  /** The kinds that manifests have, in the order in which they depend on each other. */
-  public static final List<Listing<?>> IN_MANIFESTS =
+  /** The object kinds that can appear in manifests, in dependency order. */
+  public static final List<Listing<?>> MANIFEST_KINDS =
       List.of(CLUSTERS, NODES, NETWORKS, SECRETS, CONFIGS, POLICIES, NOTIFICATIONS, STACKS);
 
-  /** All that people ask for by a word. */
+  /** All object kinds that commands accept as an argument. */
   private static final List<Listing<?>> ALL =
-      Stream.concat(IN_MANIFESTS.stream(), Stream.of(SETS, SERVICES, TASKS)).toList();
+      Stream.concat(MANIFEST_KINDS.stream(), Stream.of(SETS, SERVICES, TASKS)).toList();
 
-  /** The kind that a word means, be it singular or plural. */
-  public static Optional<Listing<?>> called(String word) {
+  /** Returns the singular names of all object kinds that commands accept as an argument. */
+  public static List<String> kindNames() {
+    return ALL.stream().map(Listing::kind).toList();
+  }
+
+  /**
+   * Returns the names of all objects of this kind, from the manager's local state.
+   *
+   * @throws dev.skep.cli.client.DaemonException if the request fails
+   */
+  public List<String> names(DaemonClient daemon) {
+    return equals(CLUSTERS) ? List.of() : daemon.list(path(), type).stream().map(name).toList();
+  }
+
+  /** Returns the listing for a singular or plural kind name. */
+  public static Optional<Listing<?>> findByName(String kindName) {
     return ALL.stream()
-        .filter(listing -> listing.kind.equals(word) || listing.path().equals("/" + word))
+        .filter(listing -> listing.kind.equals(kindName) || listing.path().equals("/" + kindName))
         .findFirst();
   }
 
-  /** Where the daemon has one of them; there is only one cluster, which needs no name. */
+  /**
+   * Returns the API path of one object. The name is ignored for the cluster, which is a singleton.
+   */
   public String path(String name) {
-    return kind.equals("cluster") ? "/cluster" : path() + "/" + DaemonClient.part(name);
+    return kind.equals("cluster") ? "/cluster" : path() + "/" + DaemonClient.encode(name);
   }
 
-  /** Where the daemon lists them. */
+  /** Returns the API path that lists the objects of this kind. */
   public String path() {
     return kind.endsWith("y")
         ? "/" + kind.substring(0, kind.length() - 1) + "ies"
         : "/" + kind + "s";
   }
 
-  /** Makes a table. */
+  /** Builds the table for a list of objects. */
   @FunctionalInterface
-  interface Tables<T> {
-    /** A table; a wide one holds nothing back. */
+  interface TableBuilder<T> {
+    /** Builds a table. A wide table has all columns and is not truncated. */
     TextTable of(List<T> items, boolean wide, Instant now);
   }
 
-  /** Says what a template can print. */
+  /** Extracts the fields that format templates can use. */
   @FunctionalInterface
-  interface Fields<T> {
-    /** By name; whole ones hold nothing back. */
-    Tree of(T item, boolean whole, Instant now);
+  interface FieldExtractor<T> {
+    /**
+     * Returns the fields of an object by name. If {@code noTrunc} is set, values are not truncated.
+     */
+    Tree of(T item, boolean noTrunc, Instant now);
   }
 
-  /** Forms of output. */
-  public enum Form {
+  /** Output formats. */
+  public enum Format {
     table,
     wide,
     json,
@@ -242,28 +263,28 @@ public record Listing<T extends Record>(
     name
   }
 
-  /** The text of a list as the daemon sent it. */
-  String print(Tree items, Form form, Instant now) {
-    List<T> read = Records.readAll(items, type);
-    return switch (form) {
-      case table -> table.of(read, false, now).toString();
-      case wide -> table.of(read, true, now).toString();
-      case name -> lines(read, item -> kind + "/" + name.apply(item));
+  /** Renders a list response from the daemon in the given format. */
+  String render(Tree items, Format format, Instant now) {
+    List<T> objects = RecordMapper.readAll(items, type);
+    return switch (format) {
+      case table -> table.of(objects, false, now).toString();
+      case wide -> table.of(objects, true, now).toString();
+      case name -> lines(objects, item -> kind + "/" + name.apply(item));
       case json -> JsonWriter.pretty(items) + "\n";
       case yaml -> YamlWriter.write(items);
     };
   }
 
-  /** What a template can print of each object of a list, in the order of the table. */
-  List<Tree> fields(Tree items, boolean whole, Instant now) {
-    return sorted.apply(Records.readAll(items, type)).stream()
-        .map(item -> fields.of(item, whole, now))
+  /** Returns the template fields of each object, in display order. */
+  List<Tree> fields(Tree items, boolean noTrunc, Instant now) {
+    return sorted.apply(RecordMapper.readAll(items, type)).stream()
+        .map(item -> fields.of(item, noTrunc, now))
         .toList();
   }
 
-  /** Only the ids, one a line. */
-  String quiet(Tree items) {
-    return lines(Records.readAll(items, type), id);
+  /** Renders only the IDs, one per line. */
+  String renderIds(Tree items) {
+    return lines(RecordMapper.readAll(items, type), id);
   }
 
   private String lines(List<T> items, Function<T, String> line) {

@@ -1,6 +1,4 @@
-/**
- * Commands that show objects: lists with their columns, filters and templates, and single objects.
- */
+/** Support for commands that list and inspect objects: columns, filters and format templates. */
 @NullMarked
 package dev.skep.cli.command.list;
 

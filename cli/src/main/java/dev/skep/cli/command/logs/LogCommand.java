@@ -1,10 +1,10 @@
 package dev.skep.cli.command.logs;
 
-import dev.skep.api.http.ErrorBody;
+import dev.skep.api.http.ErrorResponse;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Connected;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,95 +14,107 @@ import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** What both commands have that show logs. */
-abstract class LogCommand extends Connected {
+/** Base class for the commands that show container logs. */
+abstract class LogCommand extends ClientCommand {
   @Option(
       names = {"-f", "--follow"},
-      description = "Go on with what is written from now on; Ctrl-C ends it")
+      description = "Follow log output until interrupted")
   private boolean follow;
 
   @Option(
       names = {"-n", "--tail"},
       paramLabel = "LINES",
-      description = "The last lines of each task; all by default")
+      description = "Number of lines to show from the end of each task's log (default: all)")
   private String tail = "all";
 
   @Option(
       names = "--since",
       paramLabel = "TIME",
-      description = "Nothing older than that: 10m, or 2026-01-31T12:00:00Z")
+      description =
+          "Show logs since a timestamp (such as 2026-01-31T12:00:00Z) or a relative time (such as"
+              + " 10m)")
   private String since = "";
 
-  @Option(names = "--until", paramLabel = "TIME", description = "Nothing newer than that")
+  @Option(
+      names = "--until",
+      paramLabel = "TIME",
+      description = "Show logs before a timestamp or a relative time")
   private String until = "";
 
   @Option(
       names = {"-t", "--timestamps"},
-      description = "Show when each line was written")
+      description = "Show timestamps")
   private boolean timestamps;
 
-  @Option(names = "--details", description = "Show what the log driver adds to each line")
+  @Option(names = "--details", description = "Show extra details provided by the logging driver")
   private boolean details;
 
-  @Option(names = "--raw", description = "Print just what was written")
+  @Option(names = "--raw", description = "Print the raw log output without formatting")
   private boolean raw;
 
-  @Option(names = "--no-prefix", description = "Leave out which task has written a line")
-  private boolean bare;
+  @Option(names = "--no-prefix", description = "Do not prefix lines with the task name")
+  private boolean noPrefix;
 
   @Option(
       names = "--grep",
       paramLabel = "REGEX",
-      description = "Only lines in which this is found; on a terminal it is marked")
+      description =
+          "Only show lines that match a regular expression (matches are highlighted on a terminal)")
   private @Nullable String grep;
 
-  /** What to read, as parameters of the query. */
-  protected abstract List<String> subjects(DaemonClient daemon);
-
-  /** Whether lines of standard error go there. */
-  protected abstract boolean separatesErrors();
+  /** Returns the query parameters that select the logs to read. */
+  protected abstract List<String> selectors(DaemonClient daemon);
 
   /**
-   * Finds out what an argument is the name of.
-   *
-   * @param kinds of objects, the likelier one first
+   * Returns whether a container's standard error is printed to standard error instead of standard
+   * output.
    */
-  protected static String subject(DaemonClient daemon, String reference, String... kinds) {
+  protected abstract boolean separatesStderr();
+
+  /**
+   * Resolves an argument to an object and returns the query parameter that selects it.
+   *
+   * @param kinds the object kinds to try, most likely first
+   */
+  protected static String resolveSelector(DaemonClient daemon, String reference, String... kinds) {
     for (String kind : kinds) {
-      String name = DaemonClient.part(reference);
+      String name = DaemonClient.encode(reference);
       try {
         daemon.get("/" + kind + "s/" + name);
         return kind + "=" + name;
       } catch (DaemonException e) {
-        if (!e.is(ErrorBody.NOT_FOUND)) {
+        if (!e.hasCode(ErrorResponse.NOT_FOUND)) {
           throw e;
         }
       }
     }
-    throw CliFailure.failed("no such " + String.join(" or ", kinds) + ": " + reference);
+    throw CliException.failed("no such " + String.join(" or ", kinds) + ": " + reference);
   }
 
   @Override
   public Integer call() throws InterruptedException {
-    Optional<Pattern> wanted = Optional.ofNullable(grep).map(LogCommand::pattern);
-    Optional<Instant> end = LogTimes.read("--until", until, now());
+    Optional<Pattern> filter = Optional.ofNullable(grep).map(LogCommand::pattern);
+    Optional<Instant> end = LogTimeParser.parse("--until", until, now());
     String options = options(end);
-    DaemonClient daemon = follow ? cluster() : daemon();
-    boolean coloured =
+    DaemonClient daemon = follow ? clusterClient() : daemon();
+    boolean colored =
         invocation().terminal()
             && !raw
             && invocation().environment().getOrDefault("NO_COLOR", "").isEmpty();
-    LogText text = new LogText(!raw && !bare, timestamps, details, coloured, wanted);
-    String path = "/logs?" + String.join("&", subjects(daemon)) + options;
-    try (var _ = invocation().interrupts().on(this::leave)) {
-      new LogFollower(invocation(), daemon, text, separatesErrors())
+    LogFormatter formatter =
+        new LogFormatter(!raw && !noPrefix, timestamps, details, colored, filter);
+    String path = "/logs?" + String.join("&", selectors(daemon)) + options;
+    try (var _ = invocation().interrupts().register(this::exitOnInterrupt)) {
+      new LogFollower(invocation(), daemon, formatter, separatesStderr())
           .read(path, since(), tail(), () -> !follow || end.filter(now()::isAfter).isPresent());
     }
     return ok();
   }
 
-  /** To end with Ctrl-C is no failure, and nothing has to be put in order. */
-  private void leave() {
+  /**
+   * Exits with status 0 on Ctrl-C, which is the normal way to stop following. No cleanup is needed.
+   */
+  private void exitOnInterrupt() {
     invocation().out().flush();
     Runtime.getRuntime().halt(ok());
   }
@@ -111,12 +123,12 @@ abstract class LogCommand extends Connected {
     try {
       return Pattern.compile(text);
     } catch (PatternSyntaxException e) {
-      throw CliFailure.usage("--grep: " + e.getDescription() + " in '" + text + "'");
+      throw CliException.usage("--grep: " + e.getDescription() + " in '" + text + "'");
     }
   }
 
   private Optional<Instant> since() {
-    return LogTimes.read("--since", since, now());
+    return LogTimeParser.parse("--since", since, now());
   }
 
   private Optional<Long> tail() {
@@ -124,7 +136,8 @@ abstract class LogCommand extends Connected {
       return Optional.empty();
     }
     if (!tail.matches("\\d{1,18}")) {
-      throw CliFailure.usage("--tail is '" + tail + "': write a whole number, or all");
+      throw CliException.usage(
+          "invalid --tail value '" + tail + "': use a non-negative integer or 'all'");
     }
     return Optional.of(Long.valueOf(tail));
   }

@@ -1,11 +1,11 @@
 package dev.skep.cli.command.logs;
 
-import dev.skep.api.http.TaskLine;
-import dev.skep.api.tree.Records;
+import dev.skep.api.http.TaskLogLine;
+import dev.skep.api.tree.RecordMapper;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.client.EventStream;
-import dev.skep.cli.command.base.CliFailure;
+import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.Invocation;
 import java.io.PrintStream;
@@ -17,110 +17,132 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Prints logs as they come. If the daemon goes away it is asked again for what is missing, so that
- * a restart of skepd costs nobody a line.
+ * Prints log lines as they arrive. If the connection to the daemon is lost, it reconnects and
+ * requests the missing lines, so that no lines are lost when skepd restarts.
  */
 final class LogFollower {
-  /** A manager that is started anew answers within some seconds. */
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  /**
+   * Maximum time to wait for the daemon to come back. A restarted manager normally responds within
+   * seconds.
+   */
+  private static final Duration RECONNECT_TIMEOUT = Duration.ofSeconds(60);
 
-  private static final Duration PAUSE = Duration.ofMillis(500);
+  private static final Duration RECONNECT_DELAY = Duration.ofMillis(500);
 
-  /** Lines of different tasks may have come in another order than they were written. */
-  private static final Duration OVERLAP = Duration.ofSeconds(5);
+  /**
+   * Amount of time by which a resumed log request overlaps the previous one. The overlap is needed
+   * because lines from different tasks can arrive out of order.
+   */
+  private static final Duration RESUME_OVERLAP = Duration.ofSeconds(5);
 
-  /** What a task wrote longer than that before others is not looked for: most have been silent. */
-  private static final Duration LATEST = Duration.ofMinutes(10);
+  /**
+   * Maximum time by which the resume point can lag behind the newest log line. A task whose last
+   * line is older than this is assumed to be idle.
+   */
+  private static final Duration MAX_RESUME_LAG = Duration.ofMinutes(10);
 
   private final Invocation invocation;
   private final DaemonClient daemon;
-  private final LogText text;
-  private final boolean separate;
+  private final LogFormatter formatter;
+  private final boolean separateStderr;
 
-  /** When the last line of each task was written. */
-  private final Map<String, Instant> last = new HashMap<>();
+  /** Timestamp of the last line received from each task. */
+  private final Map<String, Instant> lastLineTimes = new HashMap<>();
 
-  /** What had been shown when the connection broke, and is not shown again. */
-  private Map<String, Instant> shown = Map.of();
+  /**
+   * Timestamp of the last line printed for each task before the connection was lost. Used to skip
+   * duplicates.
+   */
+  private Map<String, Instant> printedBeforeReconnect = Map.of();
 
   private final Instant started;
 
-  private boolean begun;
+  private boolean connectedOnce;
 
-  /** Since when the daemon does not answer. */
-  private Optional<Instant> away = Optional.empty();
+  /** The time at which the daemon became unreachable, or empty while connected. */
+  private Optional<Instant> disconnectedSince = Optional.empty();
 
   /**
-   * @param separate whether what tasks write to standard error goes to that of this program
+   * Creates a follower.
+   *
+   * @param separateStderr whether the containers' standard error is printed to standard error
    */
-  LogFollower(Invocation invocation, DaemonClient daemon, LogText text, boolean separate) {
+  LogFollower(
+      Invocation invocation, DaemonClient daemon, LogFormatter formatter, boolean separateStderr) {
     this.invocation = invocation;
     this.daemon = daemon;
-    this.text = text;
-    this.separate = separate;
+    this.formatter = formatter;
+    this.separateStderr = separateStderr;
     this.started = invocation.clock().instant();
   }
 
   /**
-   * Prints until all is told or nobody reads any more.
+   * Prints logs until they are complete or standard output is closed.
    *
-   * @param path what to read
-   * @param tail so many lines of each task to begin with; empty for all
-   * @param complete whether all is told when the daemon ends its answer
+   * @param path the API path that selects the logs
+   * @param tail the number of initial lines per task; empty for all
+   * @param complete returns whether the logs are complete when the daemon ends the stream
    */
   void read(String path, Optional<Instant> since, Optional<Long> tail, BooleanSupplier complete)
       throws InterruptedException {
-    String all =
+    String initialQuery =
         since.map(time -> "&since=" + time).orElse("")
             + tail.map(lines -> "&tail=" + lines).orElse("");
     boolean onlyNew = tail.filter(lines -> lines == 0).isPresent();
-    String from = all;
-    while (!isRead(path + from, complete)) {
-      await();
-      shown = Map.copyOf(last);
-      if (!last.isEmpty() || onlyNew) {
-        Instant again = last.isEmpty() ? started : told().minus(OVERLAP);
-        from = "&since=" + since.filter(again::isBefore).orElse(again);
+    String query = initialQuery;
+    while (!tryRead(path + query, complete)) {
+      awaitReconnect();
+      printedBeforeReconnect = Map.copyOf(lastLineTimes);
+      if (!lastLineTimes.isEmpty() || onlyNew) {
+        Instant resumeFrom =
+            lastLineTimes.isEmpty() ? started : resumePoint().minus(RESUME_OVERLAP);
+        query = "&since=" + since.filter(resumeFrom::isBefore).orElse(resumeFrom);
       }
     }
   }
 
-  private boolean isRead(String path, BooleanSupplier complete) {
+  private boolean tryRead(String path, BooleanSupplier complete) {
     try (EventStream events = daemon.events(path)) {
-      begun = true;
-      away = Optional.empty();
+      connectedOnce = true;
+      disconnectedSince = Optional.empty();
       return readAll(events) || complete.getAsBoolean();
     } catch (DaemonException e) {
-      if (begun && e.isPassing()) {
+      if (connectedOnce && e.isTransient()) {
         return false;
       }
       throw e;
     }
   }
 
-  /** Up to when all tasks have been heard: one of them may have lagged behind the others. */
-  private Instant told() {
-    Instant oldest = last.values().stream().min(Instant::compareTo).orElse(started);
-    Instant newest = last.values().stream().max(Instant::compareTo).orElse(started);
-    Instant limit = newest.minus(LATEST);
+  /**
+   * Returns the time up to which the logs of all tasks have been received. One task may lag behind
+   * the others.
+   */
+  private Instant resumePoint() {
+    Instant oldest = lastLineTimes.values().stream().min(Instant::compareTo).orElse(started);
+    Instant newest = lastLineTimes.values().stream().max(Instant::compareTo).orElse(started);
+    Instant limit = newest.minus(MAX_RESUME_LAG);
     return oldest.isBefore(limit) ? limit : oldest;
   }
 
-  private void await() throws InterruptedException {
+  private void awaitReconnect() throws InterruptedException {
     Instant now = invocation.clock().instant();
-    if (away.isEmpty()) {
-      away = Optional.of(now);
-      warn("skepd at " + daemon.socket() + " has gone; waiting for it");
-    } else if (now.isAfter(away.get().plus(PATIENCE))) {
-      throw new CliFailure(
+    if (disconnectedSince.isEmpty()) {
+      disconnectedSince = Optional.of(now);
+      warn("lost connection to skepd at " + daemon.socket() + "; retrying");
+    } else if (now.isAfter(disconnectedSince.get().plus(RECONNECT_TIMEOUT))) {
+      throw new CliException(
           ExitCode.UNREACHABLE,
-          "skepd at %s does not come back; go on at another manager with --since %s"
-              .formatted(daemon.socket(), told()));
+          ("skepd at %s is still unreachable; resume on another manager with --since %s")
+              .formatted(daemon.socket(), resumePoint()));
     }
-    invocation.pause().pause(PAUSE);
+    invocation.sleeper().sleep(RECONNECT_DELAY);
   }
 
-  /** Whether nobody reads any more, as in {@code skep logs web | head}. */
+  /**
+   * Prints events until the stream ends. Returns true if standard output was closed, as in {@code
+   * skep logs web | head}.
+   */
   private boolean readAll(EventStream events) {
     while (!invocation.out().checkError()) {
       Optional<EventStream.Event> event = events.next();
@@ -128,25 +150,30 @@ final class LogFollower {
         return false;
       }
       switch (event.get().event()) {
-        case "line" -> show(Records.read(event.get().data(), TaskLine.class));
-        case "missing" -> warn(Records.read(event.get().data(), TaskLine.Missing.class).message());
+        case "line" -> show(RecordMapper.read(event.get().data(), TaskLogLine.class));
+        case "missing" ->
+            warn(
+                RecordMapper.read(event.get().data(), TaskLogLine.MissingLogsNotice.class)
+                    .message());
         default -> {
-          // Of a later skepd.
+          // Ignore event types from newer versions of skepd.
         }
       }
     }
     return true;
   }
 
-  private void show(TaskLine line) {
+  private void show(TaskLogLine line) {
     Instant time = Instant.parse(line.time());
-    Instant known = shown.get(line.task());
-    if (known != null && !time.isAfter(known)) {
+    Instant lastPrinted = printedBeforeReconnect.get(line.task());
+    if (lastPrinted != null && !time.isAfter(lastPrinted)) {
       return;
     }
-    last.put(line.task(), time);
-    PrintStream out = separate && line.isError() ? invocation.err() : invocation.out();
-    text.of(line).ifPresent(it -> out.print(line.goesOn() ? it : it + "\n"));
+    lastLineTimes.put(line.task(), time);
+    PrintStream out = separateStderr && line.isError() ? invocation.err() : invocation.out();
+    formatter
+        .format(line)
+        .ifPresent(formatted -> out.print(line.partial() ? formatted : formatted + "\n"));
     if (out == invocation.err()) {
       out.flush();
     }

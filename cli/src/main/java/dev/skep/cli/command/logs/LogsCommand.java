@@ -6,19 +6,22 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep logs}: like {@code docker compose logs}, over all nodes. */
-@Command(name = "logs", description = "Show what the tasks of stacks or services write")
+/** Implements {@code skep logs}, the cluster-wide equivalent of {@code docker compose logs}. */
+@Command(name = "logs", description = "Fetch the logs of stacks or services")
 public final class LogsCommand extends LogCommand {
-  @Parameters(paramLabel = "STACK|SERVICE", arity = "1..*")
+  @Parameters(
+      paramLabel = "STACK|SERVICE",
+      arity = "1..*",
+      description = "Stack name, or service name or ID")
   private List<String> names = new ArrayList<>();
 
   @Override
-  protected List<String> subjects(DaemonClient daemon) {
-    return names.stream().map(name -> subject(daemon, name, "stack", "service")).toList();
+  protected List<String> selectors(DaemonClient daemon) {
+    return names.stream().map(name -> resolveSelector(daemon, name, "stack", "service")).toList();
   }
 
   @Override
-  protected boolean separatesErrors() {
+  protected boolean separatesStderr() {
     return false;
   }
 }

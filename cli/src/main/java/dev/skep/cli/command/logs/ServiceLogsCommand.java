@@ -6,19 +6,22 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep service logs}: like {@code docker service logs}. */
-@Command(name = "logs", description = "Show what services or single tasks write")
+/** Implements {@code skep service logs}, the equivalent of {@code docker service logs}. */
+@Command(name = "logs", description = "Fetch the logs of services or tasks")
 public final class ServiceLogsCommand extends LogCommand {
-  @Parameters(paramLabel = "SERVICE|TASK", arity = "1..*")
+  @Parameters(
+      paramLabel = "SERVICE|TASK",
+      arity = "1..*",
+      description = "Name or ID of a service or task")
   private List<String> names = new ArrayList<>();
 
   @Override
-  protected List<String> subjects(DaemonClient daemon) {
-    return names.stream().map(name -> subject(daemon, name, "service", "task")).toList();
+  protected List<String> selectors(DaemonClient daemon) {
+    return names.stream().map(name -> resolveSelector(daemon, name, "service", "task")).toList();
   }
 
   @Override
-  protected boolean separatesErrors() {
+  protected boolean separatesStderr() {
     return true;
   }
 }

@@ -1,4 +1,7 @@
-/** {@code skep logs} and {@code skep service logs}: what tasks write, on all nodes. */
+/**
+ * Implements {@code skep logs} and {@code skep service logs}, which show container logs from all
+ * nodes.
+ */
 @NullMarked
 package dev.skep.cli.command.logs;
 

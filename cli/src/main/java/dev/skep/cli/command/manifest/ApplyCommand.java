@@ -1,66 +1,68 @@
 package dev.skep.cli.command.manifest;
 
-import dev.skep.api.http.Changes;
-import dev.skep.api.tree.Records;
+import dev.skep.api.http.ChangeReport;
+import dev.skep.api.tree.RecordMapper;
 import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Connected;
-import dev.skep.cli.command.base.ImageOption;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.ImageOptions;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code skep apply}: makes a stack, or all that a set of manifests speaks of, what they say. */
+/** Implements {@code skep apply}, which updates a stack or an apply set to match its files. */
 @Command(
     name = "apply",
-    description =
-        "Make a stack what its Compose files say, or the cluster what a set of manifests says: all"
-            + " of it or nothing")
-public final class ApplyCommand extends Connected {
+    description = "Apply Compose files or manifests to the cluster in one transaction")
+public final class ApplyCommand extends ClientCommand {
   @Mixin private ManifestFiles manifest = new ManifestFiles();
-  @Mixin private ReadingOptions reading = new ReadingOptions();
-  @Mixin private ImageOption images = new ImageOption();
-  @Mixin private WaitOptions waiting = new WaitOptions();
+  @Mixin private ParseOptions parseOptions = new ParseOptions();
+  @Mixin private ImageOptions images = new ImageOptions();
+  @Mixin private WaitOptions waitOptions = new WaitOptions();
 
-  @Option(names = "--dry-run", description = "Only say what would change, as 'skep diff' does")
+  @Option(
+      names = "--dry-run",
+      description = "Show what would change without applying it, like 'skep diff'")
   private boolean dryRun;
 
   @Option(
       names = "--no-prune",
-      description = "Keep what the files no longer have; it stays the stack's")
+      description = "Keep resources that were removed from the files as part of the stack")
   private boolean noPrune;
 
   @Option(
       names = "--prune",
       description =
-          "Remove what the set brought and its files no longer have; of the Compose files of one"
-              + " stack that happens anyway")
+          "Delete resources of the apply set that were removed from the files (always on for a"
+              + " single stack, unless --no-prune is set)")
   private boolean prune;
 
   @Option(
       names = {"-w", "--wait"},
-      description = "Wait until all services run and are stable")
+      description = "Wait until all services are running and stable")
   private boolean wait;
 
   @Override
   public Integer call() throws InterruptedException {
     if (prune && noPrune) {
-      throw CliFailure.usage("--prune and --no-prune exclude each other");
+      throw CliException.usage("--prune and --no-prune cannot be used together");
     }
-    boolean set = manifest.isSet(invocation());
-    if (set && noPrune) {
-      throw CliFailure.usage(
-          "--no-prune is for the Compose files of one stack; a set loses nothing without --prune");
+    boolean isApplySet = manifest.isApplySet(invocation());
+    if (isApplySet && noPrune) {
+      throw CliException.usage(
+          "--no-prune applies only to the Compose files of a single stack; an apply set is pruned"
+              + " only with --prune");
     }
-    Upload upload = new Upload(invocation(), manifest, reading, images);
+    ManifestUpload upload = new ManifestUpload(invocation(), manifest, parseOptions, images);
     DaemonClient daemon = daemon();
-    Changes changes =
-        Records.read(upload.send(daemon, dryRun, set ? prune : !noPrune), Changes.class);
+    ChangeReport changes =
+        RecordMapper.read(
+            upload.send(daemon, dryRun, isApplySet ? prune : !noPrune), ChangeReport.class);
     if (dryRun) {
-      print(PlanText.of(changes));
+      print(DiffFormatter.format(changes));
       return ok();
     }
-    changes.changes().forEach(change -> println(ChangeText.of(change)));
-    return wait ? waiting.forStacks(invocation(), daemon, upload.stacks(), changes) : ok();
+    changes.changes().forEach(change -> println(ChangeFormatter.format(change)));
+    return wait ? waitOptions.awaitStacks(invocation(), daemon, upload.stacks(), changes) : ok();
   }
 }

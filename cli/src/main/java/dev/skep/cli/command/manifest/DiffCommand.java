@@ -1,48 +1,51 @@
 package dev.skep.cli.command.manifest;
 
-import dev.skep.api.http.Changes;
+import dev.skep.api.http.ChangeReport;
 import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.Records;
+import dev.skep.api.tree.RecordMapper;
 import dev.skep.api.tree.Tree;
 import dev.skep.cli.client.DaemonException;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Connected;
-import dev.skep.cli.command.base.Failures;
-import dev.skep.cli.command.base.ImageOption;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.ErrorHandler;
+import dev.skep.cli.command.base.ImageOptions;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * {@code skep diff}: what applying files would change. Its exit codes are those of {@code diff}, so
- * that scripts can tell a difference from trouble.
+ * Implements {@code skep diff}, which shows what applying the files would change. It uses the exit
+ * codes of {@code diff(1)}, so that scripts can distinguish differences from errors.
  */
 @Command(
     name = "diff",
-    description = "Say what applying files would change: exits with 0 if nothing, 1 if something")
-public final class DiffCommand extends Connected {
-  private static final int SAME = 0;
-  private static final int DIFFERENT = 1;
-  private static final int TROUBLE = 2;
+    description = "Show what applying the files would change (exit code 0: no changes, 1: changes)")
+public final class DiffCommand extends ClientCommand {
+  private static final int EXIT_NO_CHANGES = 0;
+  private static final int EXIT_CHANGES = 1;
+  private static final int EXIT_ERROR = 2;
 
   @Mixin private ManifestFiles manifest = new ManifestFiles();
-  @Mixin private ReadingOptions reading = new ReadingOptions();
-  @Mixin private ImageOption images = new ImageOption();
+  @Mixin private ParseOptions parseOptions = new ParseOptions();
+  @Mixin private ImageOptions images = new ImageOptions();
 
-  @Option(names = "--no-prune", description = "As if what the files no longer have were kept")
+  @Option(names = "--no-prune", description = "Ignore resources that were removed from the files")
   private boolean noPrune;
 
-  @Option(names = "--prune", description = "With what 'skep apply --prune' would remove of a set")
+  @Option(
+      names = "--prune",
+      description =
+          "Include the resources that 'skep apply --prune' would delete from the apply set")
   private boolean prune;
 
   @Option(
       names = {"-o", "--output"},
-      paramLabel = "FORM",
-      description = "text or json")
-  private Form form = Form.text;
+      paramLabel = "FORMAT",
+      description = "Output format: text or json")
+  private Format format = Format.text;
 
-  /** Forms of output. */
-  enum Form {
+  /** Output formats. */
+  enum Format {
     text,
     json
   }
@@ -50,18 +53,20 @@ public final class DiffCommand extends Connected {
   @Override
   public Integer call() {
     try {
-      boolean pruned = manifest.isSet(invocation()) ? prune : !noPrune;
-      Tree plan = new Upload(invocation(), manifest, reading, images).send(daemon(), true, pruned);
-      Changes changes = Records.read(plan, Changes.class);
-      if (form == Form.json) {
+      boolean pruned = manifest.isApplySet(invocation()) ? prune : !noPrune;
+      Tree plan =
+          new ManifestUpload(invocation(), manifest, parseOptions, images)
+              .send(daemon(), true, pruned);
+      ChangeReport changes = RecordMapper.read(plan, ChangeReport.class);
+      if (format == Format.json) {
         println(JsonWriter.pretty(plan));
       } else {
-        print(PlanText.of(changes));
+        print(DiffFormatter.format(changes));
       }
-      return PlanText.isEmpty(changes) ? SAME : DIFFERENT;
-    } catch (CliFailure | DaemonException failure) {
-      Failures.report(failure, invocation());
-      return TROUBLE;
+      return DiffFormatter.isEmpty(changes) ? EXIT_NO_CHANGES : EXIT_CHANGES;
+    } catch (CliException | DaemonException failure) {
+      ErrorHandler.report(failure, invocation());
+      return EXIT_ERROR;
     }
   }
 }

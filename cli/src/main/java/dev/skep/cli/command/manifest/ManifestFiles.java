@@ -2,16 +2,16 @@ package dev.skep.cli.command.manifest;
 
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.value.NameRules;
-import dev.skep.cli.command.base.CliFailure;
+import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.manifests.Environment;
 import dev.skep.manifests.ManifestReader;
 import dev.skep.manifests.Source;
 import dev.skep.manifests.interpolate.DotEnv;
-import dev.skep.manifests.kinds.FolderName;
+import dev.skep.manifests.kinds.ApplySetReader;
+import dev.skep.manifests.kinds.DefaultStackName;
 import dev.skep.manifests.kinds.ManifestFile;
-import dev.skep.manifests.kinds.SetReader;
-import dev.skep.manifests.values.InvalidValue;
+import dev.skep.manifests.values.InvalidValueException;
 import dev.skep.manifests.yaml.Limits;
 import java.io.IOException;
 import java.io.InputStream;
@@ -29,9 +29,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The manifests that a command is about, and what the stack or the set is called. */
+/** Options that select the manifest files of a command and the name of the stack or apply set. */
 public final class ManifestFiles {
-  /** The characters of the longest manifest as UTF-8; more is not read into memory. */
+  /**
+   * Maximum number of bytes read from a file: the character limit of a manifest, at four UTF-8
+   * bytes per character.
+   */
   private static final int MAX_BYTES = 4 * Limits.MAX_CHARACTERS;
 
   private static final String STDIN = "-";
@@ -41,46 +44,49 @@ public final class ManifestFiles {
       paramLabel = "FILE",
       arity = "1..*",
       description =
-          "Manifests, or folders of them; of Compose files later ones change earlier ones; - is"
-              + " standard input")
+          "Manifest files or directories, or - for standard input (later Compose files override"
+              + " earlier ones)")
   List<String> files = new ArrayList<>();
 
   @Option(
       names = {"-s", "--stack"},
       paramLabel = "NAME",
-      description = "By default what 'name' in the files says, else the first file's folder")
+      description =
+          "Stack name (default: the 'name' in the files, or the name of the first file's"
+              + " directory)")
   private String stack = "";
 
   @Option(
       names = {"-R", "--recursive"},
-      description = "Folders with all that is in them, too")
+      description = "Read directories recursively")
   private boolean recursive;
 
   @Option(
       names = "--set",
       paramLabel = "NAME",
-      description = "What to remember skep's own documents under; 'default' if not given")
+      description =
+          "Name of the apply set that tracks the resources of skep manifests (default: 'default')")
   private String set = "";
 
   @Option(
       names = "--env-file",
       paramLabel = "FILE",
       description =
-          "Variables to put into the files, below those of the environment; may be repeated. No"
-              + " .env is read unless it is named here")
+          "Read interpolation variables from a file (can be repeated). Environment variables take"
+              + " precedence, and .env is not read automatically")
   private List<String> envFiles = new ArrayList<>();
 
-  private @Nullable List<ManifestFile> gathered;
+  private @Nullable List<ManifestFile> cachedFiles;
 
   /**
-   * What was read.
+   * The loaded files of a stack.
    *
-   * @param environment the variables to put into the files
+   * @param environment the variables for interpolation
    */
-  public record Loaded(
+  public record LoadedStack(
       String stack, Path directory, List<Source> sources, Environment environment) {}
 
-  /** The Compose files of a stack that has its name already. */
+  /** Creates options for the Compose files of a stack whose name is already known. */
   public static ManifestFiles ofStack(String stack, List<String> files) {
     ManifestFiles manifest = new ManifestFiles();
     manifest.stack = stack;
@@ -88,58 +94,60 @@ public final class ManifestFiles {
     return manifest;
   }
 
-  /** The name of the stack that named Compose files make up; empty if the user gave none. */
+  /** Returns the stack name that the user specified, or an empty string if there is none. */
   String stack() {
     return stack;
   }
 
-  /** The name of the set. */
+  /** Returns the name of the apply set. */
   String set() {
     return set.isEmpty() ? ApplySet.DEFAULT_NAME : set;
   }
 
-  /** Whether no file was named. */
+  /** Returns whether no files were specified. */
   public boolean isEmpty() {
     return files.isEmpty();
   }
 
-  /** Whether there is more to read than the Compose files of one stack. */
-  public boolean isSet(Invocation invocation) {
+  /** Returns whether the input is an apply set rather than the Compose files of a single stack. */
+  public boolean isApplySet(Invocation invocation) {
     return recursive
         || !set.isEmpty()
-        || gather(invocation).stream()
-            .anyMatch(file -> !file.named() || SetReader.isNative(file.text()));
+        || collect(invocation).stream()
+            .anyMatch(file -> !file.explicit() || ApplySetReader.isNative(file.text()));
   }
 
   /**
-   * Reads the files and those in folders, each once.
+   * Reads the specified files and the manifests in the specified directories, without duplicates.
    *
-   * @throws CliFailure if one cannot be read, or there is none
+   * @throws CliException if a file cannot be read or no files were specified
    */
-  List<ManifestFile> gather(Invocation invocation) {
+  List<ManifestFile> collect(Invocation invocation) {
     if (files.isEmpty()) {
-      throw CliFailure.usage(
-          "no files: name them or their folders with -f, or use -f - for standard input");
+      throw CliException.usage(
+          "no files specified: use -f with a file or directory, or -f - to read from standard"
+              + " input");
     }
-    List<ManifestFile> known = gathered;
-    if (known == null) {
-      known = new ArrayList<>();
+    List<ManifestFile> collected = cachedFiles;
+    if (collected == null) {
+      collected = new ArrayList<>();
       for (String file : files) {
         Path path = absolute(file, invocation);
         if (!file.equals(STDIN) && Files.isDirectory(path)) {
-          known.addAll(ManifestFolder.read(file, path, recursive));
+          collected.addAll(ManifestDirectory.read(file, path, recursive));
         } else {
-          known.add(manifest(file, path.normalize(), invocation));
+          collected.add(manifest(file, path.normalize(), invocation));
         }
       }
-      // A file that is named and lies in a named folder, too, is one file, and was named.
+      // A file that is listed explicitly and also found in a directory is read once and treated as
+      // explicit.
       Set<String> paths = new HashSet<>();
-      known.sort(Comparator.comparing(file -> !file.named()));
-      known.removeIf(file -> !file.name().equals(STDIN) && !paths.add(file.path()));
-      gathered = List.copyOf(known);
-      return gathered;
+      collected.sort(Comparator.comparing(file -> !file.explicit()));
+      collected.removeIf(file -> !file.name().equals(STDIN) && !paths.add(file.path()));
+      cachedFiles = List.copyOf(collected);
+      return cachedFiles;
     }
-    return known;
+    return collected;
   }
 
   private static ManifestFile manifest(String file, Path path, Invocation invocation) {
@@ -148,41 +156,46 @@ public final class ManifestFiles {
   }
 
   /**
-   * Reads the files of one stack.
+   * Reads the files of a single stack.
    *
-   * @param otherwise the stack's name where none can be found; empty if that is a failure
-   * @throws CliFailure if one cannot be read, or no name can be found for the stack
+   * @param fallbackName the stack name to use if none can be derived; empty to fail in that case
+   * @throws CliException if a file cannot be read or no valid stack name can be derived
    */
-  public Loaded load(Invocation invocation, String otherwise) {
-    refuseSet(invocation, "-f");
+  public LoadedStack load(Invocation invocation, String fallbackName) {
+    requireSingleStack(invocation, "-f");
     Environment environment = environment(invocation);
-    List<Source> sources = gather(invocation).stream().map(ManifestFile::source).toList();
+    List<Source> sources = collect(invocation).stream().map(ManifestFile::source).toList();
     Path directory = directory(invocation);
     String name = stack.isEmpty() ? nameOf(sources, directory, environment) : stack;
-    Optional<String> problem = NameRules.problemOfObjectName(name);
-    if (problem.isPresent() && (otherwise.isEmpty() || !stack.isEmpty())) {
-      throw CliFailure.usage("the stack's " + problem.get() + "; choose one with --stack");
+    Optional<String> problem = NameRules.validateObjectName(name);
+    if (problem.isPresent() && (fallbackName.isEmpty() || !stack.isEmpty())) {
+      throw CliException.usage("invalid stack: " + problem.get() + "; specify a name with --stack");
     }
-    return new Loaded(problem.isPresent() ? otherwise : name, directory, sources, environment);
+    return new LoadedStack(
+        problem.isPresent() ? fallbackName : name, directory, sources, environment);
   }
 
   /**
-   * Refuses a folder, and files that are not Compose's.
+   * Fails if the input includes a directory or a file that is not a Compose file.
    *
-   * @param flag by which the command takes files
+   * @param flag the command's option for files, for the error message
    */
-  public void refuseSet(Invocation invocation, String flag) {
-    if (isSet(invocation)) {
-      throw CliFailure.usage("this reads the Compose files of one stack; name them with " + flag);
+  public void requireSingleStack(Invocation invocation, String flag) {
+    if (isApplySet(invocation)) {
+      throw CliException.usage(
+          "this command only reads the Compose files of a single stack; specify them with " + flag);
     }
   }
 
   private static String nameOf(List<Source> sources, Path directory, Environment environment) {
-    return ManifestReader.nameIn(sources, environment)
-        .orElseGet(() -> FolderName.of(directory.toString()));
+    return ManifestReader.findStackName(sources, environment)
+        .orElseGet(() -> DefaultStackName.of(directory.toString()));
   }
 
-  /** What the shell says counts more than what a file says, and a later file more than others. */
+  /**
+   * Returns the variables for interpolation. The process environment overrides env files, and later
+   * files override earlier ones.
+   */
   Environment environment(Invocation invocation) {
     Map<String, String> variables = new HashMap<>();
     for (String file : envFiles) {
@@ -193,20 +206,23 @@ public final class ManifestFiles {
                 name ->
                     Optional.ofNullable(invocation.environment().get(name))
                         .or(() -> Optional.ofNullable(variables.get(name))),
-                remark -> invocation.err().println("warning: " + file + ", " + remark)));
-      } catch (InvalidValue e) {
-        throw CliFailure.failed(file + ": " + e.problem());
+                warning -> invocation.err().println("warning: " + file + ", " + warning)));
+      } catch (InvalidValueException e) {
+        throw CliException.failed(file + ": " + e.problem());
       }
     }
     variables.putAll(invocation.environment());
     return Environment.of(variables);
   }
 
-  /** Where relative paths in the files of a stack start: the folder of the first one. */
+  /**
+   * Returns the base directory for relative paths in a stack, which is the directory of the first
+   * file.
+   */
   Path directory(Invocation invocation) {
     String file = files.getFirst();
-    Path folder = file.equals(STDIN) ? null : absolute(file, invocation).normalize().getParent();
-    return folder == null ? invocation.directory() : folder;
+    Path directory = file.equals(STDIN) ? null : absolute(file, invocation).normalize().getParent();
+    return directory == null ? invocation.directory() : directory;
   }
 
   private static Path absolute(String file, Invocation invocation) {
@@ -215,39 +231,39 @@ public final class ManifestFiles {
 
   private static byte[] read(String file, Invocation invocation) {
     if (!file.equals(STDIN)) {
-      return content(file, absolute(file, invocation));
+      return readFile(file, absolute(file, invocation));
     }
     try {
-      return bounded(file, invocation.in());
+      return readWithLimit(file, invocation.in());
     } catch (IOException e) {
-      throw CliFailure.failed("open " + file + ": " + e.getMessage());
+      throw CliException.failed("open " + file + ": " + e.getMessage());
     }
   }
 
   /**
-   * The bytes of a file.
+   * Reads the contents of a file.
    *
-   * @param name as the user knows it
-   * @throws CliFailure if it cannot be read
+   * @param name the file name to use in error messages
+   * @throws CliException if the file cannot be read
    */
-  static byte[] content(String name, Path file) {
+  static byte[] readFile(String name, Path file) {
     try (var in = Files.newInputStream(file)) {
-      return bounded(name, in);
+      return readWithLimit(name, in);
     } catch (NoSuchFileException e) {
-      throw CliFailure.failed("open " + name + ": no such file or directory");
+      throw CliException.failed("open " + name + ": no such file or directory");
     } catch (IOException e) {
-      throw CliFailure.failed("open " + name + ": " + e.getMessage());
+      throw CliException.failed("open " + name + ": " + e.getMessage());
     }
   }
 
-  private static byte[] bounded(String name, InputStream in) throws IOException {
+  private static byte[] readWithLimit(String name, InputStream in) throws IOException {
     byte[] bytes = in.readNBytes(MAX_BYTES + 1);
     if (bytes.length > MAX_BYTES) {
-      throw CliFailure.failed(
+      throw CliException.failed(
           name
-              + ":1:1: the file has more than "
+              + ":1:1: the file is larger than "
               + MAX_BYTES
-              + " bytes; is it a stack file? Move large contents into config files");
+              + " bytes; check that it is a stack file, and move large content into config files");
     }
     return bytes;
   }

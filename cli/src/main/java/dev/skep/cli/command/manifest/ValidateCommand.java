@@ -2,10 +2,10 @@ package dev.skep.cli.command.manifest;
 
 import dev.skep.api.http.ManifestProblem;
 import dev.skep.api.tree.JsonWriter;
+import dev.skep.cli.command.base.CliVersion;
 import dev.skep.cli.command.base.ExitCode;
-import dev.skep.cli.command.base.ProgramVersion;
 import dev.skep.cli.command.base.Subcommand;
-import dev.skep.manifests.Reading;
+import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.support.Feature;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -13,29 +13,25 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code skep validate}: whether files can be applied, asking no daemon. For hooks and CI. */
+/**
+ * Implements {@code skep validate}, which checks files without contacting a daemon. It is intended
+ * for Git hooks and CI.
+ */
 @Command(
     name = "validate",
-    description =
-        "Say what is wrong with Compose files, without a cluster: exits with 1 if anything")
+    description = "Validate Compose files without a cluster (exit code 1 if they are invalid)")
 public final class ValidateCommand extends Subcommand implements Callable<Integer> {
   @Mixin private ManifestFiles manifest = new ManifestFiles();
-  @Mixin private ReadingOptions reading = new ReadingOptions();
+  @Mixin private ParseOptions parseOptions = new ParseOptions();
 
   @Option(
       names = {"-o", "--output"},
-      paramLabel = "FORM",
-      description = "text, json or sarif (2.1.0)")
-  private Form form = Form.text;
+      paramLabel = "FORMAT",
+      description = "Output format: text, json or sarif (SARIF 2.1.0)")
+  private Format format = Format.text;
 
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      description = "Show how this command is called")
-  private boolean help;
-
-  /** Forms of output. */
-  enum Form {
+  /** Output formats. */
+  enum Format {
     text,
     json,
     sarif
@@ -43,29 +39,32 @@ public final class ValidateCommand extends Subcommand implements Callable<Intege
 
   @Override
   public Integer call() {
-    // The docker CLI knows nothing of what a cluster can do.
-    return show(
-        reading.read(invocation(), manifest, reading.strict ? Feature.ALL : Feature.AVAILABLE));
+    // Strict mode mirrors the Docker CLI, which does not check whether the cluster supports a
+    // feature.
+    return report(
+        parseOptions.read(
+            invocation(), manifest, parseOptions.strict ? Feature.ALL : Feature.AVAILABLE));
   }
 
-  private int show(Reading read) {
-    List<ManifestProblem> problems = read.problems().stream().map(ManifestProblem::of).toList();
-    boolean good =
-        read instanceof Reading.Accepted && !(reading.warningsAsErrors && !problems.isEmpty());
-    switch (form) {
-      case text -> printText(read, problems);
-      case json -> println(JsonWriter.pretty(ValidationJson.of(manifest.files, problems, good)));
+  private int report(ReadResult result) {
+    List<ManifestProblem> problems = result.problems().stream().map(ManifestProblem::of).toList();
+    boolean valid =
+        result instanceof ReadResult.Accepted
+            && !(parseOptions.warningsAsErrors && !problems.isEmpty());
+    switch (format) {
+      case text -> printText(result, problems);
+      case json -> println(JsonWriter.pretty(ValidationJson.of(manifest.files, problems, valid)));
       case sarif ->
           println(
               JsonWriter.pretty(
-                  Sarif.of(problems, invocation().directory(), ProgramVersion.OF_THIS_BUILD)));
+                  SarifFormatter.of(problems, invocation().directory(), CliVersion.CURRENT)));
     }
-    return (good ? ExitCode.OK : ExitCode.FAILED).number();
+    return (valid ? ExitCode.OK : ExitCode.FAILED).number();
   }
 
-  private void printText(Reading read, List<ManifestProblem> problems) {
-    ProblemText text = new ProblemText(read.sources(), read.inputs().files());
-    problems.forEach(problem -> invocation().out().print(text.of(problem)));
+  private void printText(ReadResult result, List<ManifestProblem> problems) {
+    ProblemFormatter formatter = new ProblemFormatter(result.sources(), result.inputs().files());
+    problems.forEach(problem -> invocation().out().print(formatter.format(problem)));
     long errors = ValidationJson.count(problems, "error");
     long warnings = ValidationJson.count(problems, "warning");
     println(
@@ -73,11 +72,11 @@ public final class ValidateCommand extends Subcommand implements Callable<Intege
             + ": "
             + (problems.isEmpty()
                 ? "valid"
-                : counted(errors, "error") + ", " + counted(warnings, "warning")));
+                : pluralize(errors, "error") + ", " + pluralize(warnings, "warning")));
   }
 
-  private static String counted(long number, String what) {
-    return number + " " + what + (number == 1 ? "" : "s");
+  private static String pluralize(long number, String noun) {
+    return number + " " + noun + (number == 1 ? "" : "s");
   }
 
   private void println(String line) {

@@ -1,22 +1,25 @@
 package dev.skep.cli.command.manifest;
 
 import dev.skep.api.http.ManifestProblem;
-import dev.skep.api.tree.RecordBuilder;
-import dev.skep.api.tree.Records;
+import dev.skep.api.tree.JsonObjectBuilder;
+import dev.skep.api.tree.RecordMapper;
 import dev.skep.api.tree.Tree;
 import java.util.List;
 
-/** The result of a validation as JSON: counts, and every problem with its place. */
+/**
+ * Formats a validation result as JSON, with the error and warning counts and the position of each
+ * problem.
+ */
 final class ValidationJson {
   private ValidationJson() {}
 
-  static Tree of(List<String> files, List<ManifestProblem> problems, boolean good) {
-    return new RecordBuilder()
-        .put("valid", Tree.of(good))
+  static Tree of(List<String> files, List<ManifestProblem> problems, boolean valid) {
+    return new JsonObjectBuilder()
+        .put("valid", Tree.of(valid))
         .put("errors", Tree.of(count(problems, "error")))
         .put("warnings", Tree.of(count(problems, "warning")))
         .put("files", Tree.of(files.stream().map(Tree::of).toList()))
-        .put("problems", Tree.of(problems.stream().map(Records::write).toList()))
+        .put("problems", Tree.of(problems.stream().map(RecordMapper::write).toList()))
         .build();
   }
 

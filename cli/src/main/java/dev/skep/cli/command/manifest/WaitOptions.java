@@ -1,20 +1,20 @@
 package dev.skep.cli.command.manifest;
 
-import dev.skep.api.http.Changes;
-import dev.skep.api.http.ErrorBody;
+import dev.skep.api.http.ChangeReport;
+import dev.skep.api.http.ErrorResponse;
 import dev.skep.api.http.ServiceView;
 import dev.skep.api.http.TaskView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.DurationText;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.DurationConverter;
 import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.Invocation;
-import dev.skep.cli.progress.ConvergenceWait;
-import dev.skep.cli.progress.Progress;
-import dev.skep.cli.progress.QuietScreen;
-import dev.skep.cli.progress.Screen;
-import dev.skep.cli.text.Natural;
+import dev.skep.cli.progress.ConvergenceWaiter;
+import dev.skep.cli.progress.ProgressDisplay;
+import dev.skep.cli.progress.QuietDisplay;
+import dev.skep.cli.progress.ServiceProgress;
+import dev.skep.cli.text.NaturalOrder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -23,123 +23,137 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Option;
 
-/** How to wait until services have converged. */
+/** Options and logic for waiting until services have converged. */
 public final class WaitOptions {
   private static final String SERVICE = "service";
 
   @Option(
       names = "--timeout",
-      paramLabel = "TIME",
-      converter = DurationText.class,
-      description = "How long to wait at most, for example 30s or 2m; by default 5m")
+      paramLabel = "DURATION",
+      converter = DurationConverter.class,
+      description = "Maximum time to wait, such as 30s or 2m (default: 5m)")
   private Duration timeout = Duration.ofMinutes(5);
 
   private boolean quiet = false;
 
-  /** A copy that shows no progress if so wanted. */
-  public WaitOptions quietly(boolean wanted) {
-    quiet = wanted;
+  /** Sets whether progress output is suppressed, and returns this object. */
+  public WaitOptions withQuiet(boolean suppress) {
+    quiet = suppress;
     return this;
   }
 
   /**
-   * A change of one service.
+   * A committed change to one service.
    *
-   * @param service its id: another one may get its name
-   * @param name of the service, for people
-   * @param commit revision of the state that has the change
-   * @param scaling whether only a number of tasks was asked for
+   * @param service the service ID; unlike the name, it cannot be reused by another service
+   * @param name the service name, for display
+   * @param commit the revision that contains the change
+   * @param scaling whether the change only set the replica count
    */
-  public record Changed(String service, String name, long commit, boolean scaling) {
-    /** What was done to the only service of a request. */
-    public static Changed of(String name, Changes made) {
-      String service =
-          made.changes().stream()
-              .filter(change -> change.kind().equals(SERVICE))
-              .map(Changes.ObjectChange::id)
-              .filter(id -> !id.isEmpty())
-              .findFirst()
-              .orElse(name);
-      return new Changed(service, name, made.revision(), false);
+  public record CommittedChange(String service, String name, long commit, boolean scaling) {
+    /** Creates an instance from the report of a request that changed a single service. */
+    public static CommittedChange of(String name, ChangeReport report) {
+      return report.changes().stream()
+          .filter(change -> change.kind().equals(SERVICE) && !change.id().isEmpty())
+          .findFirst()
+          .map(change -> new CommittedChange(change.id(), change.name(), report.revision(), false))
+          .orElseGet(() -> new CommittedChange(name, name, report.revision(), false));
     }
   }
 
-  /** Waits for what became of some changes. */
-  public int forServices(Invocation invocation, DaemonClient daemon, List<Changed> changes)
+  /** Waits until the changed services have converged, and returns the exit code. */
+  public int awaitServices(
+      Invocation invocation, DaemonClient daemon, List<CommittedChange> changes)
       throws InterruptedException {
     return run(
         invocation,
         changes.stream()
-            .<Supplier<List<Progress>>>map(change -> () -> List.of(look(daemon, change)))
+            .<Supplier<List<ServiceProgress>>>map(
+                change -> () -> List.of(fetchProgress(daemon, change)))
             .toList(),
-        "The change is committed and goes on; look with 'skep service ps'.");
+        "The change was committed and continues in the background; check its progress with 'skep"
+            + " service ps "
+            + String.join(" ", changes.stream().map(CommittedChange::name).toList())
+            + "'.");
   }
 
-  private static Progress look(DaemonClient daemon, Changed change) {
-    String path = DaemonClient.service(change.service());
-    String asked = since(change.commit()) + (change.scaling() ? "&scaling=true" : "");
+  private static ServiceProgress fetchProgress(DaemonClient daemon, CommittedChange change) {
+    String path = DaemonClient.servicePath(change.service());
+    String query = changeQuery(change.commit()) + (change.scaling() ? "&scaling=true" : "");
     try {
-      return Progress.of(
-          daemon.get(path + asked, ServiceView.Detail.class).service(),
-          daemon.list(path + "/tasks" + since(change.commit()), TaskView.class));
+      return ServiceProgress.of(
+          daemon.get(path + query, ServiceView.Detail.class).service(),
+          daemon.list(path + "/tasks" + changeQuery(change.commit()), TaskView.class));
     } catch (DaemonException e) {
-      if (e.is(ErrorBody.NOT_FOUND)) {
-        return Progress.removed(change.name());
+      if (e.hasCode(ErrorResponse.NOT_FOUND)) {
+        return ServiceProgress.removed(change.name());
       }
       throw e;
     }
   }
 
-  /** Asks what became of a commit, and never a manager that has not heard of it. */
-  private static String since(long commit) {
+  /**
+   * Returns the query string for requesting the outcome of a commit. With this query, a manager
+   * never returns state from before the commit.
+   */
+  private static String changeQuery(long commit) {
     return "?change=" + commit;
   }
 
   /**
-   * Waits for all services of some stacks.
+   * Waits until all services of the given stacks have converged, and returns the exit code.
    *
-   * @param made what was done to have them as they were asked for
+   * @param report the changes that were applied to the stacks
    */
-  public int forStacks(
-      Invocation invocation, DaemonClient daemon, List<String> stacks, Changes made)
+  public int awaitStacks(
+      Invocation invocation, DaemonClient daemon, List<String> stacks, ChangeReport report)
       throws InterruptedException {
     if (stacks.isEmpty()) {
       return ExitCode.OK.number();
     }
     String committed =
         stacks.size() == 1
-            ? "Stack " + stacks.getFirst() + " is committed and goes on"
-            : stacks.size() + " stacks are committed and go on";
-    String which = stacks.size() == 1 ? stacks.getFirst() : "STACK";
+            ? "The change to stack "
+                + stacks.getFirst()
+                + " was committed and continues in the background"
+            : "The changes to "
+                + stacks.size()
+                + " stacks were committed and continue in the background";
+    String stackArgument = stacks.size() == 1 ? stacks.getFirst() : "STACK";
     return run(
         invocation,
         stacks.stream()
-            .<Supplier<List<Progress>>>map(stack -> () -> lookAtStack(daemon, stack, made))
+            .<Supplier<List<ServiceProgress>>>map(
+                stack -> () -> fetchStackProgress(daemon, stack, report))
             .toList(),
-        committed + "; look with 'skep stack ps " + which + "'.");
+        committed + "; check the progress with 'skep stack ps " + stackArgument + "'.");
   }
 
-  /** The names of the services that a stack was asked to have, by id. */
-  private static Map<String, String> wanted(String stack, List<Changes.ObjectChange> changes) {
+  /** Returns the names of the services that the stack's files define, keyed by ID. */
+  private static Map<String, String> desiredServices(
+      String stack, List<ChangeReport.ObjectChange> changes) {
     return changes.stream()
         .filter(change -> change.kind().equals(SERVICE) && stack.equals(change.stack()))
-        // What the files no longer have is not waited for, whether it goes or not.
+        // Do not wait for services that were removed from the files, whether or not they are
+        // pruned.
         .filter(change -> !List.of("kept", "removed").contains(change.action()))
-        .collect(Collectors.toMap(Changes.ObjectChange::id, Changes.ObjectChange::name));
+        .collect(Collectors.toMap(ChangeReport.ObjectChange::id, ChangeReport.ObjectChange::name));
   }
 
-  private static List<Progress> lookAtStack(DaemonClient daemon, String stack, Changes made) {
-    Map<String, String> wanted = wanted(stack, made.changes());
-    Map<String, Progress> found = new TreeMap<>(Natural.ORDER);
-    wanted.values().forEach(name -> found.put(name, Progress.removed(name)));
-    String path = DaemonClient.stack(stack);
+  private static List<ServiceProgress> fetchStackProgress(
+      DaemonClient daemon, String stack, ChangeReport report) {
+    Map<String, String> desired = desiredServices(stack, report.changes());
+    Map<String, ServiceProgress> found = new TreeMap<>(NaturalOrder.ORDER);
+    desired.values().forEach(name -> found.put(name, ServiceProgress.removed(name)));
+    String path = DaemonClient.stackPath(stack);
     try {
-      List<TaskView> tasks = daemon.list(path + "/tasks" + since(made.revision()), TaskView.class);
-      daemon.list(path + "/services" + since(made.revision()), ServiceView.class).stream()
-          .filter(service -> !service.removing() && wanted.containsKey(service.id()))
-          .forEach(service -> found.put(service.name(), Progress.of(service, tasks)));
+      List<TaskView> tasks =
+          daemon.list(path + "/tasks" + changeQuery(report.revision()), TaskView.class);
+      daemon.list(path + "/services" + changeQuery(report.revision()), ServiceView.class).stream()
+          .filter(service -> !service.removing() && desired.containsKey(service.id()))
+          .forEach(service -> found.put(service.name(), ServiceProgress.of(service, tasks)));
     } catch (DaemonException e) {
-      if (!e.is(ErrorBody.NOT_FOUND)) {
+      if (!e.hasCode(ErrorResponse.NOT_FOUND)) {
         throw e;
       }
     }
@@ -147,25 +161,26 @@ public final class WaitOptions {
   }
 
   private int run(
-      Invocation invocation, List<Supplier<List<Progress>>> looks, String whenInterrupted)
+      Invocation invocation, List<Supplier<List<ServiceProgress>>> pollers, String backgroundNotice)
       throws InterruptedException {
-    Runnable say =
+    Runnable printNotice =
         () -> {
           invocation.err().println();
-          invocation.err().println(whenInterrupted);
+          invocation.err().println(backgroundNotice);
           invocation.err().flush();
         };
     invocation.out().flush();
-    try (var ignored = invocation.interrupts().on(say)) {
-      Screen screen = quiet ? new QuietScreen() : invocation.screen();
-      ConvergenceWait wait =
-          new ConvergenceWait(looks, screen, invocation.clock(), invocation.pause());
-      return switch (wait.run(timeout)) {
-        case ConvergenceWait.End.Converged converged -> ExitCode.OK.number();
-        case ConvergenceWait.End.NotConverged late ->
-            throw new CliFailure(
+    try (var ignored = invocation.interrupts().register(printNotice)) {
+      ProgressDisplay display = quiet ? new QuietDisplay() : invocation.progressDisplay();
+      ConvergenceWaiter waiter =
+          new ConvergenceWaiter(pollers, display, invocation.clock(), invocation.sleeper());
+      return switch (waiter.run(timeout)) {
+        case ConvergenceWaiter.Result.Converged converged -> ExitCode.OK.number();
+        case ConvergenceWaiter.Result.NotConverged notConverged ->
+            throw new CliException(
                 ExitCode.NOT_CONVERGED,
-                late.reason() + (late.goesOn() ? "\n" + whenInterrupted : ""));
+                notConverged.reason()
+                    + (notConverged.stillInProgress() ? "\n" + backgroundNotice : ""));
       };
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Commands that read manifests, and what they say of them: validation, differences, and applying
- * with its wait.
+ * Commands that validate, diff and apply manifests, including their output and the wait for
+ * convergence.
  */
 @NullMarked
 package dev.skep.cli.command.manifest;

@@ -2,91 +2,93 @@ package dev.skep.cli.command.migration;
 
 import dev.skep.api.Bytes;
 import dev.skep.cli.client.EngineClient;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Connected;
-import dev.skep.cli.command.base.Group;
-import dev.skep.manifests.swarm.SwarmAnswers;
-import dev.skep.manifests.swarm.SwarmFolder;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.manifests.swarm.ImportDirectory;
+import dev.skep.manifests.swarm.SwarmSnapshot;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code skep import …}. */
-@Command(name = "import", description = "Write manifests of what runs elsewhere")
-public final class ImportCommands extends Group {
+/** Implements the {@code skep import} commands. */
+@Command(name = "import", description = "Generate manifests from another orchestrator")
+public final class ImportCommands extends CommandGroup {
   public ImportCommands() {
-    commands.put("swarm", FromSwarm::new);
+    commands.put("swarm", SwarmImportCommand::new);
   }
 
   @Command(
       name = "swarm",
-      description = "Write a folder of manifests, for 'skep apply -R', of a running Docker swarm")
-  static final class FromSwarm extends Connected {
-    private static final Path NOWHERE = Path.of("");
+      description =
+          "Generate a directory of manifests for 'skep apply -R' from a running Docker Swarm"
+              + " cluster")
+  static final class SwarmImportCommand extends ClientCommand {
+    private static final Path NO_OUTPUT = Path.of("");
 
     @Option(
         names = "--engine",
         paramLabel = "SOCKET",
-        description = "The Docker Engine of a manager of the swarm; by default ${DEFAULT-VALUE}")
+        description = "Docker Engine socket of a Swarm manager (default: ${DEFAULT-VALUE})")
     private Path engine = Path.of("/var/run/docker.sock");
 
     @Option(
         names = {"-o", "--output"},
-        paramLabel = "FOLDER",
-        description = "Where to write; made if it is not there")
-    private Path folder = NOWHERE;
+        paramLabel = "DIR",
+        description = "Output directory (created if it does not exist)")
+    private Path directory = NO_OUTPUT;
 
-    @Option(
-        names = "--force",
-        description = "Replace files that say something else, also if others wrote them")
+    @Option(names = "--force", description = "Overwrite existing files that have different content")
     private boolean force;
 
     @Option(
         names = "--with-secrets",
         description =
-            "Put the contents of the swarm's secrets into this cluster, and into no file; a service"
-                + " of the swarm reads them for a moment")
+            "Copy the Swarm secrets directly into this cluster without writing them to files (uses"
+                + " a temporary Swarm service to read them)")
     private boolean withSecrets;
 
     @Option(
         names = "--helper-image",
         paramLabel = "IMAGE",
         description =
-            "What that service runs, with 'sleep' and 'cat' in it; by default ${DEFAULT-VALUE}")
-    private String helper = "busybox:latest";
+            "Image for the temporary service, which must contain 'sleep' and 'cat' (default:"
+                + " ${DEFAULT-VALUE})")
+    private String helperImage = "busybox:latest";
 
     @Override
     public Integer call() {
-      if (folder.equals(NOWHERE) && !withSecrets) {
-        throw CliFailure.usage("name a folder with -o; only --with-secrets can go without");
+      if (directory.equals(NO_OUTPUT) && !withSecrets) {
+        throw CliException.usage(
+            "specify an output directory with -o; it can be omitted only with --with-secrets");
       }
       EngineClient swarm = new EngineClient(engine);
-      SwarmAnswers answers = SwarmQuestions.ask(swarm);
+      SwarmSnapshot snapshot = SwarmExporter.export(swarm);
       if (withSecrets) {
-        answers =
-            answers.withSecrets(
-                new SecretTransfer(swarm, daemon(), invocation().pause(), helper)
-                    .transfer(answers.secrets(), name -> println("secret " + name)));
+        snapshot =
+            snapshot.withSecrets(
+                new SecretTransfer(swarm, daemon(), invocation().sleeper(), helperImage)
+                    .transfer(snapshot.secrets(), name -> println("secret " + name)));
       }
-      if (!folder.equals(NOWHERE)) {
-        write(SwarmFolder.of(answers));
+      if (!directory.equals(NO_OUTPUT)) {
+        write(ImportDirectory.of(snapshot));
       }
       return ok();
     }
 
     private void write(SortedMap<String, Bytes> files) {
       List<String> written =
-          new OutputFolder(invocation().directory().resolve(folder), force).write(files);
+          new OutputDirectory(invocation().directory().resolve(directory), force).write(files);
       written.forEach(this::println);
       println(
           written.isEmpty()
-              ? folder + " says all that already."
+              ? directory + " is already up to date."
               : "Read "
-                  + folder.resolve(SwarmFolder.REPORT)
-                  + " first, then 'skep diff -R -f "
-                  + folder
+                  + directory.resolve(ImportDirectory.REPORT)
+                  + " first, then run 'skep diff -R -f "
+                  + directory
                   + "'.");
     }
   }

@@ -1,12 +1,12 @@
 package dev.skep.cli.command.migration;
 
 import dev.skep.api.http.PayloadView;
-import dev.skep.api.tree.RecordBuilder;
+import dev.skep.api.tree.JsonObjectBuilder;
 import dev.skep.api.tree.Tree;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.EngineClient;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.progress.ConvergenceWait;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.progress.ConvergenceWaiter;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -20,103 +20,111 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Carries the contents of a swarm's secrets into this cluster. No swarm tells them, but its tasks
- * have them: a service with one sleeping task gets all secrets, and its engine hands them out as
- * the output of commands in the container. That output is in no log, and the service writes none.
+ * Copies secret contents from a Docker Swarm cluster into this cluster. The Swarm API does not
+ * return them, so a temporary service with one sleeping task mounts all secrets, and each is read
+ * by running {@code cat} in its container. Exec output is not logged, and logging is disabled for
+ * the service.
  *
- * @param helper the image of the service
+ * @param helperImage the image of the temporary service
  */
 record SecretTransfer(
-    EngineClient swarm, DaemonClient cluster, ConvergenceWait.Pause pause, String helper) {
+    EngineClient swarm,
+    DaemonClient cluster,
+    ConvergenceWaiter.Sleeper sleeper,
+    String helperImage) {
   private static final String SERVICE = "skep-import";
 
-  /** Should nobody be left to remove the service, its task ends by itself. */
-  private static final String SECONDS_TO_LIVE = "600";
+  /**
+   * Lifetime of the helper task in seconds. The task exits on its own, so it does not keep running
+   * if this process dies before removing the service.
+   */
+  private static final String TASK_LIFETIME_SECONDS = "600";
 
-  private static final int TRIES = 1_200;
-  private static final Duration PAUSE = Duration.ofMillis(100);
+  private static final int MAX_POLLS = 1_200;
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
-  /** What comes from the standard output (Docker Engine API, attaching to a container). */
+  /** Stream type of standard output in the Docker Engine's multiplexed stream format. */
   private static final int STDOUT = 1;
 
-  private static final Set<String> ENDED =
+  private static final Set<String> TERMINAL_STATES =
       Set.of("complete", "failed", "rejected", "shutdown", "orphaned", "remove");
 
   /**
-   * Makes the secrets that this cluster does not have.
+   * Creates the secrets that are missing from this cluster.
    *
-   * @param secrets as the swarm lists them
-   * @param told is told the name of each that was made
-   * @return those that must be made by hand: what a driver or a template makes of them is not what
-   *     they are
+   * @param secrets the secrets as listed by the Swarm API
+   * @param onCreated receives the name of each secret that was created
+   * @return the secrets that must be created manually, because they use a driver or a template and
+   *     a task sees only the rendered content
    */
-  List<Tree> transfer(List<Tree> secrets, Consumer<String> told) {
-    Set<String> present =
+  List<Tree> transfer(List<Tree> secrets, Consumer<String> onCreated) {
+    Set<String> existing =
         cluster.list("/secrets", PayloadView.class).stream()
             .map(PayloadView::name)
             .collect(Collectors.toSet());
     List<Tree> missing =
         secrets.stream()
-            .filter(secret -> !present.contains(secret.at("Spec").at("Name").text()))
+            .filter(secret -> !existing.contains(secret.at("Spec").at("Name").text()))
             .toList();
-    List<Tree> made = missing.stream().filter(SecretTransfer::isPlain).toList();
-    if (!made.isEmpty()) {
+    List<Tree> transferable = missing.stream().filter(SecretTransfer::isTransferable).toList();
+    if (!transferable.isEmpty()) {
       String node = swarm.get("/info").at("Swarm").at("NodeID").text();
       checkActive(node);
-      Tree service = swarm.post("/services/create", service(made, node));
+      Tree service = swarm.post("/services/create", service(transferable, node));
       try {
         String container = container(service.at("ID").text());
-        for (Tree secret : made) {
+        for (Tree secret : transferable) {
           String name = secret.at("Spec").at("Name").text();
-          make(name, content(container, secret.at("ID").text()));
-          told.accept(name);
+          createSecret(name, content(container, secret.at("ID").text()));
+          onCreated.accept(name);
         }
       } finally {
         swarm.delete("/services/" + service.at("ID").text());
       }
     }
-    return missing.stream().filter(secret -> !isPlain(secret)).toList();
+    return missing.stream().filter(secret -> !isTransferable(secret)).toList();
   }
 
-  private static boolean isPlain(Tree secret) {
+  private static boolean isTransferable(Tree secret) {
     Tree spec = secret.at("Spec");
     return !spec.at("Driver").at("Name").isPresent()
         && !spec.at("Templating").at("Name").isPresent();
   }
 
-  /** Before a service is made that would wait for nothing. */
+  /** Checks that the node is active. Otherwise the helper task would stay pending forever. */
   private void checkActive(String node) {
     String availability = swarm.get("/nodes/" + node).at("Spec").at("Availability").text();
     if (!availability.equals("active")) {
-      throw CliFailure.failed(
-          "the swarm starts no tasks on this manager, whose availability is "
+      throw CliException.failed(
+          "cannot read the secrets: Swarm does not start tasks on this manager because its"
+              + " availability is "
               + availability
-              + ", so none can read the secrets here; run this on another manager, or first 'docker"
-              + " node update --availability active "
+              + "; run this command on another manager, or first run 'docker node update"
+              + " --availability active "
               + node
               + "'");
     }
   }
 
   private Tree service(List<Tree> secrets, String node) {
-    return new RecordBuilder()
+    return new JsonObjectBuilder()
         .put("Name", Tree.of(SERVICE))
-        .put("TaskTemplate.ContainerSpec.Image", Tree.of(helper))
-        .put("TaskTemplate.ContainerSpec.Command", texts("sleep", SECONDS_TO_LIVE))
+        .put("TaskTemplate.ContainerSpec.Image", Tree.of(helperImage))
+        .put("TaskTemplate.ContainerSpec.Command", stringArray("sleep", TASK_LIFETIME_SECONDS))
         .put("TaskTemplate.ContainerSpec.User", Tree.of("0"))
-        .put("TaskTemplate.ContainerSpec.Healthcheck.Test", texts("NONE"))
+        .put("TaskTemplate.ContainerSpec.Healthcheck.Test", stringArray("NONE"))
         .put(
             "TaskTemplate.ContainerSpec.Secrets",
             Tree.of(secrets.stream().map(SecretTransfer::file).toList()))
         .put("TaskTemplate.LogDriver.Name", Tree.of("none"))
         .put("TaskTemplate.RestartPolicy.Condition", Tree.of("none"))
-        // Only this engine can be asked for what its containers have.
-        .put("TaskTemplate.Placement.Constraints", texts("node.id==" + node))
+        // Pin the task to this node, because exec works only on the local engine's containers.
+        .put("TaskTemplate.Placement.Constraints", stringArray("node.id==" + node))
         .build();
   }
 
   private static Tree file(Tree secret) {
-    return new RecordBuilder()
+    return new JsonObjectBuilder()
         .put("SecretID", secret.at("ID"))
         .put("SecretName", secret.at("Spec").at("Name"))
         .put("File.Name", secret.at("ID"))
@@ -126,61 +134,66 @@ record SecretTransfer(
         .build();
   }
 
-  private static Tree texts(String... texts) {
-    return Tree.of(List.of(texts).stream().map(Tree::of).toList());
+  private static Tree stringArray(String... values) {
+    return Tree.of(List.of(values).stream().map(Tree::of).toList());
   }
 
   private String container(String service) {
-    String filter = DaemonClient.part("{\"service\":[\"" + service + "\"]}");
-    String waitsFor = "";
-    for (int tries = 0; tries < TRIES; tries++) {
+    String filter = DaemonClient.encode("{\"service\":[\"" + service + "\"]}");
+    String pendingReason = "";
+    for (int attempt = 0; attempt < MAX_POLLS; attempt++) {
       for (Tree task : swarm.get("/tasks?filters=" + filter).items()) {
         Tree status = task.at("Status");
         if (status.at("State").text().equals("running")) {
           return status.at("ContainerStatus").at("ContainerID").text();
-        } else if (ENDED.contains(status.at("State").text())) {
+        } else if (TERMINAL_STATES.contains(status.at("State").text())) {
           throw failed(status.at("Err").text());
         }
-        waitsFor = status.at("Err").text();
+        pendingReason = status.at("Err").text();
       }
       try {
-        pause.pause(PAUSE);
+        sleeper.sleep(POLL_INTERVAL);
       } catch (InterruptedException e) {
-        throw failed("it was interrupted");
+        throw failed("interrupted");
       }
     }
-    throw failed("it did not start in time" + (waitsFor.isEmpty() ? "" : ": " + waitsFor));
+    throw failed(
+        "timed out waiting for its task to start"
+            + (pendingReason.isEmpty() ? "" : ": " + pendingReason));
   }
 
-  private CliFailure failed(String why) {
-    return CliFailure.failed(
-        "the service that reads the secrets does not run: "
-            + why
-            + "; is there an image "
-            + helper
-            + " with 'sleep' and 'cat'? name another with --helper-image");
+  private CliException failed(String reason) {
+    return CliException.failed(
+        "the helper service that reads the secrets failed: "
+            + reason
+            + "; check that the image "
+            + helperImage
+            + " exists and contains 'sleep' and 'cat', or specify another with --helper-image");
   }
 
   private byte[] content(String container, String file) {
     Tree command =
-        new RecordBuilder()
+        new JsonObjectBuilder()
             .put("AttachStdout", Tree.of(true))
-            .put("Cmd", texts("cat", "/run/secrets/" + file))
+            .put("Cmd", stringArray("cat", "/run/secrets/" + file))
             .build();
     String exec = swarm.post("/containers/" + container + "/exec", command).at("Id").text();
     byte[] content =
         swarm.stream(
             "/exec/" + exec + "/start",
             Tree.of(Map.of("Detach", Tree.of(false))),
-            SecretTransfer::output);
+            SecretTransfer::readStdout);
     if (swarm.get("/exec/" + exec + "/json").at("ExitCode").number() != 0) {
-      throw failed("it cannot read them");
+      throw failed("cannot read a secret file");
     }
     return content;
   }
 
-  /** Frames of a stream's number, three bytes of nothing, the length and the bytes. */
-  private static byte[] output(InputStream body) throws IOException {
+  /**
+   * Extracts standard output from a multiplexed stream. Each frame consists of the stream type,
+   * three padding bytes, the length and the data.
+   */
+  private static byte[] readStdout(InputStream body) throws IOException {
     ByteArrayOutputStream content = new ByteArrayOutputStream();
     DataInputStream in = new DataInputStream(body);
     for (int stream = in.read(); stream >= 0; stream = in.read()) {
@@ -193,9 +206,10 @@ record SecretTransfer(
     return content.toByteArray();
   }
 
-  private void make(String name, byte[] content) {
+  private void createSecret(String name, byte[] content) {
     cluster.post(
         "/secrets",
-        new PayloadView.New(name, Map.of(), "", Base64.getEncoder().encodeToString(content)));
+        new PayloadView.CreateRequest(
+            name, Map.of(), "", Base64.getEncoder().encodeToString(content)));
   }
 }

@@ -1,4 +1,7 @@
-/** Coming from another orchestrator. Nothing here changes what it runs there. */
+/**
+ * Commands for migrating from another orchestrator. They do not modify the workloads that run
+ * there.
+ */
 @NullMarked
 package dev.skep.cli.command.migration;
 

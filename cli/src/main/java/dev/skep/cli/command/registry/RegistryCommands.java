@@ -1,12 +1,12 @@
 package dev.skep.cli.command.registry;
 
-import dev.skep.api.http.Changes;
+import dev.skep.api.http.ChangeReport;
 import dev.skep.api.http.RegistryView;
 import dev.skep.api.value.RegistryName;
 import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Connected;
-import dev.skep.cli.command.base.Group;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
 import java.io.IOException;
@@ -15,9 +15,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep registry …}. */
-@Command(name = "registry", description = "Logins with which all nodes fetch images")
-public final class RegistryCommands extends Group {
+/** Implements the {@code skep registry} commands. */
+@Command(
+    name = "registry",
+    description = "Manage the registry credentials that nodes use to pull images")
+public final class RegistryCommands extends CommandGroup {
   public RegistryCommands() {
     commands.put("login", Login::new);
     commands.put("ls", Ls::new);
@@ -27,48 +29,49 @@ public final class RegistryCommands extends Group {
   @Command(
       name = "login",
       description =
-          "Give the cluster a login, or another one, for all images of a registry; running tasks"
-              + " stay as they are")
-  static final class Login extends Connected {
-    /** Far more than any password or token has. */
+          "Store or replace the cluster's credentials for a registry (running tasks are not"
+              + " affected)")
+  static final class Login extends ClientCommand {
+    /** Maximum number of bytes read for a password, far more than any password or token needs. */
     private static final int MAX_PASSWORD_BYTES = 64 * 1024;
 
     @Option(
         names = {"-u", "--username"},
         paramLabel = "USER",
-        description = "Without it, what 'docker login' left on this machine is taken")
+        description =
+            "Username (default: use the credentials stored by 'docker login' on this machine)")
     private String user = "";
 
     @Option(
         names = "--password-stdin",
-        description = "Read the password from standard input; goes with --username")
+        description = "Read the password from standard input (requires --username)")
     private boolean password;
 
     @Parameters(
         paramLabel = "SERVER",
         arity = "0..1",
-        description = "As images begin, for example registry.example.com:5000; Docker Hub if none")
+        description = "Registry host, such as registry.example.com:5000 (default: Docker Hub)")
     private String server = "";
 
     @Override
     public Integer call() {
       if (user.isEmpty() == password) {
-        throw CliFailure.usage("--username and --password-stdin go together");
+        throw CliException.usage("--username and --password-stdin must be used together");
       }
       RegistryName registry = RegistryName.of(server);
       RegistryView.Login login =
           password
-              ? DockerLogins.login(registry.host(), user, password())
-              : new DockerLogins(invocation().environment())
-                  .at(registry)
+              ? DockerCredentialStore.encodeLogin(registry.host(), user, password())
+              : new DockerCredentialStore(invocation().environment())
+                  .find(registry)
                   .orElseThrow(() ->
-                      CliFailure.failed(
-                          "'docker login' left no login for "
+                      CliException.failed(
+                          "no Docker credentials found for "
                               + registry
-                              + " on this machine: run it, or use --username and"
+                              + " on this machine: run 'docker login', or use --username and"
                               + " --password-stdin"));
-      daemon().post("/registries", login, Changes.class);
-      println("All nodes log in at " + registry + " now");
+      daemon().post("/registries", login, ChangeReport.class);
+      println("Stored credentials for " + registry + " for all nodes");
       return ok();
     }
 
@@ -78,12 +81,15 @@ public final class RegistryCommands extends Group {
             new String(invocation().in().readNBytes(MAX_PASSWORD_BYTES), StandardCharsets.UTF_8);
         return text.strip();
       } catch (IOException e) {
-        throw CliFailure.failed("error reading from STDIN: " + e.getMessage());
+        throw CliException.failed("error reading from STDIN: " + e.getMessage());
       }
     }
   }
 
-  @Command(name = "ls", aliases = "list", description = "List the logins, without their passwords")
+  @Command(
+      name = "ls",
+      aliases = "list",
+      description = "List registry credentials (passwords are not shown)")
   static final class Ls extends ListCommand {
     @Override
     public Integer call() {
@@ -93,16 +99,19 @@ public final class RegistryCommands extends Group {
 
   @Command(
       name = "logout",
-      description = "Forget all logins at a registry, also those that came with services")
-  static final class Logout extends Connected {
-    @Parameters(paramLabel = "SERVER", arity = "0..1", description = "Docker Hub if none")
+      description = "Remove all credentials for a registry, including those sent with services")
+  static final class Logout extends ClientCommand {
+    @Parameters(
+        paramLabel = "SERVER",
+        arity = "0..1",
+        description = "Registry host (default: Docker Hub)")
     private String server = "";
 
     @Override
     public Integer call() {
       RegistryName registry = RegistryName.of(server);
-      daemon().delete("/registries/" + DaemonClient.part(registry.host()));
-      println("No node logs in at " + registry + " any more");
+      daemon().delete("/registries/" + DaemonClient.encode(registry.host()));
+      println("Removed credentials for " + registry + " from the cluster");
       return ok();
     }
   }

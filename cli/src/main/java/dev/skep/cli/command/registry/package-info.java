@@ -1,4 +1,7 @@
-/** Logins at registries: those that {@code docker login} left here, and those of the cluster. */
+/**
+ * Registry credentials: those stored locally by {@code docker login}, and those stored in the
+ * cluster.
+ */
 @NullMarked
 package dev.skep.cli.command.registry;
 

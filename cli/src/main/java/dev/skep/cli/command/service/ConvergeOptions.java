@@ -9,30 +9,36 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * How a verb waits for the services that it changed: it does unless told otherwise, as Docker's.
+ * Options that control how a service command waits for convergence. As in Docker, it waits by
+ * default.
  */
 final class ConvergeOptions {
   @Option(
       names = {"-d", "--detach"},
       arity = "0..1",
       fallbackValue = "true",
-      description = "Do not wait until it has converged")
+      paramLabel = "true|false",
+      description = "Exit immediately instead of waiting for the service to converge")
   private boolean detach;
 
   @Option(
       names = {"-q", "--quiet"},
       arity = "0..1",
       fallbackValue = "true",
-      description = "Wait without showing progress")
+      paramLabel = "true|false",
+      description = "Suppress progress output")
   private boolean quiet;
 
-  @Mixin private WaitOptions wait = new WaitOptions();
+  @Mixin private WaitOptions waitOptions = new WaitOptions();
 
-  /** Waits for what becomes of changes, if so wanted, and gives the exit code. */
-  int converge(Invocation invocation, DaemonClient daemon, List<WaitOptions.Changed> changes)
+  /**
+   * Waits for the changes to converge unless {@code --detach} is set, and returns the exit code.
+   */
+  int awaitConvergence(
+      Invocation invocation, DaemonClient daemon, List<WaitOptions.CommittedChange> changes)
       throws InterruptedException {
     return detach || changes.isEmpty()
         ? ExitCode.OK.number()
-        : wait.quietly(quiet).forServices(invocation, daemon, changes);
+        : waitOptions.withQuiet(quiet).awaitServices(invocation, daemon, changes);
   }
 }

@@ -1,15 +1,15 @@
 package dev.skep.cli.command.service;
 
-import dev.skep.api.http.Changes;
+import dev.skep.api.http.ChangeReport;
 import dev.skep.api.http.RegistryView;
 import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.command.base.Connected;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.DynamicOptions;
 import dev.skep.cli.command.base.FlagOptions;
-import dev.skep.cli.command.base.OwnOptions;
-import dev.skep.cli.command.manifest.ProblemText;
+import dev.skep.cli.command.manifest.ProblemFormatter;
 import dev.skep.cli.command.manifest.WaitOptions;
-import dev.skep.cli.command.registry.DockerLogins;
-import dev.skep.manifests.flags.ServiceFlag.Verb;
+import dev.skep.cli.command.registry.DockerCredentialStore;
+import dev.skep.manifests.flags.ServiceFlag.Scope;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -17,48 +17,50 @@ import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 
-/** What {@code service create} and {@code service update} have in common. */
-abstract class ServiceChangeCommand extends Connected implements OwnOptions {
-  private static final String WITH_LOGIN = "with-registry-auth";
+/** Base class for {@code service create} and {@code service update}. */
+abstract class ServiceChangeCommand extends ClientCommand implements DynamicOptions {
+  private static final String WITH_REGISTRY_AUTH = "with-registry-auth";
 
   protected final FlagOptions flags;
 
-  @Mixin private ConvergeOptions waiting = new ConvergeOptions();
+  @Mixin private ConvergeOptions convergeOptions = new ConvergeOptions();
 
-  protected ServiceChangeCommand(Verb verb) {
+  protected ServiceChangeCommand(Scope verb) {
     flags = new FlagOptions(verb);
   }
 
   @Override
-  public CommandLine line() {
+  public CommandLine commandLine() {
     CommandLine line = new CommandLine(this);
     flags.addTo(line.getCommandSpec());
-    // Of a switch that is given twice the last counts, as in Docker.
+    // As in Docker, the last value of a repeated boolean flag wins.
     return line.setOverwrittenOptionsAllowed(true);
   }
 
   /**
-   * The login for the image, if the user wants it to go along; the flag itself does not.
+   * Returns the credentials for the image if {@code --with-registry-auth} is set, and removes that
+   * flag so that it is not sent to the daemon.
    *
-   * @param image of the service
+   * @param image supplies the service's image
    */
   protected List<RegistryView.Login> logins(
-      Map<String, List<String>> given, Supplier<String> image) {
-    List<String> wanted = given.getOrDefault(WITH_LOGIN, List.of());
-    given.remove(WITH_LOGIN);
-    return !wanted.isEmpty() && wanted.getLast().equals("true")
-        ? new DockerLogins(invocation().environment())
+      Map<String, List<String>> flagValues, Supplier<String> image) {
+    List<String> values = flagValues.getOrDefault(WITH_REGISTRY_AUTH, List.of());
+    flagValues.remove(WITH_REGISTRY_AUTH);
+    return !values.isEmpty() && values.getLast().equals("true")
+        ? new DockerCredentialStore(invocation().environment())
             .forImages(Stream.of(image.get()), invocation().err())
         : List.of();
   }
 
-  /** Shows what the managers have to say about a change, and waits for what becomes of it. */
-  protected int finish(DaemonClient daemon, String service, Changes made)
+  /** Prints the warnings for a change and waits for the service to converge. */
+  protected int finish(DaemonClient daemon, String service, ChangeReport report)
       throws InterruptedException {
-    ProblemText text = new ProblemText(List.of(), Map.of());
-    made.warnings().forEach(warning -> invocation().err().print(text.of(warning)));
+    ProblemFormatter formatter = new ProblemFormatter(List.of(), Map.of());
+    report.warnings().forEach(warning -> invocation().err().print(formatter.format(warning)));
     invocation().err().flush();
     println(service);
-    return waiting.converge(invocation(), daemon, List.of(WaitOptions.Changed.of(service, made)));
+    return convergeOptions.awaitConvergence(
+        invocation(), daemon, List.of(WaitOptions.CommittedChange.of(service, report)));
   }
 }

@@ -1,29 +1,29 @@
 package dev.skep.cli.command.service;
 
-import dev.skep.api.http.Changes;
-import dev.skep.api.http.ErrorBody;
+import dev.skep.api.http.ChangeReport;
+import dev.skep.api.http.ErrorResponse;
 import dev.skep.api.http.ServiceView;
-import dev.skep.api.swarm.ServiceAnswer;
-import dev.skep.api.tree.Records;
+import dev.skep.api.swarm.ServiceResponse;
+import dev.skep.api.tree.RecordMapper;
 import dev.skep.api.tree.Tree;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Connected;
-import dev.skep.cli.command.base.Group;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.list.InspectCommand;
 import dev.skep.cli.command.logs.ServiceLogsCommand;
 import dev.skep.cli.command.manifest.WaitOptions;
-import dev.skep.cli.text.ServicePretty;
+import dev.skep.cli.text.ServicePrettyPrinter;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep service …}. */
-@Command(name = "service", description = "Make services, look at them, change and remove them")
-public final class ServiceCommands extends Group {
+/** Implements the {@code skep service} commands. */
+@Command(name = "service", description = "Manage services")
+public final class ServiceCommands extends CommandGroup {
   public ServiceCommands() {
     commands.put("create", ServiceCreateCommand::new);
     commands.put("update", ServiceUpdateCommand::new);
@@ -36,18 +36,22 @@ public final class ServiceCommands extends Group {
     commands.put("rm", Rm::new);
   }
 
-  /** What the daemon says of a service, in Docker's words if there is none. */
-  static Tree look(DaemonClient daemon, String service, String below) {
+  /**
+   * Fetches a service or one of its subresources. Fails with Docker's error message if the service
+   * does not exist.
+   */
+  static Tree fetch(DaemonClient daemon, String service, String subpath) {
     try {
-      return daemon.get(DaemonClient.service(service) + below);
+      return daemon.get(DaemonClient.servicePath(service) + subpath);
     } catch (DaemonException e) {
-      throw e.is(ErrorBody.NOT_FOUND)
-          ? new DaemonException(ErrorBody.of(ErrorBody.NOT_FOUND, "no such service: " + service))
+      throw e.hasCode(ErrorResponse.NOT_FOUND)
+          ? new DaemonException(
+              ErrorResponse.of(ErrorResponse.NOT_FOUND, "no such service: " + service))
           : e;
     }
   }
 
-  @Command(name = "ls", aliases = "list", description = "List the services")
+  @Command(name = "ls", aliases = "list", description = "List services")
   static final class Ls extends ServiceListCommand {
     @Override
     public Integer call() {
@@ -55,74 +59,81 @@ public final class ServiceCommands extends Group {
     }
   }
 
-  @Command(name = "ps", description = "List the tasks of services, and why they are as they are")
+  @Command(
+      name = "ps",
+      description = "List the tasks of one or more services, with the reasons for their state")
   static final class Ps extends TaskListCommand {
-    @Parameters(paramLabel = "SERVICE", arity = "1..*")
+    @Parameters(paramLabel = "SERVICE", arity = "1..*", description = "Service name or ID")
     private List<String> services = new ArrayList<>();
 
     @Override
     public Integer call() {
-      return list(services, service -> look(daemon(), service, fresh("/tasks")));
+      return list(
+          services,
+          service -> withStaleHint(() -> fetch(daemon(), service, withFreshness("/tasks"))));
     }
   }
 
-  @Command(name = "inspect", description = "Show all there is to know of services")
+  @Command(name = "inspect", description = "Display detailed information on one or more services")
   static final class Inspect extends InspectCommand {
     @Override
-    protected Tree look(String service) {
-      return ServiceCommands.look(daemon(), service, "");
+    protected Tree fetch(String service) {
+      return ServiceCommands.fetch(daemon(), service, "");
     }
 
     @Override
-    protected Tree swarm(Tree detail) {
+    protected Tree toSwarmJson(Tree detail) {
       return detail.at("swarm");
     }
 
     @Override
-    protected Tree record(Tree detail) {
-      return ServiceAnswer.withSilentFields(Records.read(detail, ServiceView.Detail.class));
+    protected Tree toTemplateData(Tree detail) {
+      return ServiceResponse.withOmittedFields(RecordMapper.read(detail, ServiceView.Detail.class));
     }
 
     @Override
     protected String pretty(Tree detail) {
-      return ServicePretty.of(Records.read(detail, ServiceView.Detail.class), now());
+      return ServicePrettyPrinter.format(
+          RecordMapper.read(detail, ServiceView.Detail.class), now());
     }
   }
 
-  @Command(name = "scale", description = "Change the number of replicas of services")
-  static final class Scale extends Connected {
-    @Mixin private ConvergeOptions waiting = new ConvergeOptions();
+  @Command(name = "scale", description = "Scale one or more services")
+  static final class Scale extends ClientCommand {
+    @Mixin private ConvergeOptions convergeOptions = new ConvergeOptions();
 
-    @Parameters(paramLabel = "SERVICE=REPLICAS", arity = "1..*")
+    @Parameters(
+        paramLabel = "SERVICE=REPLICAS",
+        arity = "1..*",
+        description = "Service name or ID and its new replica count")
     private List<String> specifiers = new ArrayList<>();
 
     @Override
     public Integer call() throws InterruptedException {
       DaemonClient daemon = daemon();
-      List<WaitOptions.Changed> scaled = new ArrayList<>();
-      int code = each(specifiers, specifier -> scaled.add(scale(daemon, specifier)));
-      return Math.max(code, waiting.converge(invocation(), daemon, scaled));
+      List<WaitOptions.CommittedChange> scaled = new ArrayList<>();
+      int code = forEachArgument(specifiers, specifier -> scaled.add(scale(daemon, specifier)));
+      return Math.max(code, convergeOptions.awaitConvergence(invocation(), daemon, scaled));
     }
 
-    private WaitOptions.Changed scale(DaemonClient daemon, String specifier) {
+    private WaitOptions.CommittedChange scale(DaemonClient daemon, String specifier) {
       int equals = specifier.lastIndexOf('=');
       if (equals <= 0) {
-        throw CliFailure.usage(
-            "invalid scale specifier '"
-                + specifier
-                + "': write SERVICE=REPLICAS, for example web=3");
+        throw CliException.usage(
+            "invalid scale specifier '" + specifier + "': use SERVICE=REPLICAS, for example web=3");
       }
       String service = specifier.substring(0, equals);
       try {
-        ServiceView.Scaled scaled =
+        ServiceView.ScaleResponse scaled =
             daemon.post(
-                DaemonClient.service(service) + "/scale",
-                new ServiceView.Scale(replicas(specifier.substring(equals + 1))),
-                ServiceView.Scaled.class);
+                DaemonClient.servicePath(service) + "/scale",
+                new ServiceView.ScaleRequest(replicas(specifier.substring(equals + 1))),
+                ServiceView.ScaleResponse.class);
         println(service + " scaled to " + scaled.replicas());
-        return new WaitOptions.Changed(scaled.id(), service, scaled.revision(), true);
+        return new WaitOptions.CommittedChange(scaled.id(), service, scaled.revision(), true);
       } catch (DaemonException e) {
-        throw new DaemonException(ErrorBody.of(e.error().code(), service + ": " + e.getMessage()));
+        throw new DaemonException(
+            ErrorResponse.of(e.error().code(), service + ": " + e.getMessage()));
       }
     }
 
@@ -133,38 +144,39 @@ public final class ServiceCommands extends Group {
           return replicas;
         }
       } catch (NumberFormatException e) {
-        // Told below, as a negative number is.
+        // The error is reported below, with the same message as for a negative number.
       }
-      throw CliFailure.usage(
-          "invalid replicas value '" + text + "': write a whole number, 0 or more");
+      throw CliException.usage("invalid replicas value '" + text + "': use a non-negative integer");
     }
   }
 
-  @Command(name = "rollback", description = "Make a service what it was before its last change")
-  static final class Rollback extends Connected {
-    @Mixin private ConvergeOptions waiting = new ConvergeOptions();
+  @Command(name = "rollback", description = "Revert a service to its previous configuration")
+  static final class Rollback extends ClientCommand {
+    @Mixin private ConvergeOptions convergeOptions = new ConvergeOptions();
 
-    @Parameters(paramLabel = "SERVICE")
+    @Parameters(paramLabel = "SERVICE", description = "Service name or ID")
     private String service = "";
 
     @Override
     public Integer call() throws InterruptedException {
       DaemonClient daemon = daemon();
-      Changes made =
-          Records.read(daemon.post(DaemonClient.service(service) + "/rollback"), Changes.class);
+      ChangeReport report =
+          RecordMapper.read(
+              daemon.post(DaemonClient.servicePath(service) + "/rollback"), ChangeReport.class);
       println(service);
-      return waiting.converge(invocation(), daemon, List.of(WaitOptions.Changed.of(service, made)));
+      return convergeOptions.awaitConvergence(
+          invocation(), daemon, List.of(WaitOptions.CommittedChange.of(service, report)));
     }
   }
 
-  @Command(name = "rm", aliases = "remove", description = "Remove services")
-  static final class Rm extends Connected {
-    @Parameters(paramLabel = "SERVICE", arity = "1..*")
+  @Command(name = "rm", aliases = "remove", description = "Remove one or more services")
+  static final class Rm extends ClientCommand {
+    @Parameters(paramLabel = "SERVICE", arity = "1..*", description = "Service name or ID")
     private List<String> services = new ArrayList<>();
 
     @Override
     public Integer call() {
-      return removeAll(services, DaemonClient::service);
+      return removeAll(services, DaemonClient::servicePath);
     }
   }
 }

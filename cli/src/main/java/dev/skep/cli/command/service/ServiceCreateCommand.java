@@ -1,14 +1,14 @@
 package dev.skep.cli.command.service;
 
-import dev.skep.api.http.Changes;
+import dev.skep.api.http.ChangeReport;
 import dev.skep.api.http.RegistryView;
 import dev.skep.api.http.ServiceView;
 import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Variables;
-import dev.skep.manifests.flags.RefusedFlag;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.EnvironmentResolver;
+import dev.skep.manifests.flags.InvalidFlagException;
 import dev.skep.manifests.flags.ServiceChange;
-import dev.skep.manifests.flags.ServiceFlag.Verb;
+import dev.skep.manifests.flags.ServiceFlag.Scope;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,52 +17,62 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep service create}. */
-@Command(name = "create", description = "Make a service")
+/** Implements {@code skep service create}. */
+@Command(name = "create", description = "Create a service")
 final class ServiceCreateCommand extends ServiceChangeCommand {
-  @Option(names = "--env-file", paramLabel = "FILE", description = "Read variables from a file")
+  @Option(
+      names = "--env-file",
+      paramLabel = "FILE",
+      description = "Read environment variables from a file")
   private List<String> envFiles = new ArrayList<>();
 
   @Parameters(
       arity = "1..*",
-      paramLabel = "IMAGE [COMMAND]",
-      description = "What to run; all that follows is the command")
-  private List<String> words = new ArrayList<>();
+      paramLabel = "IMAGE [COMMAND] [ARG...]",
+      hideParamSyntax = true,
+      description = "Image to run, optionally followed by a command and its arguments")
+  private List<String> arguments = new ArrayList<>();
 
   ServiceCreateCommand() {
-    super(Verb.CREATE);
+    super(Scope.CREATE);
   }
 
   @Override
-  public CommandLine line() {
-    return super.line().setStopAtPositional(true);
+  public CommandLine commandLine() {
+    return super.commandLine().setStopAtPositional(true);
   }
 
   @Override
   public Integer call() throws InterruptedException {
-    Map<String, List<String>> given = flags.given();
+    Map<String, List<String>> flagValues = flags.specifiedFlags();
     List<String> variables =
-        new Variables(invocation()).of(envFiles, given.getOrDefault("env", List.of()));
+        new EnvironmentResolver(invocation())
+            .resolve(envFiles, flagValues.getOrDefault("env", List.of()));
     if (!variables.isEmpty()) {
-      given.put("env", variables);
+      flagValues.put("env", variables);
     }
-    List<RegistryView.Login> logins = logins(given, words::getFirst);
-    List<String> args = words.subList(1, words.size());
-    requireRight(args, given);
+    List<RegistryView.Login> logins = logins(flagValues, arguments::getFirst);
+    List<String> args = arguments.subList(1, arguments.size());
+    validateFlags(args, flagValues);
     DaemonClient daemon = daemon();
-    Changes made =
+    ChangeReport report =
         daemon.post(
-            "/services", new ServiceView.New(words.getFirst(), args, given, logins), Changes.class);
-    return finish(daemon, made.changes().getFirst().id(), made);
+            "/services",
+            new ServiceView.CreateRequest(arguments.getFirst(), args, flagValues, logins),
+            ChangeReport.class);
+    return finish(daemon, report.changes().getFirst().id(), report);
   }
 
-  /** What is wrong in itself is a wrong call; what the cluster cannot do, it says itself. */
-  private void requireRight(List<String> args, Map<String, List<String>> given) {
+  /**
+   * Reports invalid flags as a usage error. Unsupported features are left for the cluster to
+   * report.
+   */
+  private void validateFlags(List<String> args, Map<String, List<String>> flagValues) {
     try {
-      ServiceChange.create(words.getFirst(), args, given);
-    } catch (RefusedFlag e) {
+      ServiceChange.create(arguments.getFirst(), args, flagValues);
+    } catch (InvalidFlagException e) {
       if (!e.isUnsupported()) {
-        throw CliFailure.usage(e.problem());
+        throw CliException.usage(e.problem());
       }
     }
   }

@@ -7,24 +7,24 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Option;
 
-/** Lists those of some services that are asked for. */
+/** Base class for commands that list services and support filters. */
 public abstract class ServiceListCommand extends ListCommand {
   @Option(
       names = {"-f", "--filter"},
       paramLabel = "KEY=VALUE",
-      description = "id, name, label or mode; may be repeated")
+      description = "Filter by id, name, label or mode (can be repeated)")
   private List<String> filters = new ArrayList<>();
 
-  /** Lists services that the daemon has at a path. */
+  /** Lists the services at an API path that match the filters. */
   protected int list(String path) {
-    Filters wanted = Filters.of(filters, "id", "name", "label", "mode");
+    Filters filter = Filters.parse(filters, "id", "name", "label", "mode");
     return list(
         Listing.SERVICES,
         path,
         service ->
-            wanted.begins("id", service.at("id").text())
-                && wanted.begins("name", service.at("name").text())
-                && wanted.fits("mode", service.at("mode").text()::equals)
-                && wanted.labelled("label", service.at("labels")));
+            filter.matchesPrefix("id", service.at("id").text())
+                && filter.matchesPrefix("name", service.at("name").text())
+                && filter.matches("mode", service.at("mode").text()::equals)
+                && filter.matchesLabels("label", service.at("labels")));
   }
 }

@@ -11,27 +11,29 @@ import java.util.Map;
 import java.util.function.Function;
 import picocli.CommandLine.Option;
 
-/** Lists the tasks of some objects in one table. */
+/** Base class for commands that list the tasks of one or more objects in a single table. */
 public abstract class TaskListCommand extends ListCommand {
-  @Option(names = "--no-trunc", description = "Show ids, images and errors in full")
-  private boolean whole;
+  @Option(names = "--no-trunc", description = "Do not truncate IDs, images and errors")
+  private boolean noTrunc;
 
-  @Option(names = "--no-resolve", description = "Show ids instead of names")
-  private boolean unresolved;
+  @Option(names = "--no-resolve", description = "Do not map IDs to names")
+  private boolean noResolve;
 
   @Option(
       names = {"-f", "--filter"},
       paramLabel = "KEY=VALUE",
-      description = "id, name, service, node or desired-state; may be repeated")
+      description = "Filter by id, name, service, node or desired-state (can be repeated)")
   private List<String> filters = new ArrayList<>();
 
-  /** Lists the tasks of some objects; those that do not exist are named. */
-  protected int list(List<String> objects, Function<String, Tree> look) {
-    Filters wanted = Filters.of(filters, "id", "name", "service", "node", "desired-state");
+  /**
+   * Lists the tasks of the given objects, and prints an error for each object that does not exist.
+   */
+  protected int list(List<String> objects, Function<String, Tree> fetchTasks) {
+    Filters filter = Filters.parse(filters, "id", "name", "service", "node", "desired-state");
     List<Tree> found = new ArrayList<>();
-    int code = each(objects, object -> found.add(look.apply(object)));
-    if (whole) {
-      showWhole();
+    int code = forEachArgument(objects, object -> found.add(fetchTasks.apply(object)));
+    if (noTrunc) {
+      disableTruncation();
     }
     if (!found.isEmpty()) {
       print(
@@ -39,32 +41,32 @@ public abstract class TaskListCommand extends ListCommand {
           Tree.of(
               found.stream()
                   .flatMap(list -> list.items().stream())
-                  .filter(task -> isWanted(wanted, task))
-                  .map(this::named)
+                  .filter(task -> matches(filter, task))
+                  .map(this::applyNoResolve)
                   .distinct()
                   .toList()));
     }
     return code;
   }
 
-  private static boolean isWanted(Filters wanted, Tree task) {
+  private static boolean matches(Filters filter, Tree task) {
     String node = task.at("node").text();
     String nodeId = task.at("nodeId").text();
-    return wanted.begins("id", task.at("id").text())
-        && wanted.begins("name", task.at("name").text())
-        && wanted.fits("desired-state", task.at("desired").text()::equalsIgnoreCase)
-        && wanted.fits(
+    return filter.matchesPrefix("id", task.at("id").text())
+        && filter.matchesPrefix("name", task.at("name").text())
+        && filter.matches("desired-state", task.at("desired").text()::equalsIgnoreCase)
+        && filter.matches(
             "service",
             text ->
                 text.equals(task.at("service").text())
                     || !text.isEmpty() && task.at("serviceId").text().startsWith(text))
-        && wanted.fits(
+        && filter.matches(
             "node", text -> text.equals(node) || !text.isEmpty() && nodeId.startsWith(text));
   }
 
-  /** What is called by names in a task, called by ids if so wanted. */
-  private Tree named(Tree task) {
-    if (!unresolved) {
+  /** Replaces the service and node names in a task with IDs if {@code --no-resolve} is set. */
+  private Tree applyNoResolve(Tree task) {
+    if (!noResolve) {
       return task;
     }
     Map<String, Tree> fields = new LinkedHashMap<>(task.fields());

@@ -1,4 +1,4 @@
-/** Commands of services and their tasks. */
+/** Commands that manage services and list their tasks. */
 @NullMarked
 package dev.skep.cli.command.service;
 

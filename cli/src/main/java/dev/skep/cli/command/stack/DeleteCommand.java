@@ -1,12 +1,12 @@
 package dev.skep.cli.command.stack;
 
-import dev.skep.api.http.Changes;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Connected;
-import dev.skep.cli.command.manifest.ChangeText;
+import dev.skep.api.http.ChangeReport;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.manifest.ChangeFormatter;
+import dev.skep.cli.command.manifest.DiffFormatter;
 import dev.skep.cli.command.manifest.ManifestFiles;
-import dev.skep.cli.command.manifest.PlanText;
-import dev.skep.cli.command.manifest.Upload;
+import dev.skep.cli.command.manifest.ManifestUpload;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -14,39 +14,39 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep delete}: the opposite of {@code skep apply}. */
-@Command(
-    name = "delete",
-    description =
-        "Remove stacks with all that came out of them, or what a set of manifests brought")
-public final class DeleteCommand extends Connected {
+/** Implements {@code skep delete}, the inverse of {@code skep apply}. */
+@Command(name = "delete", description = "Delete stacks, or the resources that manifests define")
+public final class DeleteCommand extends ClientCommand {
   @Mixin private ManifestFiles manifest = new ManifestFiles();
 
-  @Option(names = "--dry-run", description = "Only say what would go; for a set of manifests")
+  @Option(names = "--dry-run", description = "Show what would be deleted (apply sets only)")
   private boolean dryRun;
 
-  @Parameters(paramLabel = "STACK", arity = "0..*")
+  @Parameters(paramLabel = "STACK", arity = "0..*", description = "Stack name")
   private List<String> stacks = new ArrayList<>();
 
   @Override
   public Integer call() {
     if (manifest.isEmpty() == stacks.isEmpty()) {
-      throw CliFailure.usage("name either stacks or, with -f, the files of one");
+      throw CliException.usage("specify either stack names or files with -f");
     }
-    if (!manifest.isEmpty() && manifest.isSet(invocation())) {
-      Changes changes = Upload.ofNames(invocation(), manifest).remove(daemon(), dryRun);
+    if (!manifest.isEmpty() && manifest.isApplySet(invocation())) {
+      ChangeReport changes =
+          ManifestUpload.forDeletion(invocation(), manifest).remove(daemon(), dryRun);
       if (dryRun) {
-        print(PlanText.of(changes));
+        print(DiffFormatter.format(changes));
       } else {
-        changes.changes().forEach(change -> println(ChangeText.of(change)));
+        changes.changes().forEach(change -> println(ChangeFormatter.format(change)));
       }
       return ok();
     }
     if (dryRun) {
-      throw CliFailure.usage("--dry-run is for a set of manifests; 'stack services' shows a stack");
+      throw CliException.usage(
+          "--dry-run applies only to a set of manifests; use 'stack services' to list the services"
+              + " of a stack");
     }
     List<String> names =
         stacks.isEmpty() ? List.of(manifest.load(invocation(), "").stack()) : stacks;
-    return each(names, stack -> StackCommands.remove(this, stack));
+    return forEachArgument(names, stack -> StackCommands.remove(this, stack));
   }
 }

@@ -1,12 +1,12 @@
 package dev.skep.cli.command.stack;
 
-import dev.skep.api.http.Changes;
+import dev.skep.api.http.ChangeReport;
 import dev.skep.api.http.StackView;
 import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.command.base.Connected;
-import dev.skep.cli.command.base.Group;
-import dev.skep.cli.command.manifest.ChangeText;
-import dev.skep.cli.command.manifest.PlanText;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.manifest.ChangeFormatter;
+import dev.skep.cli.command.manifest.DiffFormatter;
 import dev.skep.cli.command.manifest.WaitOptions;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -14,50 +14,52 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep rollback …}. */
-@Command(name = "rollback", description = "Make something what it was")
-public final class RollbackCommands extends Group {
+/** Implements the {@code skep rollback} commands. */
+@Command(name = "rollback", description = "Roll back to an earlier revision")
+public final class RollbackCommands extends CommandGroup {
   public RollbackCommands() {
-    commands.put("stack", OfStack::new);
+    commands.put("stack", StackRollback::new);
   }
 
   @Command(
       name = "stack",
-      description = "Make a stack what it was: services, networks, secrets and configs at once")
-  static final class OfStack extends Connected {
-    @Parameters(paramLabel = "STACK")
+      description = "Roll back a stack's services, networks, secrets and configs together")
+  static final class StackRollback extends ClientCommand {
+    @Parameters(paramLabel = "STACK", description = "Stack name")
     private String stack = "";
 
     @Option(
         names = "--to",
         paramLabel = "REVISION",
-        description = "See 'skep stack history'; by default the one before the last")
+        description =
+            "Revision to roll back to, as listed by 'skep stack history' (default: the previous"
+                + " revision)")
     private long to;
 
-    @Option(names = "--dry-run", description = "Only say what would change")
+    @Option(names = "--dry-run", description = "Show what would change without applying it")
     private boolean dryRun;
 
     @Option(
         names = {"-w", "--wait"},
-        description = "Wait until all services run and are stable")
+        description = "Wait until all services are running and stable")
     private boolean wait;
 
-    @Mixin private WaitOptions waiting = new WaitOptions();
+    @Mixin private WaitOptions waitOptions = new WaitOptions();
 
     @Override
     public Integer call() throws InterruptedException {
       DaemonClient daemon = daemon();
-      Changes changes =
+      ChangeReport changes =
           daemon.post(
-              DaemonClient.stack(stack) + "/rollback",
-              new StackView.Rollback(to, dryRun),
-              Changes.class);
+              DaemonClient.stackPath(stack) + "/rollback",
+              new StackView.RollbackRequest(to, dryRun),
+              ChangeReport.class);
       if (dryRun) {
-        print(PlanText.of(changes));
+        print(DiffFormatter.format(changes));
         return ok();
       }
-      changes.changes().forEach(change -> println(ChangeText.of(change)));
-      return wait ? waiting.forStacks(invocation(), daemon, List.of(stack), changes) : ok();
+      changes.changes().forEach(change -> println(ChangeFormatter.format(change)));
+      return wait ? waitOptions.awaitStacks(invocation(), daemon, List.of(stack), changes) : ok();
     }
   }
 }

@@ -1,14 +1,14 @@
 package dev.skep.cli.command.stack;
 
-import dev.skep.api.http.Changes;
-import dev.skep.api.http.ErrorBody;
+import dev.skep.api.http.ChangeReport;
+import dev.skep.api.http.ErrorResponse;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
-import dev.skep.cli.command.base.Connected;
-import dev.skep.cli.command.base.Group;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
-import dev.skep.cli.command.manifest.ChangeText;
+import dev.skep.cli.command.manifest.ChangeFormatter;
 import dev.skep.cli.command.service.ServiceListCommand;
 import dev.skep.cli.command.service.TaskListCommand;
 import java.util.ArrayList;
@@ -16,9 +16,9 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep stack …}. */
-@Command(name = "stack", description = "Make stacks from Compose files, look at them, remove them")
-public final class StackCommands extends Group {
+/** Implements the {@code skep stack} commands. */
+@Command(name = "stack", description = "Manage stacks")
+public final class StackCommands extends CommandGroup {
   public StackCommands() {
     commands.put("deploy", StackDeployCommand::new);
     commands.put("ls", Ls::new);
@@ -28,72 +28,75 @@ public final class StackCommands extends Group {
     commands.put("rm", Rm::new);
   }
 
-  /** Removes a stack and says what went; one that is not there is no failure, as in Docker. */
-  static void remove(Connected command, String stack) {
+  /**
+   * Removes a stack and prints the removed resources. As in Docker, a missing stack is not an
+   * error.
+   */
+  static void remove(ClientCommand command, String stack) {
     try {
-      Changes changes =
-          dev.skep.api.tree.Records.read(
-              command.daemon().delete(DaemonClient.stack(stack)), Changes.class);
-      changes.changes().forEach(change -> command.println(ChangeText.of(change)));
+      ChangeReport changes =
+          dev.skep.api.tree.RecordMapper.read(
+              command.daemon().delete(DaemonClient.stackPath(stack)), ChangeReport.class);
+      changes.changes().forEach(change -> command.println(ChangeFormatter.format(change)));
     } catch (DaemonException e) {
-      nothingFound(command, stack, e);
+      handleNotFound(command, stack, e);
     }
   }
 
-  /** Docker says so and does not fail. */
-  static int nothingFound(Connected command, String stack, DaemonException failure) {
-    if (!failure.is(ErrorBody.NOT_FOUND)) {
+  /** Prints Docker's notice for a missing stack and returns success. Rethrows any other error. */
+  static int handleNotFound(ClientCommand command, String stack, DaemonException failure) {
+    if (!failure.hasCode(ErrorResponse.NOT_FOUND)) {
       throw failure;
     }
     command.invocation().err().println("Nothing found in stack: " + stack);
-    return Connected.ok();
+    return ClientCommand.ok();
   }
 
-  @Command(name = "ls", aliases = "list", description = "List the stacks")
+  @Command(name = "ls", aliases = "list", description = "List stacks")
   static final class Ls extends ListCommand {
     @Override
     public Integer call() {
-      print(Listing.STACKS, daemon().get(fresh("/stacks")));
+      print(Listing.STACKS, read("/stacks"));
       return ok();
     }
   }
 
-  @Command(name = "ps", description = "List the tasks of a stack")
+  @Command(name = "ps", description = "List the tasks in a stack")
   static final class Ps extends TaskListCommand {
-    @Parameters(paramLabel = "STACK")
+    @Parameters(paramLabel = "STACK", description = "Stack name")
     private String stack = "";
 
     @Override
     public Integer call() {
-      return list(List.of(stack), name -> daemon().get(fresh(DaemonClient.stack(name) + "/tasks")));
+      return list(List.of(stack), name -> read(DaemonClient.stackPath(name) + "/tasks"));
     }
   }
 
-  @Command(name = "services", description = "List the services of a stack")
+  @Command(name = "services", description = "List the services in a stack")
   static final class Services extends ServiceListCommand {
-    @Parameters(paramLabel = "STACK")
+    @Parameters(paramLabel = "STACK", description = "Stack name")
     private String stack = "";
 
     @Override
     public Integer call() {
       try {
-        return list(DaemonClient.stack(stack) + "/services");
+        return list(DaemonClient.stackPath(stack) + "/services");
       } catch (DaemonException e) {
-        return nothingFound(this, stack, e);
+        return handleNotFound(this, stack, e);
       }
     }
   }
 
   @Command(
       name = "history",
-      description = "List what a stack was; 'skep rollback stack' makes it that again")
+      description = "List the revisions of a stack (restore one with 'skep rollback stack')")
   static final class History extends ListCommand {
-    @Parameters(paramLabel = "STACK")
+    @Parameters(paramLabel = "STACK", description = "Stack name")
     private String stack = "";
 
     @Override
     public Integer call() {
-      print(Listing.REVISIONS, daemon().get(fresh(DaemonClient.stack(stack) + "/revisions")));
+      print(Listing.REVISIONS, read(DaemonClient.stackPath(stack) + "/revisions"));
       return ok();
     }
   }
@@ -101,14 +104,14 @@ public final class StackCommands extends Group {
   @Command(
       name = "rm",
       aliases = {"remove", "down"},
-      description = "Remove stacks")
-  static final class Rm extends Connected {
-    @Parameters(paramLabel = "STACK", arity = "1..*")
+      description = "Remove one or more stacks")
+  static final class Rm extends ClientCommand {
+    @Parameters(paramLabel = "STACK", arity = "1..*", description = "Stack name")
     private List<String> stacks = new ArrayList<>();
 
     @Override
     public Integer call() {
-      return each(stacks, stack -> remove(this, stack));
+      return forEachArgument(stacks, stack -> remove(this, stack));
     }
   }
 }

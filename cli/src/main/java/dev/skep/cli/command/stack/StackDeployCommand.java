@@ -1,17 +1,17 @@
 package dev.skep.cli.command.stack;
 
-import dev.skep.api.http.Changes;
-import dev.skep.api.http.Changes.ObjectChange;
-import dev.skep.api.tree.Records;
+import dev.skep.api.http.ChangeReport;
+import dev.skep.api.http.ChangeReport.ObjectChange;
+import dev.skep.api.tree.RecordMapper;
 import dev.skep.api.value.NameRules;
 import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Connected;
-import dev.skep.cli.command.base.ImageOption;
-import dev.skep.cli.command.manifest.ChangeText;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.ImageOptions;
+import dev.skep.cli.command.manifest.ChangeFormatter;
 import dev.skep.cli.command.manifest.ManifestFiles;
-import dev.skep.cli.command.manifest.ReadingOptions;
-import dev.skep.cli.command.manifest.Upload;
+import dev.skep.cli.command.manifest.ManifestUpload;
+import dev.skep.cli.command.manifest.ParseOptions;
 import dev.skep.cli.command.manifest.WaitOptions;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,75 +22,80 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code skep stack deploy}: {@code skep apply} of one stack, with the options, the defaults and
- * the texts of {@code docker stack deploy}.
+ * Implements {@code skep stack deploy}, which applies a single stack with the options, defaults and
+ * output of {@code docker stack deploy}.
  */
 @Command(
     name = "deploy",
     aliases = "up",
-    description =
-        "Make a stack what its Compose files say, as 'skep apply' does, with Docker's flags")
-final class StackDeployCommand extends Connected {
+    description = "Deploy or update a stack (like 'skep apply', but with Docker's flags)")
+final class StackDeployCommand extends ClientCommand {
   @Option(
       names = {"-c", "--compose-file"},
       paramLabel = "FILE",
       required = true,
       split = ",",
-      description = "Later files change earlier ones; - is standard input; may be repeated")
+      description =
+          "Path to a Compose file, or - for standard input (can be repeated; later files override"
+              + " earlier ones)")
   private List<String> files = new ArrayList<>();
 
   @Option(
       names = "--prune",
       arity = "0..1",
       fallbackValue = "true",
-      description = "Remove what the files no longer have; it is kept otherwise")
+      paramLabel = "true|false",
+      description = "Delete resources that were removed from the files (by default they are kept)")
   private boolean prune;
 
-  @Mixin private ImageOption images = new ImageOption();
+  @Mixin private ImageOptions images = new ImageOptions();
 
   @Option(
       names = {"-d", "--detach"},
       arity = "0..1",
       fallbackValue = "true",
-      description = "Do not wait until it has converged, which is the default")
+      paramLabel = "true|false",
+      description =
+          "Exit immediately instead of waiting for the services to converge (default: true)")
   private boolean detach = true;
 
   @Option(
       names = {"-q", "--quiet"},
       arity = "0..1",
       fallbackValue = "true",
-      description = "Wait without showing progress")
+      paramLabel = "true|false",
+      description = "Suppress progress output")
   private boolean quiet;
 
-  @Mixin private WaitOptions waiting = new WaitOptions();
+  @Mixin private WaitOptions waitOptions = new WaitOptions();
 
-  @Parameters(paramLabel = "STACK")
+  @Parameters(paramLabel = "STACK", description = "Stack name")
   private String stack = "";
 
   @Override
   public Integer call() throws InterruptedException {
-    NameRules.problemOfObjectName(stack)
+    NameRules.validateObjectName(stack)
         .ifPresent(problem -> {
-          throw CliFailure.usage("the stack's " + problem);
+          throw CliException.usage("invalid stack: " + problem);
         });
     ManifestFiles manifest = ManifestFiles.ofStack(stack, files);
-    manifest.refuseSet(invocation(), "-c");
-    Upload upload = new Upload(invocation(), manifest, new ReadingOptions(), images);
+    manifest.requireSingleStack(invocation(), "-c");
+    ManifestUpload upload = new ManifestUpload(invocation(), manifest, new ParseOptions(), images);
     DaemonClient daemon = daemon();
-    Changes changes = Records.read(upload.send(daemon, false, prune), Changes.class);
-    changes.changes().forEach(change -> text(change).ifPresent(this::println));
+    ChangeReport changes = RecordMapper.read(upload.send(daemon, false, prune), ChangeReport.class);
+    changes.changes().forEach(change -> describe(change).ifPresent(this::println));
     return detach
         ? ok()
-        : waiting.quietly(quiet).forStacks(invocation(), daemon, List.of(stack), changes);
+        : waitOptions.withQuiet(quiet).awaitStacks(invocation(), daemon, List.of(stack), changes);
   }
 
   /**
-   * Docker updates each service that exists, and says so even if nothing is different; of other
-   * objects it only tells which ones it makes.
+   * Returns the line that Docker prints for a change. Docker reports an update for every existing
+   * service, even an unchanged one, but does not report updates of other objects.
    */
-  private static Optional<String> text(ObjectChange change) {
+  private static Optional<String> describe(ObjectChange change) {
     return switch (change.action()) {
-      case "created", "removed" -> Optional.of(ChangeText.of(change));
+      case "created", "removed" -> Optional.of(ChangeFormatter.format(change));
       case "updated", "unchanged" ->
           change.kind().equals("service")
               ? Optional.of("Updating service " + change.name() + " (id: " + change.id() + ")")

@@ -1,4 +1,4 @@
-/** Commands of stacks. */
+/** Commands that manage stacks. */
 @NullMarked
 package dev.skep.cli.command.stack;
 

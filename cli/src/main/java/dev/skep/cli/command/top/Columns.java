@@ -4,31 +4,34 @@ import dev.skep.cli.text.TextTable;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What is said of each node and service. */
+/** The column layout of the node and service tables. */
 final class Columns {
   private static final List<String> TITLES =
       List.of("TASKS", "CPU", "MEMORY", "IN/S", "OUT/S", "RESTARTS");
   private static final int[] WIDTHS = {8, 10, 12, 8, 8, 10};
 
-  /** Of all columns but the first, which has the names. */
-  private static final int FIXED = 56;
+  /** Total width of all columns except the name column. */
+  private static final int FIXED_WIDTH = 56;
 
   private static final int GAP = 2;
 
-  private final int names;
+  private final int nameWidth;
 
-  private Columns(int names) {
-    this.names = names;
+  private Columns(int nameWidth) {
+    this.nameWidth = nameWidth;
   }
 
-  /** As wide as the names want, or as there is room. */
-  static Columns within(int width, Picture picture) {
+  /**
+   * Creates a layout whose name column fits the longest name, as far as the terminal width allows.
+   */
+  static Columns within(int width, UsageSnapshot snapshot) {
     int longest =
-        Stream.concat(picture.nodes().stream(), picture.services().stream())
+        Stream.concat(snapshot.nodes().stream(), snapshot.services().stream())
             .mapToInt(row -> row.name().length())
             .max()
             .orElse(0);
-    return new Columns(Math.max(1, Math.min(width - FIXED, Math.max(longest, FIXED / 2) + GAP)));
+    return new Columns(
+        Math.max(1, Math.min(width - FIXED_WIDTH, Math.max(longest, FIXED_WIDTH / 2) + GAP)));
   }
 
   String header(String kind) {
@@ -50,30 +53,35 @@ final class Columns {
   }
 
   private String padded(String name) {
-    return name.length() > names
-        ? name.substring(0, names - 1) + "…"
-        : name + " ".repeat(names - name.length());
+    return name.length() > nameWidth
+        ? name.substring(0, nameWidth - 1) + "…"
+        : name + " ".repeat(nameWidth - name.length());
   }
 
   private static List<String> cells(Row row) {
     return List.of(
         row.tasks(),
-        Amounts.cores(row.cpu()) + (row.cores() == 0 ? "" : "/" + row.cores()),
-        Amounts.bytes(row.memoryBytes())
-            + (row.memoryTotalBytes() == 0 ? "" : "/" + Amounts.bytes(row.memoryTotalBytes())),
-        Amounts.bytes(row.receivedPerSecond()),
-        Amounts.bytes(row.sentPerSecond()),
+        QuantityFormat.cores(row.cpu()) + (row.cores() == 0 ? "" : "/" + row.cores()),
+        QuantityFormat.bytes(row.memoryBytes())
+            + (row.memoryTotalBytes() == 0
+                ? ""
+                : "/" + QuantityFormat.bytes(row.memoryTotalBytes())),
+        QuantityFormat.bytes(row.receivedPerSecond()),
+        QuantityFormat.bytes(row.sentPerSecond()),
         String.valueOf(row.restarts()));
   }
 
-  /** All rows for a pipe; what a node does not tell stands in its place. */
+  /**
+   * Formats all rows as a plain table for non-interactive output. If a node has no usage data, its
+   * row shows the reason.
+   */
   static String table(String kind, List<Row> rows) {
     TextTable table =
         TextTable.of(Stream.concat(Stream.of(kind), TITLES.stream()).toArray(String[]::new));
     for (Row row : rows) {
       List<String> cells =
           row.note().isEmpty() ? cells(row) : List.of("", "", "", "", "", row.note());
-      table.row(Stream.concat(Stream.of(row.name()), cells.stream()).toList());
+      table.addRow(Stream.concat(Stream.of(row.name()), cells.stream()).toList());
     }
     return table.toString();
   }

@@ -4,12 +4,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 
-/** A key that was pressed. */
+/** A key press read from the terminal. */
 sealed interface Key {
-  /** One that writes a character. */
-  record Letter(char letter) implements Key {}
+  /** A printable character. */
+  record Printable(char letter) implements Key {}
 
-  /** One that does something. */
+  /** A control or navigation key. */
   enum Special implements Key {
     UP,
     DOWN,
@@ -17,7 +17,7 @@ sealed interface Key {
     BACKSPACE,
     ESCAPE,
     INTERRUPT,
-    /** None that means anything here. */
+    /** Any key that has no binding. */
     OTHER
   }
 
@@ -26,9 +26,9 @@ sealed interface Key {
   char DELETE = 127;
 
   /**
-   * Waits for a key of a terminal in raw mode.
+   * Blocks until a key is pressed on a terminal in raw mode.
    *
-   * @return {@link Special#INTERRUPT}, too, when there is no more input
+   * @return the key, or {@link Special#INTERRUPT} at the end of input
    */
   static Key read(InputStream in) throws IOException {
     int read = in.read();
@@ -36,13 +36,13 @@ sealed interface Key {
       case -1, INTERRUPT -> Special.INTERRUPT;
       case '\r', '\n' -> Special.ENTER;
       case '\b', DELETE -> Special.BACKSPACE;
-      // A terminal sends the rest of a sequence at once; a person is never that fast.
-      case ESCAPE -> in.available() == 0 ? Special.ESCAPE : sequence(in);
-      default -> read < ' ' ? Special.OTHER : new Letter((char) read);
+      // The bytes of an escape sequence arrive together, so a lone ESC byte is the Escape key.
+      case ESCAPE -> in.available() == 0 ? Special.ESCAPE : readEscapeSequence(in);
+      default -> read < ' ' ? Special.OTHER : new Printable((char) read);
     };
   }
 
-  private static Key sequence(InputStream in) throws IOException {
+  private static Key readEscapeSequence(InputStream in) throws IOException {
     byte[] rest = in.readNBytes(in.available());
     return switch (new String(rest, StandardCharsets.US_ASCII)) {
       case "[A", "OA" -> Special.UP;

@@ -1,18 +1,18 @@
 package dev.skep.cli.command.top;
 
 /**
- * What a node or a service uses.
+ * The resource usage of one node or service.
  *
- * @param name of it
- * @param tasks how many run, for example {@code 2/3}
- * @param cpu in cores
- * @param cores that there are; 0 if that is no matter
- * @param memoryBytes used
- * @param memoryTotalBytes that there are; 0 if that is no matter
- * @param receivedPerSecond in bytes
- * @param sentPerSecond in bytes
- * @param restarts how many of its remembered tasks ended though they should have run
- * @param note why nothing is known; empty otherwise
+ * @param name the name of the node or service
+ * @param tasks the number of running tasks, for example {@code 2/3}
+ * @param cpu the CPU usage, in cores
+ * @param cores the number of available cores, or 0 if not applicable
+ * @param memoryBytes the memory in use
+ * @param memoryTotalBytes the total memory, or 0 if not applicable
+ * @param receivedPerSecond the bytes received per second
+ * @param sentPerSecond the bytes sent per second
+ * @param restarts the number of failed or rejected tasks in the task history
+ * @param note the reason why no data is available, or an empty string
  */
 record Row(
     String name,

@@ -1,37 +1,44 @@
 package dev.skep.cli.command.top;
 
 import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.command.base.CliFailure;
-import dev.skep.cli.command.base.Connected;
-import dev.skep.cli.command.base.PageForm;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.OutputFormat;
 import dev.skep.cli.command.base.RawTerminal;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code skep top}: what nodes and services use. */
+/** Implements {@code skep top}, which shows the resource usage of nodes and services. */
 @Command(
     name = "top",
-    description = "Show what nodes and services use, on a terminal as it changes")
-public final class TopCommand extends Connected {
-  @Mixin private PageForm form = new PageForm();
+    description = "Display a live view of the resource usage of nodes and services")
+public final class TopCommand extends ClientCommand {
+  @Mixin private OutputFormat outputFormat = new OutputFormat();
 
-  @Option(names = "--once", description = "Print it once, as in a pipe")
+  @Option(
+      names = "--once",
+      description = "Print the usage once and exit (the default when output is not a terminal)")
   private boolean once;
 
   @Override
   public Integer call() {
     DaemonClient daemon = daemon();
-    if (once || form.isForPrograms() || !invocation().terminal() || !RawTerminal.isThere()) {
+    if (once
+        || outputFormat.isMachineReadable()
+        || !invocation().terminal()
+        || !RawTerminal.isStdinTerminal()) {
       print(
-          form.isForPrograms() ? form.of(daemon.get("/usage"), () -> "") : TopSession.page(daemon));
+          outputFormat.isMachineReadable()
+              ? outputFormat.render(daemon.get("/usage"), () -> "")
+              : TopSession.renderPlain(daemon));
       return ok();
     }
     try {
-      TopSession.run(invocation(), cluster());
+      TopSession.run(invocation(), clusterClient());
     } catch (IOException e) {
-      throw CliFailure.failed("the terminal cannot be read: " + e.getMessage());
+      throw CliException.failed("cannot read from the terminal: " + e.getMessage());
     }
     return ok();
   }

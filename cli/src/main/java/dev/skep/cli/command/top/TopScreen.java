@@ -4,121 +4,124 @@ import dev.skep.cli.command.base.RawTerminal.Size;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What stands on the terminal: as many lines as it has, none longer than it is wide. */
+/** Renders the UI as exactly one line per terminal row, each truncated to the terminal width. */
 final class TopScreen {
-  private static final String KEYS =
-      "c cpu  m memory  n network  r restarts  a name  / filter  Enter log  q quit";
+  private static final String KEY_HELP =
+      "c cpu  m memory  n network  r restarts  a name  / filter  Enter logs  q quit";
 
-  /** The summary, both headers, the lines between them, and the keys. */
-  private static final int FRAME = 6;
+  /** Number of rows used by the summary, the two headers, the blank lines and the key help. */
+  private static final int RESERVED_ROWS = 6;
 
-  /** Nodes get one line of so many, if they want it. */
-  private static final int SHARE = 3;
+  /** Divisor that limits the height of the node table to a fraction of the available rows. */
+  private static final int NODE_ROWS_DIVISOR = 3;
 
-  private final Top top;
-  private final Picture picture;
+  private final TopState state;
+  private final UsageSnapshot snapshot;
   private final Size size;
   private final Columns columns;
   private final List<Line> lines = new ArrayList<>();
 
-  private TopScreen(Top top, Picture picture, Size size) {
-    this.top = top;
-    this.picture = picture;
+  private TopScreen(TopState state, UsageSnapshot snapshot, Size size) {
+    this.state = state;
+    this.snapshot = snapshot;
     this.size = size;
-    this.columns = Columns.within(size.columns(), picture);
+    this.columns = Columns.within(size.columns(), snapshot);
   }
 
-  /** How a line looks. */
-  enum Look {
+  /** The display style of a line. */
+  enum Style {
     PLAIN,
     HEADER,
     SELECTED
   }
 
-  /** A line without control characters. */
-  record Line(String text, Look look) {}
+  /** A line of output that contains no control characters. */
+  record Line(String text, Style style) {}
 
   /**
-   * Nodes and services.
+   * Renders the node and service tables.
    *
-   * @param trouble why the picture is an old one; empty if it is not
+   * @param error the error that prevented a refresh, or an empty string if the data is current
    */
-  static List<Line> tables(Top top, Picture picture, String trouble, Size size) {
-    TopScreen screen = new TopScreen(top, picture, size);
-    screen.add(trouble.isEmpty() ? screen.summary() : trouble, Look.PLAIN);
-    screen.add("", Look.PLAIN);
-    int room = Math.max(2, size.rows() - FRAME);
-    int shown = screen.nodes(Math.max(1, room / SHARE));
-    screen.add("", Look.PLAIN);
-    screen.services(Math.max(1, room - shown));
-    return screen.finished(top.typing() ? "/" + top.filter() + "_" : KEYS);
+  static List<Line> tables(TopState state, UsageSnapshot snapshot, String error, Size size) {
+    TopScreen screen = new TopScreen(state, snapshot, size);
+    screen.add(error.isEmpty() ? screen.summary() : error, Style.PLAIN);
+    screen.add("", Style.PLAIN);
+    int availableRows = Math.max(2, size.rows() - RESERVED_ROWS);
+    int shown = screen.nodes(Math.max(1, availableRows / NODE_ROWS_DIVISOR));
+    screen.add("", Style.PLAIN);
+    screen.services(Math.max(1, availableRows - shown));
+    return screen.finish(state.editingFilter() ? "/" + state.filter() + "_" : KEY_HELP);
   }
 
-  /** The end of a log. */
-  static List<Line> log(Top top, Picture picture, List<String> log, Size size) {
-    TopScreen screen = new TopScreen(top, picture, size);
-    screen.add("Log of " + top.selected(), Look.HEADER);
-    int room = Math.max(0, size.rows() - 2);
-    log.subList(Math.max(0, log.size() - room), log.size())
-        .forEach(line -> screen.add(line, Look.PLAIN));
-    return screen.finished("Esc back  Ctrl-C quit");
+  /** Renders the last lines of a service's logs. */
+  static List<Line> log(TopState state, UsageSnapshot snapshot, List<String> log, Size size) {
+    TopScreen screen = new TopScreen(state, snapshot, size);
+    screen.add("Logs of " + state.selected(), Style.HEADER);
+    int availableRows = Math.max(0, size.rows() - 2);
+    log.subList(Math.max(0, log.size() - availableRows), log.size())
+        .forEach(line -> screen.add(line, Style.PLAIN));
+    return screen.finish("Esc back  Ctrl-C quit");
   }
 
   private String summary() {
-    double cpu = picture.nodes().stream().mapToDouble(Row::cpu).sum();
-    int cores = picture.nodes().stream().mapToInt(Row::cores).sum();
-    long memory = picture.nodes().stream().mapToLong(Row::memoryBytes).sum();
-    long all = picture.nodes().stream().mapToLong(Row::memoryTotalBytes).sum();
+    double cpu = snapshot.nodes().stream().mapToDouble(Row::cpu).sum();
+    int cores = snapshot.nodes().stream().mapToInt(Row::cores).sum();
+    long memory = snapshot.nodes().stream().mapToLong(Row::memoryBytes).sum();
+    long totalMemory = snapshot.nodes().stream().mapToLong(Row::memoryTotalBytes).sum();
     return "%d nodes, %d services   cpu %s of %d   memory %s of %s%s"
         .formatted(
-            picture.nodes().size(),
-            picture.services().size(),
-            Amounts.cores(cpu),
+            snapshot.nodes().size(),
+            snapshot.services().size(),
+            QuantityFormat.cores(cpu),
             cores,
-            Amounts.bytes(memory),
-            Amounts.bytes(all),
-            top.filter().isEmpty() ? "" : "   only *" + top.filter() + "*");
+            QuantityFormat.bytes(memory),
+            QuantityFormat.bytes(totalMemory),
+            state.filter().isEmpty() ? "" : "   filter: *" + state.filter() + "*");
   }
 
-  /** The first ones; how many lines they take. */
-  private int nodes(int room) {
-    List<Row> nodes = top.order().of(picture.nodes());
-    boolean all = nodes.size() <= room;
-    int shown = all ? nodes.size() : room - 1;
-    add(columns.header("NODE"), Look.HEADER);
-    nodes.subList(0, shown).forEach(row -> add(columns.row(row), Look.PLAIN));
-    if (!all) {
-      add("… and " + (nodes.size() - shown) + " more", Look.PLAIN);
+  /** Renders as many node rows as fit on the screen, and returns the number of rows used. */
+  private int nodes(int availableRows) {
+    List<Row> nodes = state.order().sort(snapshot.nodes());
+    boolean allFit = nodes.size() <= availableRows;
+    int shown = allFit ? nodes.size() : availableRows - 1;
+    add(columns.header("NODE"), Style.HEADER);
+    nodes.subList(0, shown).forEach(row -> add(columns.row(row), Style.PLAIN));
+    if (!allFit) {
+      add("… and " + (nodes.size() - shown) + " more", Style.PLAIN);
     }
-    return all ? shown : room;
+    return allFit ? shown : availableRows;
   }
 
-  /** Those around the selected one. */
-  private void services(int room) {
-    List<Row> services = top.services(picture);
-    int selected = top.position(services);
-    int first = Math.max(0, selected - room + 1);
-    add(columns.header("SERVICE"), Look.HEADER);
-    for (int i = first; i < Math.min(services.size(), first + room); i++) {
-      add(columns.row(services.get(i)), i == selected ? Look.SELECTED : Look.PLAIN);
+  /**
+   * Renders as many service rows as fit on the screen, scrolling to keep the selected service
+   * visible.
+   */
+  private void services(int availableRows) {
+    List<Row> services = state.services(snapshot);
+    int selected = state.position(services);
+    int first = Math.max(0, selected - availableRows + 1);
+    add(columns.header("SERVICE"), Style.HEADER);
+    for (int i = first; i < Math.min(services.size(), first + availableRows); i++) {
+      add(columns.row(services.get(i)), i == selected ? Style.SELECTED : Style.PLAIN);
     }
   }
 
-  private void add(String text, Look look) {
+  private void add(String text, Style style) {
     String line = text.replace('\t', ' ').replaceAll("\\p{Cc}", "");
     int width = Math.min(line.length(), size.columns());
-    lines.add(new Line(line.substring(0, width), look));
+    lines.add(new Line(line.substring(0, width), style));
   }
 
-  private List<Line> finished(String last) {
-    int room = Math.max(0, size.rows() - 1);
-    while (lines.size() < room) {
-      add("", Look.PLAIN);
+  private List<Line> finish(String footer) {
+    int availableRows = Math.max(0, size.rows() - 1);
+    while (lines.size() < availableRows) {
+      add("", Style.PLAIN);
     }
-    List<Line> kept = new ArrayList<>(lines.subList(0, room));
+    List<Line> result = new ArrayList<>(lines.subList(0, availableRows));
     lines.clear();
-    add(last, Look.PLAIN);
-    kept.addAll(lines);
-    return kept;
+    add(footer, Style.PLAIN);
+    result.addAll(lines);
+    return result;
   }
 }

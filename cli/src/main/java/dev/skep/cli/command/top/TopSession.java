@@ -15,77 +15,86 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Shows a {@link Top} on the terminal of this process until the user has seen enough. */
+/** Runs the interactive {@link TopState} view on the terminal until the user quits. */
 final class TopSession {
   private static final String ESC = "\u001b[";
 
-  /** A screen of its own, without a cursor and without wrapping lines; xterm's ctlseqs has them. */
+  /**
+   * Switches to the alternate screen, hides the cursor and disables line wrapping (see xterm's
+   * ctlseqs).
+   */
   private static final String ENTER = ESC + "?1049h" + ESC + "?25l" + ESC + "?7l";
 
   private static final String LEAVE = ESC + "?7h" + ESC + "?25h" + ESC + "?1049l";
   private static final String HOME = ESC + "H";
-  private static final String REST_OF_LINE = ESC + "K";
+  private static final String ERASE_TO_END_OF_LINE = ESC + "K";
 
-  /** Managers ask the nodes no oftener. */
-  private static final Duration EVERY = Duration.ofSeconds(5);
+  /** Refresh interval. Managers do not query the nodes more often than this. */
+  private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(5);
 
-  /** Of the time, asking may take one part in so many, however large the cluster is. */
-  private static final int SHARE = 10;
+  /**
+   * Minimum delay between refreshes, as a multiple of the time that the last one took. This limits
+   * the load on large clusters.
+   */
+  private static final int REFRESH_BACKOFF_FACTOR = 10;
 
-  private static final Duration BLINK = Duration.ofMillis(100);
+  private static final Duration LOG_REDRAW_INTERVAL = Duration.ofMillis(100);
 
   private final Invocation invocation;
   private final DaemonClient daemon;
-  private Picture picture;
-  private Top top = Top.begin();
+  private UsageSnapshot snapshot;
+  private TopState state = TopState.initial();
   private Size size = new Size(24, 80);
-  private String trouble = "";
+  private String error = "";
 
-  /** The size may be told before the screen is this program's. */
+  /**
+   * Whether the alternate screen is active. A resize event can arrive before the screen is
+   * activated.
+   */
   private boolean entered;
 
-  private boolean left;
-  private @Nullable ShownLog log;
+  private boolean exited;
+  private @Nullable ServiceLogTail log;
 
   private TopSession(Invocation invocation, DaemonClient daemon) {
     this.invocation = invocation;
     this.daemon = daemon;
-    this.picture = look(daemon);
+    this.snapshot = fetchSnapshot(daemon);
   }
 
-  private static Picture look(DaemonClient daemon) {
-    return look(daemon, usage(daemon));
+  private static UsageSnapshot fetchSnapshot(DaemonClient daemon) {
+    return fetchSnapshot(daemon, usage(daemon));
   }
 
   private static UsageView usage(DaemonClient daemon) {
     return daemon.get("/usage", UsageView.class);
   }
 
-  private static Picture look(DaemonClient daemon, UsageView usage) {
-    return Picture.of(
+  private static UsageSnapshot fetchSnapshot(DaemonClient daemon, UsageView usage) {
+    return UsageSnapshot.of(
         usage, daemon.list("/services", ServiceView.class), daemon.list("/tasks", TaskView.class));
   }
 
-  /** The same as a text, for a pipe. */
-  static String page(DaemonClient daemon) {
-    Picture picture = look(daemon);
-    Top top = Top.begin();
-    return Columns.table("NODE", top.order().of(picture.nodes()))
+  /** Returns the usage tables as plain text, for non-interactive output. */
+  static String renderPlain(DaemonClient daemon) {
+    UsageSnapshot snapshot = fetchSnapshot(daemon);
+    TopState state = TopState.initial();
+    return Columns.table("NODE", state.order().sort(snapshot.nodes()))
         + "\n"
-        + Columns.table("SERVICE", top.services(picture));
+        + Columns.table("SERVICE", state.services(snapshot));
   }
 
-  /** Takes the terminal until the user gives it back. */
+  /** Takes over the terminal until the user quits. */
   static void run(Invocation invocation, DaemonClient daemon) throws IOException {
     TopSession session = new TopSession(invocation, daemon);
-    try (var _ = invocation.interrupts().on(session::leave);
+    try (var _ = invocation.interrupts().register(session::leave);
         var _ =
-            RawTerminal.take(
-                invocation.interrupts(), "use --once", size -> session.resized(size))) {
+            RawTerminal.open(
+                invocation.interrupts(), "use --once", size -> session.onResize(size))) {
       session.enter();
-      Thread.ofPlatform().daemon().start(session::keepLooking);
-      while (!session.isOver()) {
-        session.pressed(Key.read(invocation.in()));
+      Thread.ofPlatform().daemon().start(session::refreshLoop);
+      while (!session.hasQuit()) {
+        session.onKey(Key.read(invocation.in()));
       }
     } finally {
       session.leave();
@@ -99,8 +108,8 @@ final class TopSession {
   }
 
   private synchronized void leave() {
-    if (!left) {
-      left = true;
+    if (!exited) {
+      exited = true;
       if (entered) {
         invocation.out().print(LEAVE);
         invocation.out().flush();
@@ -108,37 +117,40 @@ final class TopSession {
     }
   }
 
-  private synchronized boolean isOver() {
-    return top.over();
+  private synchronized boolean hasQuit() {
+    return state.quit();
   }
 
-  private synchronized void resized(Size now) {
-    size = now;
+  private synchronized void onResize(Size newSize) {
+    size = newSize;
     draw();
   }
 
-  private synchronized void pressed(Key key) {
-    top = top.after(key, picture);
-    @Nullable ShownLog open = log;
-    if (top.log() && open == null) {
-      ShownLog opened = new ShownLog(daemon, top.selected());
+  private synchronized void onKey(Key key) {
+    state = state.handleKey(key, snapshot);
+    @Nullable ServiceLogTail open = log;
+    if (state.showingLogs() && open == null) {
+      ServiceLogTail opened = new ServiceLogTail(daemon, state.selected());
       log = opened;
-      Thread.ofPlatform().daemon().start(() -> keepShowing(opened));
-    } else if (!top.log() && open != null) {
+      Thread.ofPlatform().daemon().start(() -> redrawLogsLoop(opened));
+    } else if (!state.showingLogs() && open != null) {
       open.close();
       log = null;
     }
     draw();
   }
 
-  /** A chatty task writes more lines than anybody can see. */
-  private void keepShowing(ShownLog shown) {
+  /**
+   * Redraws the logs at a limited rate, because a task can write lines faster than anyone can read
+   * them.
+   */
+  private void redrawLogsLoop(ServiceLogTail logTail) {
     try {
-      while (shown.isOpen()) {
-        if (shown.hasNews()) {
+      while (logTail.isOpen()) {
+        if (logTail.pollChanged()) {
           draw();
         }
-        invocation.pause().pause(BLINK);
+        invocation.sleeper().sleep(LOG_REDRAW_INTERVAL);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -146,59 +158,62 @@ final class TopSession {
   }
 
   private synchronized void draw() {
-    if (!entered || left) {
+    if (!entered || exited) {
       return;
     }
     List<TopScreen.Line> lines =
         log != null
-            ? TopScreen.log(top, picture, log.lines(), size)
-            : TopScreen.tables(top, picture, trouble, size);
-    StringBuilder all = new StringBuilder(HOME);
+            ? TopScreen.log(state, snapshot, log.lines(), size)
+            : TopScreen.tables(state, snapshot, error, size);
+    StringBuilder output = new StringBuilder(HOME);
     for (int i = 0; i < lines.size(); i++) {
       TopScreen.Line line = lines.get(i);
-      all.append(i == 0 ? "" : "\r\n").append(shown(line));
-      // At the end of a full line the cursor stands on its last character.
-      all.append(line.text().length() < size.columns() ? REST_OF_LINE : "");
+      output.append(i == 0 ? "" : "\r\n").append(styled(line));
+      // After a full-width line the cursor is on the last character, so erasing would remove it.
+      output.append(line.text().length() < size.columns() ? ERASE_TO_END_OF_LINE : "");
     }
-    invocation.out().print(all);
+    invocation.out().print(output);
     invocation.out().flush();
   }
 
-  private static String shown(TopScreen.Line line) {
-    return switch (line.look()) {
+  private static String styled(TopScreen.Line line) {
+    return switch (line.style()) {
       case PLAIN -> line.text();
       case HEADER -> ESC + "1m" + line.text() + ESC + "0m";
       case SELECTED -> ESC + "7m" + line.text() + ESC + "0m";
     };
   }
 
-  private void keepLooking() {
+  private void refreshLoop() {
     try {
-      while (!isOver()) {
+      while (!hasQuit()) {
         String problem = "";
-        Optional<Picture> seen = Optional.empty();
-        Duration taken = Duration.ZERO;
+        Optional<UsageSnapshot> fetched = Optional.empty();
+        Duration elapsed = Duration.ZERO;
         try {
           UsageView usage = usage(daemon);
-          // Until here it may only have waited for a node that is silent.
-          Instant begun = invocation.clock().instant();
-          seen = Optional.of(look(daemon, usage));
-          taken = Duration.between(begun, invocation.clock().instant());
+          // Exclude the usage request from the timing, because it may have waited for an
+          // unresponsive node.
+          Instant start = invocation.clock().instant();
+          fetched = Optional.of(fetchSnapshot(daemon, usage));
+          elapsed = Duration.between(start, invocation.clock().instant());
         } catch (DaemonException e) {
           problem = String.valueOf(e.getMessage());
         }
-        looked(seen, problem);
-        Duration pause = taken.multipliedBy(SHARE);
-        invocation.pause().pause(pause.compareTo(EVERY) > 0 ? pause : EVERY);
+        onRefresh(fetched, problem);
+        Duration delay = elapsed.multipliedBy(REFRESH_BACKOFF_FACTOR);
+        invocation
+            .sleeper()
+            .sleep(delay.compareTo(REFRESH_INTERVAL) > 0 ? delay : REFRESH_INTERVAL);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private synchronized void looked(Optional<Picture> seen, String problem) {
-    picture = seen.orElse(picture);
-    trouble = problem;
+  private synchronized void onRefresh(Optional<UsageSnapshot> fetched, String problem) {
+    snapshot = fetched.orElse(snapshot);
+    error = problem;
     draw();
   }
 }

@@ -1,10 +1,9 @@
 /**
- * What nodes and services use, on a whole terminal: a state, keys that change it, and lines that
- * show it.
+ * Implements {@code skep top}, a full-screen view of the resource usage of nodes and services.
  *
- * <p>What always holds: {@link Top} and {@link TopScreen} are pure and know no terminal; {@link
- * TopSession} alone writes control sequences; nothing that a daemon or a container says reaches the
- * terminal as one.
+ * <p>Invariants: {@link TopState} and {@link TopScreen} are pure and independent of the terminal.
+ * Only {@link TopSession} writes control sequences. Control characters in daemon responses or
+ * container output never reach the terminal.
  */
 @NullMarked
 package dev.skep.cli.command.top;

@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Test;
 
 class KeyValuesTest {
   @Test
-  void theFirstEqualsSignEndsTheKeyAndTheLastValueCounts() {
-    assertThat(KeyValues.of(List.of("a=1", "url=x?b=2", "bare", "empty=", "a=3")))
+  void splitsAtFirstEqualsSignAndKeepsLastValue() {
+    assertThat(KeyValues.parse(List.of("a=1", "url=x?b=2", "bare", "empty=", "a=3")))
         .containsExactly(
             entry("a", "3"), entry("url", "x?b=2"), entry("bare", ""), entry("empty", ""));
   }

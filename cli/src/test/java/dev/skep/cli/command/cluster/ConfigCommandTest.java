@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.tree.JsonReader;
 import dev.skep.api.tree.Tree;
-import dev.skep.cli.command.Commands;
+import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -20,11 +20,11 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Needs no daemon, so none is there. */
+/** Tests {@code skep config}. The command works offline, so no daemon is started. */
 class ConfigCommandTest {
-  private static final String GOOD = "services: {a: {image: 'x:$TAG', ports: ['80:8080']}}\n";
+  private static final String VALID_FILE = "services: {a: {image: 'x:$TAG', ports: ['80:8080']}}\n";
 
-  @TempDir private Path files;
+  @TempDir private Path tempDir;
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();
   private Map<String, String> environment = Map.of();
@@ -36,14 +36,14 @@ class ConfigCommandTest {
     String[] all = new String[arguments.length + 1];
     all[0] = "config";
     System.arraycopy(arguments, 0, all, 1, arguments.length);
-    return Commands.run(
+    return RootCommand.run(
         new Invocation(
             in,
             new PrintStream(out, false, StandardCharsets.UTF_8),
             new PrintStream(err, false, StandardCharsets.UTF_8),
             false,
             environment,
-            files,
+            tempDir,
             () -> Instant.EPOCH,
             _ -> {},
             _ -> () -> {}),
@@ -51,7 +51,7 @@ class ConfigCommandTest {
   }
 
   private void write(String name, String text) throws IOException {
-    Files.writeString(files.resolve(name), text);
+    Files.writeString(tempDir.resolve(name), text);
   }
 
   private String out() {
@@ -63,8 +63,8 @@ class ConfigCommandTest {
   }
 
   @Test
-  void theNormalFormIsPrintedAsYaml() throws IOException {
-    write("a.yml", GOOD);
+  void printsCanonicalFormAsYaml() throws IOException {
+    write("a.yml", VALID_FILE);
     environment = Map.of("TAG", "1");
     assertThat(config("-f", "a.yml", "--strict")).as(err()).isZero();
     assertThat(out())
@@ -83,8 +83,8 @@ class ConfigCommandTest {
   }
 
   @Test
-  void jsonSaysTheSame() throws IOException {
-    write("a.yml", GOOD);
+  void printsCanonicalFormAsJson() throws IOException {
+    write("a.yml", VALID_FILE);
     environment = Map.of("TAG", "1");
     assertThat(config("-f", "a.yml", "--format", "json")).as(err()).isZero();
     Tree service = JsonReader.read(out()).at("services").at("a");
@@ -93,7 +93,7 @@ class ConfigCommandTest {
   }
 
   @Test
-  void whatIsPrintedCanBeReadAgain() throws IOException {
+  void outputCanBeReadBack() throws IOException {
     write("a.env", "PASS=pa$$w0rd$x${HOME}\n");
     write(
         "a.yml",
@@ -104,23 +104,26 @@ class ConfigCommandTest {
         configs: {c: {content: 'costs $$5'}}
         """);
     environment = Map.of("HOME", "/home/me", "x", "y");
-    for (String form : List.of("yaml", "json")) {
-      assertThat(config("-f", "a.yml", "--format", form)).as(err()).isZero();
+    for (String format : List.of("yaml", "json")) {
+      assertThat(config("-f", "a.yml", "--format", format)).as(err()).isZero();
       String once = out();
       assertThat(once).contains("shop", "pa$$$$w0rd$$x$${HOME}", "5$$", "^/a$$", "costs $$5");
       in = new ByteArrayInputStream(once.getBytes(StandardCharsets.UTF_8));
-      assertThat(config("-f", "-", "--format", form)).as(err()).isZero();
+      assertThat(config("-f", "-", "--format", format)).as(err()).isZero();
       assertThat(out()).isEqualTo(once);
     }
     assertThat(config("-f", "a.yml", "--strict")).isEqualTo(1);
     write("a.yml", "services: {a: {image: x, command: 'echo $$HOME'}}\n");
     assertThat(config("-f", "a.yml", "--strict")).isZero();
-    assertThat(out()).as("as docker prints it").contains("$HOME").doesNotContain("$$");
+    assertThat(out())
+        .as("strict mode prints dollar signs unescaped, as Docker does")
+        .contains("$HOME")
+        .doesNotContain("$$");
   }
 
   @Test
-  void dockerApiPrintsTheRequestsOfADeployment() throws IOException {
-    write("a.yml", GOOD);
+  void dockerApiFormatPrintsDeployRequests() throws IOException {
+    write("a.yml", VALID_FILE);
     environment = Map.of("TAG", "1");
     assertThat(config("-f", "a.yml", "--stack", "s", "--format", "docker-api", "--strict"))
         .as(err())
@@ -134,7 +137,7 @@ class ConfigCommandTest {
   }
 
   @Test
-  void variablesComeFromANamedFileBelowTheEnvironmentAndFromNoOther() throws IOException {
+  void prefersEnvironmentOverEnvFileAndIgnoresDotEnv() throws IOException {
     write("a.yml", "services: {a: {image: 'x:$TAG', hostname: '${HOST:-none}'}}\n");
     write(".env", "HOST=unasked\n");
     write("my.env", "# tags\nexport TAG=\"1.0\" # quoted\nHOST='a'\n");
@@ -149,15 +152,15 @@ class ConfigCommandTest {
   }
 
   @Test
-  void aBrokenFileOfVariablesIsNamedWithTheLine() throws IOException {
-    write("a.yml", GOOD);
+  void reportsInvalidEnvFileWithLineNumber() throws IOException {
+    write("a.yml", VALID_FILE);
     write("my.env", "A=1\nwhat is this\n");
     assertThat(config("-f", "a.yml", "--env-file", "my.env")).isNotZero();
     assertThat(err()).contains("my.env: line 2").doesNotContain("Exception");
   }
 
   @Test
-  void mistakesHaveTheirPlaceAndTheLineWithACaret() throws IOException {
+  void printsErrorWithPositionAndCaret() throws IOException {
     write("a.yml", "version: \"3.8\"\nservices:\n  a:\n    imgae: x\n");
     assertThat(config("-f", "a.yml", "--strict")).isEqualTo(1);
     assertThat(out()).isEmpty();
@@ -168,7 +171,7 @@ class ConfigCommandTest {
   }
 
   @Test
-  void theVerdictIsThatOfTheFormThatIsAskedFor() throws IOException {
+  void validationDependsOnOutputFormat() throws IOException {
     write("a.yml", "services: {a: {command: x}}\n");
     assertThat(config("-f", "a.yml", "--strict")).isZero();
     assertThat(config("-f", "a.yml", "-s", "s", "--strict", "--format", "docker-api")).isEqualTo(1);
@@ -176,7 +179,7 @@ class ConfigCommandTest {
   }
 
   @Test
-  void standardInputAndSeveralFilesAreRead() throws IOException {
+  void mergesStandardInputAndFiles() throws IOException {
     write("b.yml", "services: {a: {hostname: h}}\n");
     in = new ByteArrayInputStream("services: {a: {image: x}}\n".getBytes(StandardCharsets.UTF_8));
     assertThat(config("-f", "-", "-f", "b.yml", "--strict", "--format", "json")).as(err()).isZero();
@@ -186,9 +189,9 @@ class ConfigCommandTest {
   }
 
   @Test
-  void anUnknownFormatIsAMistakeOfTheCall() throws IOException {
-    write("a.yml", GOOD);
+  void unknownFormatIsUsageError() throws IOException {
+    write("a.yml", VALID_FILE);
     assertThat(config("-f", "a.yml", "--format", "toml")).isEqualTo(2);
-    assertThat(err()).contains("yaml, json, docker-api");
+    assertThat(err()).contains("must be yaml, json or docker-api");
   }
 }

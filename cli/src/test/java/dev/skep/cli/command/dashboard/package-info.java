@@ -1,4 +1,4 @@
-/** Tests of who reaches the dashboard. */
+/** Tests of the dashboard's access control. */
 @NullMarked
 package dev.skep.cli.command.dashboard;
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.tree.JsonReader;
 import dev.skep.api.tree.Tree;
-import dev.skep.cli.command.Commands;
+import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -21,14 +21,17 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Needs no daemon, so none is there. */
+/** Tests {@code skep validate}. The command works offline, so no daemon is started. */
 class ValidateCommandTest {
-  private static final String GOOD = "services: {a: {image: x}}\n";
+  private static final String VALID_FILE = "services: {a: {image: x}}\n";
 
-  /** Of the processor; far more than a slow one needs, far less than what is given up on. */
-  private static final Duration CLEAR_ANSWER = Duration.ofSeconds(10);
+  /**
+   * CPU time limit for validating one file. It is generous enough for a slow machine but still
+   * catches runaway parsing.
+   */
+  private static final Duration MAX_CPU_TIME = Duration.ofSeconds(10);
 
-  @TempDir private Path files;
+  @TempDir private Path tempDir;
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();
   private InputStream in = InputStream.nullInputStream();
@@ -39,14 +42,14 @@ class ValidateCommandTest {
     String[] all = new String[arguments.length + 1];
     all[0] = "validate";
     System.arraycopy(arguments, 0, all, 1, arguments.length);
-    return Commands.run(
+    return RootCommand.run(
         new Invocation(
             in,
             new PrintStream(out, false, StandardCharsets.UTF_8),
             new PrintStream(err, false, StandardCharsets.UTF_8),
             false,
             Map.of(),
-            files,
+            tempDir,
             () -> Instant.EPOCH,
             _ -> {},
             _ -> () -> {}),
@@ -54,7 +57,7 @@ class ValidateCommandTest {
   }
 
   private void write(String name, String text) throws IOException {
-    Files.writeString(files.resolve(name), text);
+    Files.writeString(tempDir.resolve(name), text);
   }
 
   private String out() {
@@ -66,16 +69,16 @@ class ValidateCommandTest {
   }
 
   @Test
-  void aGoodFileEndsWithNought() throws IOException {
-    write("f.yml", GOOD);
+  void validFileExitsWith0() throws IOException {
+    write("f.yml", VALID_FILE);
     assertThat(validate("-f", "f.yml")).isZero();
     assertThat(out()).isEqualTo("f.yml: valid\n");
-    in = new ByteArrayInputStream(GOOD.getBytes(StandardCharsets.UTF_8));
+    in = new ByteArrayInputStream(VALID_FILE.getBytes(StandardCharsets.UTF_8));
     assertThat(validate("-f", "-")).isZero();
   }
 
   @Test
-  void everyMistakeIsShownWithItsLineAndTheWayOut() throws IOException {
+  void printsEveryErrorWithSourceLineAndSuggestion() throws IOException {
     write(
         "f.yml",
         """
@@ -100,7 +103,7 @@ class ValidateCommandTest {
   }
 
   @Test
-  void warningsAreForgivenUnlessAskedOtherwise() throws IOException {
+  void failsOnWarningsOnlyIfTreatedAsErrors() throws IOException {
     write("f.yml", "services: {a: {image: x, container_name: b}}\n");
     assertThat(validate("-f", "f.yml")).isZero();
     assertThat(out()).contains("f.yml:1:26: warning: 'container_name' of 'a' is ignored");
@@ -109,7 +112,7 @@ class ValidateCommandTest {
   }
 
   @Test
-  void readStrictlyAFileIsWhatTheDockerCliSays() throws IOException {
+  void strictModeMatchesDockerCli() throws IOException {
     write("f.yml", "services: {a: {image: x, scale: 2}, b: {image: x, ports: [\"80:80\"]}}\n");
     assertThat(validate("-f", "f.yml", "--strict")).isEqualTo(1);
     assertThat(out()).contains("f.yml:1:26: error: unknown key 'scale'");
@@ -119,7 +122,7 @@ class ValidateCommandTest {
   }
 
   @Test
-  void profilesAreSelected() throws IOException {
+  void profileOptionEnablesServices() throws IOException {
     write("f.yml", "services: {a: {image: x, depends_on: [b]}, b: {image: x, profiles: [p]}}\n");
     assertThat(validate("-f", "f.yml")).isEqualTo(1);
     assertThat(out()).contains("add --profile p");
@@ -127,7 +130,7 @@ class ValidateCommandTest {
   }
 
   @Test
-  void asJsonEveryProblemHasItsPlace() throws IOException {
+  void jsonOutputIncludesPositions() throws IOException {
     write("f.yml", "services: {a: {}}\n");
     assertThat(validate("-f", "f.yml", "-o", "json")).isEqualTo(1);
     Tree json = JsonReader.read(out());
@@ -141,8 +144,8 @@ class ValidateCommandTest {
   }
 
   @Test
-  void asSarifForCodeScanners() throws IOException {
-    Files.createDirectory(files.resolve("a b"));
+  void writesSarifOutput() throws IOException {
+    Files.createDirectory(tempDir.resolve("a b"));
     write("a b/f.yml", "services: {a: {}}\n");
     assertThat(validate("-f", "a b/f.yml", "-o", "sarif", "-s", "s")).isEqualTo(1);
     Tree json = JsonReader.read(out());
@@ -152,14 +155,14 @@ class ValidateCommandTest {
     Tree result = run.at("results").items().getFirst();
     assertThat(result.at("level").text()).isEqualTo("error");
     assertThat(result.at("ruleId").text()).isEqualTo("manifest-error");
-    Tree place = result.at("locations").items().getFirst().at("physicalLocation");
-    assertThat(place.at("artifactLocation").at("uri").text()).isEqualTo("a%20b/f.yml");
-    assertThat(place.at("region").at("startLine").number()).isEqualTo(1);
-    assertThat(place.at("region").at("startColumn").number()).isEqualTo(15);
+    Tree location = result.at("locations").items().getFirst().at("physicalLocation");
+    assertThat(location.at("artifactLocation").at("uri").text()).isEqualTo("a%20b/f.yml");
+    assertThat(location.at("region").at("startLine").number()).isEqualTo(1);
+    assertThat(location.at("region").at("startColumn").number()).isEqualTo(15);
   }
 
   @Test
-  void aWrongCallEndsWithTwo() {
+  void exitsWith2OnUsageErrorAnd1OnMissingFile() {
     assertThat(validate()).isEqualTo(2);
     assertThat(validate("-f", "f.yml", "-o", "xml")).isEqualTo(2);
     assertThat(validate("-f", "nothing.yml")).isEqualTo(1);
@@ -167,26 +170,29 @@ class ValidateCommandTest {
   }
 
   @Test
-  void whateverTheFileHoldsTheAnswerIsClearAndComesAtOnce() throws IOException {
+  void rejectsHostileInputQuicklyWithShortMessage() throws IOException {
     byte[] huge = new byte[100_000_000];
     java.util.Arrays.fill(huge, (byte) 'a');
-    answers(huge, "f.yml:1:1: the file has more than");
+    assertRejectedQuickly(huge, "f.yml:1:1: the file is larger than");
     byte[] binary = {0x7F, 'E', 'L', 'F', 2, 1, 1, 0, (byte) 0xC3, (byte) 0x28};
-    answers(binary, "f.yml:1:1: error: the character U+007F must not stand in YAML");
-    answers(
+    assertRejectedQuickly(binary, "f.yml:1:1: error: character U+007F is not allowed in YAML");
+    assertRejectedQuickly(
         "services:\n  a: {image: x\u0000}\n".getBytes(StandardCharsets.UTF_8),
-        "f.yml:2:15: error: the character U+0000 must not stand in YAML");
-    answers(
+        "f.yml:2:15: error: character U+0000 is not allowed in YAML");
+    assertRejectedQuickly(
         "services:\n  a: {image: \"x\n".getBytes(StandardCharsets.UTF_8),
-        "error: the file ends in the middle of a value");
-    answers(laughs().getBytes(StandardCharsets.UTF_8), "error: the files of a stack hold at most");
-    answers(
+        "error: unexpected end of file inside a value");
+    assertRejectedQuickly(
+        billionLaughs().getBytes(StandardCharsets.UTF_8),
+        "error: the files of a stack can contain at most");
+    assertRejectedQuickly(
         "[".repeat(1_000_000).getBytes(StandardCharsets.UTF_8),
-        "f.yml:1:52: error: values are nested deeper than 50 levels");
-    answers(("a: " + "b: ".repeat(1_000_000)).getBytes(StandardCharsets.UTF_8), "f.yml:1:");
+        "f.yml:1:52: error: values are nested more than 50 levels deep");
+    assertRejectedQuickly(
+        ("a: " + "b: ".repeat(1_000_000)).getBytes(StandardCharsets.UTF_8), "f.yml:1:");
   }
 
-  private static String laughs() {
+  private static String billionLaughs() {
     StringBuilder text = new StringBuilder("x-0: &l0 [ha, ha, ha, ha, ha, ha, ha, ha, ha]\n");
     for (int i = 1; i < 40; i++) {
       text.append("x-%d: &l%d [".formatted(i, i));
@@ -195,13 +201,13 @@ class ValidateCommandTest {
     return text.append("services: {}\n").toString();
   }
 
-  private void answers(byte[] content, String answer) throws IOException {
-    Files.write(files.resolve("f.yml"), content);
+  private void assertRejectedQuickly(byte[] content, String message) throws IOException {
+    Files.write(tempDir.resolve("f.yml"), content);
     long start = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
     assertThat(validate("-f", "f.yml")).isEqualTo(1);
-    assertThat(out() + err()).contains(answer).hasSizeLessThan(2_000);
+    assertThat(out() + err()).contains(message).hasSizeLessThan(2_000);
     assertThat(
             Duration.ofNanos(ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - start))
-        .isLessThan(CLEAR_ANSWER);
+        .isLessThan(MAX_CPU_TIME);
   }
 }

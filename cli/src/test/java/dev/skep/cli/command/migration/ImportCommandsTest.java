@@ -3,7 +3,7 @@ package dev.skep.cli.command.migration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.cli.client.ScriptedDaemon;
-import dev.skep.cli.command.Commands;
+import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ImportCommandsTest {
-  @TempDir private Path files;
+  @TempDir private Path tempDir;
   private ScriptedDaemon engine;
   private ScriptedDaemon daemon;
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -29,9 +29,9 @@ class ImportCommandsTest {
 
   @BeforeEach
   void start() throws IOException {
-    daemon = new ScriptedDaemon(files.resolve("s"));
+    daemon = new ScriptedDaemon(tempDir.resolve("s"));
     engine =
-        new ScriptedDaemon(files.resolve("e"))
+        new ScriptedDaemon(tempDir.resolve("e"))
             .json("GET /swarm", 200, "{\"SubnetSize\": 24}")
             .json(
                 "GET /services",
@@ -63,48 +63,50 @@ class ImportCommandsTest {
   private int skep(String... arguments) {
     out.reset();
     err.reset();
-    return Commands.run(
+    return RootCommand.run(
         new Invocation(
             InputStream.nullInputStream(),
             new PrintStream(out, false, StandardCharsets.UTF_8),
             new PrintStream(err, false, StandardCharsets.UTF_8),
             false,
             Map.of(Invocation.SOCKET_VARIABLE, daemon.socket().toString()),
-            files,
+            tempDir,
             () -> Instant.EPOCH,
             length -> {},
             action -> () -> {}),
         arguments);
   }
 
-  private int importTo(String folder, String... more) {
-    String[] arguments = {"import", "swarm", "--engine", engine.socket().toString(), "-o", folder};
-    String[] all = java.util.Arrays.copyOf(arguments, arguments.length + more.length);
-    System.arraycopy(more, 0, all, arguments.length, more.length);
+  private int importTo(String directory, String... extraArguments) {
+    String[] arguments = {
+      "import", "swarm", "--engine", engine.socket().toString(), "-o", directory
+    };
+    String[] all = java.util.Arrays.copyOf(arguments, arguments.length + extraArguments.length);
+    System.arraycopy(extraArguments, 0, all, arguments.length, extraArguments.length);
     return skep(all);
   }
 
   @Test
-  void aSecondImportChangesNothing() throws IOException {
+  void importIsIdempotent() throws IOException {
     assertThat(importTo("made")).as(err.toString(StandardCharsets.UTF_8)).isZero();
     assertThat(out.toString(StandardCharsets.UTF_8)).contains("REPORT.md\nshop/stack.yml\n");
-    assertThat(Files.readString(files.resolve("made/shop/stack.yml")))
+    assertThat(Files.readString(tempDir.resolve("made/shop/stack.yml")))
         .contains("network_mode: host");
     assertThat(daemon.requests()).isEmpty();
 
     assertThat(importTo("made")).isZero();
-    assertThat(out.toString(StandardCharsets.UTF_8)).isEqualTo("made says all that already.\n");
+    assertThat(out.toString(StandardCharsets.UTF_8)).isEqualTo("made is already up to date.\n");
   }
 
   @Test
-  void filesOfOthersStayUnlessForced() throws IOException {
-    Path file = files.resolve("made/shop/stack.yml");
-    Files.createDirectories(files.resolve("made/shop"));
+  void overwritesExistingFilesOnlyWithForce() throws IOException {
+    Path file = tempDir.resolve("made/shop/stack.yml");
+    Files.createDirectories(tempDir.resolve("made/shop"));
     Files.writeString(file, "mine");
     assertThat(importTo("made")).isEqualTo(1);
     assertThat(err.toString(StandardCharsets.UTF_8))
-        .contains("other files of these names: shop/stack.yml", "--force");
-    assertThat(files.resolve("made/REPORT.md")).doesNotExist();
+        .contains("these files with different content: shop/stack.yml", "--force");
+    assertThat(tempDir.resolve("made/REPORT.md")).doesNotExist();
     assertThat(file).hasContent("mine");
 
     assertThat(importTo("made", "--force")).isZero();
@@ -112,7 +114,7 @@ class ImportCommandsTest {
   }
 
   @Test
-  void secretsGoFromATaskOfTheSwarmIntoTheClusterAndNowhereElse() throws IOException {
+  void copiesSecretsThroughHelperTaskWithoutPrintingThem() throws IOException {
     daemon
         .json("GET /secrets", 200, "[{\"name\": \"old\"}]")
         .json("POST /secrets", 200, "{\"changes\": []}");
@@ -143,11 +145,11 @@ class ImportCommandsTest {
                 .startsWith("POST /services/create")
                 .contains("\"LogDriver\":{\"Name\":\"none\"}", "node.id==n1"));
     assertThat(out.toString(StandardCharsets.UTF_8)).contains("secret key\n").doesNotContain("abc");
-    assertThat(Files.readString(files.resolve("made/REPORT.md"))).doesNotContain("Secrets");
+    assertThat(Files.readString(tempDir.resolve("made/REPORT.md"))).doesNotContain("Secrets");
   }
 
   @Test
-  void aDrainedManagerSaysSoBeforeAServiceIsMade() {
+  void failsOnDrainedManagerBeforeCreatingHelperService() {
     daemon.json("GET /secrets", 200, "[]");
     engine.json("GET /nodes/n1", 200, "{\"Spec\": {\"Availability\": \"drain\"}}");
     assertThat(importTo("made", "--with-secrets")).isEqualTo(1);
@@ -157,20 +159,22 @@ class ImportCommandsTest {
   }
 
   @Test
-  void aTaskThatNeverStartsTellsWhy() {
+  void reportsWhyHelperTaskDidNotStart() {
     daemon.json("GET /secrets", 200, "[]");
     engine
         .json("POST /services/create", 201, "{\"ID\": \"r1\"}")
         .json("GET /tasks", 200, "[{\"Status\": {\"State\": \"pending\", \"Err\": \"no place\"}}]")
         .json("DELETE /services/r1", 200, "");
     assertThat(importTo("made", "--with-secrets")).isEqualTo(1);
-    assertThat(err.toString(StandardCharsets.UTF_8)).contains("did not start in time: no place");
+    assertThat(err.toString(StandardCharsets.UTF_8))
+        .contains("timed out waiting for its task to start: no place");
   }
 
   @Test
-  void onlyTheFolderIsWrittenAndOnlyItsOwnerReadsIt() throws IOException {
+  void writesOnlyInsideOwnerOnlyOutputDirectory() throws IOException {
     assertThat(importTo("made")).isZero();
-    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(files.resolve("made"))))
+    assertThat(
+            PosixFilePermissions.toString(Files.getPosixFilePermissions(tempDir.resolve("made"))))
         .isEqualTo("rwx------");
     engine.json(
         "GET /services",
@@ -180,12 +184,12 @@ class ImportCommandsTest {
           "TaskTemplate": {"ContainerSpec": {"Image": "web:1"}}}}]
         """);
     assertThat(importTo("made", "--force")).isEqualTo(1);
-    assertThat(err.toString(StandardCharsets.UTF_8)).contains("outside of");
-    assertThat(files.resolve("out")).doesNotExist();
+    assertThat(err.toString(StandardCharsets.UTF_8)).contains("would be outside");
+    assertThat(tempDir.resolve("out")).doesNotExist();
   }
 
   @Test
-  void anEngineOutsideASwarmSaysSo() {
+  void reportsEngineThatIsNotSwarmManager() {
     engine.json("GET /swarm", 503, "{\"message\": \"This node is not a swarm manager.\"}");
     assertThat(importTo("made")).isEqualTo(1);
     assertThat(err.toString(StandardCharsets.UTF_8)).contains("This node is not a swarm manager.");

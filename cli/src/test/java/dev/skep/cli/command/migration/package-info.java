@@ -1,4 +1,4 @@
-/** Tests of the package of the same name. */
+/** Tests of the {@code skep import} commands. */
 @NullMarked
 package dev.skep.cli.command.migration;
 

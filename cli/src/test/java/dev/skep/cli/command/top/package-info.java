@@ -1,4 +1,4 @@
-/** Tests of {@link dev.skep.cli.command.top}. */
+/** Tests of the {@code skep top} command. */
 @NullMarked
 package dev.skep.cli.command.top;
 

@@ -11,17 +11,20 @@ import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 
 /**
- * Where an engine answers.
+ * The address of a Docker Engine API endpoint.
  *
- * @param text as the settings have it, for messages
+ * @param text the address as configured, for use in messages
  */
 public record EngineAddress(String text, SocketAddress socket) {
-  /** Docker's own for connections without TLS. */
+  /** Docker's default port for unencrypted connections. */
   private static final int DEFAULT_PORT = 2375;
 
   /**
-   * @param text for example {@code unix:///var/run/docker.sock} or {@code tcp://127.0.0.1:2375}
-   * @throws IllegalArgumentException if it is neither
+   * Parses an engine address.
+   *
+   * @param text an address such as {@code unix:///var/run/docker.sock} or {@code
+   *     tcp://127.0.0.1:2375}
+   * @throws IllegalArgumentException if it is neither a unix nor a tcp address
    */
   public static EngineAddress parse(String text) {
     URI uri = URI.create(text);
@@ -34,22 +37,22 @@ public record EngineAddress(String text, SocketAddress socket) {
                   uri.getHost(), uri.getPort() < 0 ? DEFAULT_PORT : uri.getPort()));
       case null, default ->
           throw new IllegalArgumentException(
-              "the engine's address is '" + text + "': write unix://PATH or tcp://HOST:PORT");
+              "invalid engine address '" + text + "': use unix://PATH or tcp://HOST:PORT");
     };
   }
 
-  /** As Vert.x takes it. */
+  /** Converts this address to a Vert.x socket address. */
   public io.vertx.core.net.SocketAddress toVertx() {
     return switch (socket) {
       case UnixDomainSocketAddress file ->
           io.vertx.core.net.SocketAddress.domainSocketAddress(file.getPath().toString());
       case InetSocketAddress host ->
           io.vertx.core.net.SocketAddress.inetSocketAddress(host.getPort(), host.getHostString());
-      default -> throw new IllegalStateException("no address of an engine: " + socket);
+      default -> throw new IllegalStateException("unsupported engine address type: " + socket);
     };
   }
 
-  /** A call of its API, whose bodies are JSON. */
+  /** Returns the options for an Engine API request with a JSON body. */
   public RequestOptions request(HttpMethod method, String uri) {
     return new RequestOptions()
         .setServer(toVertx())
@@ -60,7 +63,7 @@ public record EngineAddress(String text, SocketAddress socket) {
         .putHeader("Content-Type", "application/json");
   }
 
-  /** Begins a connection. */
+  /** Returns a Netty bootstrap for connecting to this address. */
   Bootstrap bootstrap() {
     Bootstrap bootstrap = new Bootstrap().remoteAddress(socket);
     return socket instanceof UnixDomainSocketAddress

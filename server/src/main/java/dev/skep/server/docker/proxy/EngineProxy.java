@@ -13,22 +13,26 @@ import io.vertx.core.http.impl.HttpServerConnection;
 import java.util.Optional;
 
 /**
- * Passes requests to this host's Docker Engine as they are, and streams the answers back, with
- * upgrades to raw connections as {@code attach}, {@code exec} and BuildKit need them. A node whose
- * engine is away, or that has none, answers 503 in the engine's form.
+ * Forwards requests unchanged to the local Docker Engine and streams the responses back. It
+ * supports the connection upgrades that {@code attach}, {@code exec} and BuildKit use. If the
+ * engine is unavailable or the node has none, the proxy responds with status 503 in the engine's
+ * error format.
  *
- * <p>It uses {@link HttpServerConnection}, an internal type of Vert.x, because the public way to
- * upgrade a connection writes an answer of its own, refuses whoever does not ask by a header, and
- * cannot end one direction alone.
+ * <p>This class uses the internal Vert.x type {@link HttpServerConnection}. The public upgrade API
+ * writes its own response, rejects clients that do not send an Upgrade header, and does not support
+ * half-close.
  */
 public final class EngineProxy implements AutoCloseable {
-  /** What may be open at a time. */
-  record Limits(int streams, int calls) {
+  /**
+   * Limits on the number of open engine connections. Above the respective limit, new streaming
+   * requests or new non-streaming requests are rejected.
+   */
+  record Limits(int maxStreams, int maxRequests) {
     /**
-     * Far more streams than anybody watches one node with; each costs two sockets and some 16 KiB.
-     * Other calls have room beyond them, so that idle streams never keep anybody from working.
+     * The default limits, which are far above normal use. Each stream needs two sockets and about
+     * 16 KiB. Non-streaming requests have a higher limit so that idle streams cannot block them.
      */
-    static final Limits USUAL = new Limits(8_192, 8_192 + 1_024);
+    static final Limits DEFAULT = new Limits(8_192, 8_192 + 1_024);
   }
 
   private final Optional<EngineAddress> engine;
@@ -36,12 +40,12 @@ public final class EngineProxy implements AutoCloseable {
   private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
   /**
-   * A proxy before an engine.
+   * Creates a proxy for an engine.
    *
-   * @param engine empty on a node without one
+   * @param engine the engine's address, or empty if the node has no engine
    */
   public EngineProxy(Optional<EngineAddress> engine) {
-    this(engine, Limits.USUAL);
+    this(engine, Limits.DEFAULT);
   }
 
   EngineProxy(Optional<EngineAddress> engine, Limits limits) {
@@ -50,55 +54,59 @@ public final class EngineProxy implements AutoCloseable {
   }
 
   /**
-   * Answers a request by the engine's answer. May be called from any thread, as long as nothing of
-   * the body has been read: a request that was put aside in between has to be paused before.
+   * Forwards a request to the engine and relays the response. This method can be called from any
+   * thread, provided that none of the body has been read. A request that is handled asynchronously
+   * must be paused first.
    */
-  public void pass(HttpServerRequest request) {
-    pass(request, engine, request.uri());
+  public void forward(HttpServerRequest request) {
+    forward(request, engine, request.uri());
   }
 
   /**
-   * The same in other words.
+   * Forwards a request to the engine with a different URI.
    *
-   * @param uri what to ask the engine for, in place of the request's own
+   * @param uri the URI to send instead of the request's own
    */
-  public void pass(HttpServerRequest request, String uri) {
-    pass(request, engine, uri);
+  public void forward(HttpServerRequest request, String uri) {
+    forward(request, engine, uri);
   }
 
   /**
-   * The same for another engine.
+   * Forwards a request to another engine.
    *
-   * @param uri what to ask it for, in place of the request's own
+   * @param uri the URI to send instead of the request's own
    */
-  public void pass(HttpServerRequest request, EngineAddress other, String uri) {
-    pass(request, Optional.of(other), uri);
+  public void forward(HttpServerRequest request, EngineAddress target, String uri) {
+    forward(request, Optional.of(target), uri);
   }
 
-  private void pass(HttpServerRequest request, Optional<EngineAddress> address, String uri) {
+  private void forward(HttpServerRequest request, Optional<EngineAddress> address, String uri) {
     request.pause();
     ChannelHandlerContext client =
         ((HttpServerConnection) request.connection()).channelHandlerContext();
     EventLoop loop = client.channel().eventLoop();
     if (loop.inEventLoop()) {
-      pass(request, address, uri, client);
+      forward(request, address, uri, client);
     } else {
-      loop.execute(() -> pass(request, address, uri, client));
+      loop.execute(() -> forward(request, address, uri, client));
     }
   }
 
-  /** Events and logs may be silent for hours: their connection is not ended for that. */
-  public static void letBeSilent(HttpServerRequest request) {
-    letBeSilent(((HttpServerConnection) request.connection()).channelHandlerContext());
+  /**
+   * Disables the idle timeout of a request's connection. Event and log streams can be idle for
+   * hours.
+   */
+  public static void disableIdleTimeout(HttpServerRequest request) {
+    disableIdleTimeout(((HttpServerConnection) request.connection()).channelHandlerContext());
   }
 
-  private static void letBeSilent(ChannelHandlerContext client) {
+  private static void disableIdleTimeout(ChannelHandlerContext client) {
     if (client.pipeline().get(IdleStateHandler.class) != null) {
       client.pipeline().remove(IdleStateHandler.class);
     }
   }
 
-  private void pass(
+  private void forward(
       HttpServerRequest request,
       Optional<EngineAddress> address,
       String uri,
@@ -107,35 +115,43 @@ public final class EngineProxy implements AutoCloseable {
       return;
     }
     if (address.isEmpty()) {
-      Unavailable.send(request, "this node has no Docker Engine: ask a node that runs containers");
+      UnavailableResponse.send(
+          request,
+          "this node has no Docker Engine: send the request to a node that runs containers");
       return;
     }
-    ConnectionNeeds demand = ConnectionNeeds.of(request, uri);
-    if (connections.size() >= (demand.lasting() ? limits.streams() : limits.calls())) {
-      Unavailable.send(
+    ConnectionRequirements requirements = ConnectionRequirements.of(request, uri);
+    if (connections.size()
+        >= (requirements.longLived() ? limits.maxStreams() : limits.maxRequests())) {
+      UnavailableResponse.send(
           request,
-          "too many requests to this node's engine are open (%d): end some, or use another node"
+          ("too many open requests to this node's Docker Engine (%d): close some of them, or use"
+                  + " another node")
               .formatted(connections.size()));
       return;
     }
-    letBeSilent(client);
-    connect(address.get(), request, new Passage(address.get(), request, uri, demand, client));
+    disableIdleTimeout(client);
+    connect(
+        address.get(),
+        request,
+        new UpstreamInitializer(address.get(), request, uri, requirements, client));
   }
 
-  private void connect(EngineAddress address, HttpServerRequest request, Passage passage) {
-    ChannelFuture connecting = passage.bootstrap().connect();
-    Channel channel = connecting.channel();
+  private void connect(
+      EngineAddress address, HttpServerRequest request, UpstreamInitializer initializer) {
+    ChannelFuture connectFuture = initializer.bootstrap().connect();
+    Channel channel = connectFuture.channel();
     connections.add(channel);
-    request.response().closeHandler(gone -> channel.close());
-    connecting.addListener(done -> {
+    request.response().closeHandler(closed -> channel.close());
+    connectFuture.addListener(done -> {
       if (!done.isSuccess()) {
-        Unavailable.send(
+        UnavailableResponse.send(
             request, "engine unavailable at " + address.text() + ": start the Docker Engine");
       }
     });
   }
 
-  /** Ends what is open; clients see their connections end. */
+  /** Closes all open engine connections, which also ends the clients' requests. */
   @Override
   public void close() {
     connections.close();

@@ -1,7 +1,7 @@
 package dev.skep.server.docker.proxy;
 
-import dev.skep.server.tunnel.Arrival;
-import dev.skep.server.tunnel.HalfClose;
+import dev.skep.server.tunnel.HalfCloseReadHandle;
+import dev.skep.server.tunnel.PendingTunnel;
 import dev.skep.server.tunnel.UnreachableException;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -26,46 +26,52 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A socket of this host that leads to the engine or the daemon of another node. */
+/**
+ * A local Unix socket whose connections are tunneled to the engine or the daemon of another node.
+ */
 final class EngineSocket implements AutoCloseable {
-  private static final Set<PosixFilePermission> OWNER =
+  private static final Set<PosixFilePermission> SOCKET_PERMISSIONS =
       PosixFilePermissions.fromString("rw-------");
-  private static final Set<PosixFilePermission> OWNERS_FOLDER =
+  private static final Set<PosixFilePermission> DIRECTORY_PERMISSIONS =
       PosixFilePermissions.fromString("rwx------");
 
   private static final Logger LOG = LoggerFactory.getLogger(EngineSocket.class);
 
   private final Path path;
-  private final String node;
-  private final Supplier<CompletionStage<Arrival>> tunnels;
+  private final String nodeName;
+  private final Supplier<CompletionStage<PendingTunnel>> tunnels;
   private final CompletableFuture<EngineAddress> address = new CompletableFuture<>();
-  private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+  private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
-  private EngineSocket(Path path, String node, Supplier<CompletionStage<Arrival>> tunnels) {
+  private EngineSocket(
+      Path path, String nodeName, Supplier<CompletionStage<PendingTunnel>> tunnels) {
     this.path = path;
-    this.node = node;
+    this.nodeName = nodeName;
     this.tunnels = tunnels;
   }
 
   /**
-   * Begins to listen, where an earlier process may have left its socket.
+   * Starts listening, and replaces any socket file left by a previous process.
    *
-   * @param node its name
-   * @param tunnels opens a connection to it
+   * @param nodeName the node's name
+   * @param tunnels opens a tunnel to the node
    */
   static EngineSocket open(
-      Path path, String node, Supplier<CompletionStage<Arrival>> tunnels, EventLoopGroup loops)
+      Path path,
+      String nodeName,
+      Supplier<CompletionStage<PendingTunnel>> tunnels,
+      EventLoopGroup loops)
       throws IOException {
     Files.createDirectories(path.getParent());
-    Files.setPosixFilePermissions(path.getParent(), OWNERS_FOLDER);
+    Files.setPosixFilePermissions(path.getParent(), DIRECTORY_PERMISSIONS);
     Files.deleteIfExists(path);
-    EngineSocket socket = new EngineSocket(path, node, tunnels);
+    EngineSocket socket = new EngineSocket(path, nodeName, tunnels);
     socket.listen(loops);
     return socket;
   }
 
   private void listen(EventLoopGroup loops) {
-    ChannelFuture binding =
+    ChannelFuture bindFuture =
         new ServerBootstrap()
             .group(loops)
             .channel(NioServerDomainSocketChannel.class)
@@ -78,14 +84,14 @@ final class EngineSocket implements AutoCloseable {
                   }
                 })
             .bind(UnixDomainSocketAddress.of(path));
-    open.add(binding.channel());
-    binding.addListener(bound -> {
+    channels.add(bindFuture.channel());
+    bindFuture.addListener(bound -> {
       try {
         if (!bound.isSuccess()) {
           throw new IOException(bound.cause());
         }
-        Files.setPosixFilePermissions(path, OWNER);
-        address.complete(new EngineAddress("node " + node, UnixDomainSocketAddress.of(path)));
+        Files.setPosixFilePermissions(path, SOCKET_PERMISSIONS);
+        address.complete(new EngineAddress("node " + nodeName, UnixDomainSocketAddress.of(path)));
       } catch (IOException e) {
         address.completeExceptionally(
             new UnreachableException("cannot listen on " + path + ": " + e.getMessage()));
@@ -93,34 +99,39 @@ final class EngineSocket implements AutoCloseable {
     });
   }
 
-  /** Completes when it listens; fails with an {@link UnreachableException}. */
+  /**
+   * Returns a stage that completes when the socket is listening, or fails with an {@link
+   * UnreachableException}.
+   */
   CompletionStage<EngineAddress> address() {
     return address;
   }
 
   private void accept(Channel client) {
-    HalfClose.prepare(client);
-    open.add(client);
+    HalfCloseReadHandle.install(client);
+    channels.add(client);
     tunnels
         .get()
-        .whenComplete((arrival, failure) -> {
+        .whenComplete((tunnel, failure) -> {
           if (failure == null) {
-            arrival.join(client);
+            tunnel.join(client);
           } else {
-            client.pipeline().addLast(new Apology("node " + node + ": " + failure.getMessage()));
+            client
+                .pipeline()
+                .addLast(new UnavailableHandler("node " + nodeName + ": " + failure.getMessage()));
             client.config().setAutoRead(true);
           }
         });
   }
 
-  /** Ends its connections and removes it. */
+  /** Closes all connections and deletes the socket file. */
   @Override
   public void close() {
-    open.close();
+    channels.close();
     try {
       Files.deleteIfExists(path);
     } catch (IOException e) {
-      LOG.warn("the socket {} stays: {}", path, e.toString());
+      LOG.warn("cannot delete socket {}: {}", path, e.toString());
     }
   }
 }

@@ -4,8 +4,8 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.server.node.NodeLifecycle;
-import dev.skep.server.tunnel.Arrival;
 import dev.skep.server.tunnel.NodeTunnels;
+import dev.skep.server.tunnel.PendingTunnel;
 import dev.skep.server.tunnel.UnreachableException;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
@@ -18,68 +18,73 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that every node has, its engine or its daemon, each behind a socket of this host. A
- * socket is made when it is first asked for, and its connections are opened by the node; see {@link
+ * Exposes the engine or the daemon of each node through a local Unix socket. Sockets are created on
+ * first use, and their connections are reverse tunnels that the node opens. See {@link
  * dev.skep.server.tunnel}.
  */
 public final class NodeSockets implements AutoCloseable {
   private final NodeLifecycle lifecycle;
-  private final Optional<EngineAddress> own;
+  private final Optional<EngineAddress> localAddress;
   private final Path directory;
   private final EventLoopGroup loops;
-  private final Opening opening;
+  private final TunnelOpener opener;
   private final Map<Id, EngineSocket> sockets = new HashMap<>();
 
-  /** Opens a connection to what a node has. */
+  /** Opens a tunnel to the engine or the daemon of a node. */
   @FunctionalInterface
-  public interface Opening {
-    CompletionStage<Arrival> to(NodeTunnels tunnels, Id node);
+  public interface TunnelOpener {
+    CompletionStage<PendingTunnel> open(NodeTunnels tunnels, Id node);
   }
 
   /**
-   * Engines or daemons as this host reaches them.
+   * Creates the socket provider for one kind of endpoint, either the nodes' engines or their
+   * daemons.
    *
-   * @param own this host's; empty if it has none
-   * @param directory for the sockets; made when the first one is
-   * @param loops for their connections
+   * @param localAddress the endpoint's address on this host, or empty if there is none
+   * @param directory the directory for the sockets, which is created along with the first socket
+   * @param loops the event loops for the socket connections
    */
   public NodeSockets(
       NodeLifecycle lifecycle,
-      Optional<EngineAddress> own,
+      Optional<EngineAddress> localAddress,
       Path directory,
       EventLoopGroup loops,
-      Opening opening) {
+      TunnelOpener opener) {
     this.lifecycle = lifecycle;
-    this.own = own;
+    this.localAddress = localAddress;
     this.directory = directory;
     this.loops = loops;
-    this.opening = opening;
+    this.opener = opener;
   }
 
-  /** Where a node's answers this host; fails as {@link NodeEngines#of} does. */
-  public CompletionStage<EngineAddress> of(Id node) {
+  /**
+   * Returns the local address for reaching a node. Fails in the same cases as {@link
+   * EngineAddressResolver#addressOf}.
+   */
+  public CompletionStage<EngineAddress> addressOf(Id node) {
     try {
       ClusterState state = lifecycle.cluster().store().state();
       if (lifecycle.info().node().equals(Optional.of(node))) {
         return CompletableFuture.completedStage(
-            own.orElseThrow(() -> new UnreachableException("this node has no Docker Engine")));
+            localAddress.orElseThrow(
+                () -> new UnreachableException("this node has no Docker Engine")));
       }
-      Node known =
+      Node target =
           state.node(node).orElseThrow(() -> new UnreachableException("no such node: " + node));
-      if (known.status().state() == Node.State.DOWN) {
+      if (target.status().state() == Node.State.DOWN) {
         throw new UnreachableException(
-            "node " + known.description().hostname() + " is down; see skep node ls");
+            "node " + target.description().hostname() + " is down; see skep node ls");
       }
-      return socket(state, known).address();
+      return socket(state, target).address();
     } catch (RuntimeException e) {
       return CompletableFuture.failedStage(e);
     }
   }
 
   private synchronized EngineSocket socket(ClusterState state, Node node) {
-    @Nullable EngineSocket known = sockets.get(node.id());
-    if (known != null) {
-      return known;
+    @Nullable EngineSocket existing = sockets.get(node.id());
+    if (existing != null) {
+      return existing;
     }
     sockets.forEach((id, socket) -> {
       if (state.node(id).isEmpty()) {
@@ -88,28 +93,28 @@ public final class NodeSockets implements AutoCloseable {
     });
     sockets.keySet().removeIf(id -> state.node(id).isEmpty());
     try {
-      EngineSocket opened =
+      EngineSocket created =
           EngineSocket.open(
               directory.resolve(node.id().toString()),
               node.description().hostname(),
-              () -> opening.to(lifecycle.tunnels(), node.id()),
+              () -> opener.open(lifecycle.tunnels(), node.id()),
               loops);
-      sockets.put(node.id(), opened);
-      opened.address().exceptionally(failure -> forget(node.id(), opened));
-      return opened;
+      sockets.put(node.id(), created);
+      created.address().exceptionally(failure -> evict(node.id(), created));
+      return created;
     } catch (IOException e) {
       throw new UnreachableException(
-          "no socket for node %s in %s: %s"
+          "cannot create a socket for node %s in %s: %s"
               .formatted(node.description().hostname(), directory, e.getMessage()));
     }
   }
 
-  private synchronized @Nullable EngineAddress forget(Id node, EngineSocket failed) {
+  private synchronized @Nullable EngineAddress evict(Id node, EngineSocket failed) {
     sockets.remove(node, failed);
     return null;
   }
 
-  /** Ends the connections and removes the sockets. */
+  /** Closes all connections and deletes the socket files. */
   @Override
   public synchronized void close() {
     sockets.values().forEach(EngineSocket::close);

@@ -10,23 +10,25 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.internal.buffer.BufferInternal;
 
 /**
- * Sends a request to the engine as soon as there is a connection, and its body no faster than the
- * engine takes it. Trailers are lost, because Vert.x does not tell them; no client of the engine
+ * Sends a request to the engine once the connection is established, and streams its body with
+ * backpressure. Trailers are dropped because Vert.x does not expose them, but no Docker client
  * sends any.
  */
 final class RequestForwarder extends ChannelInboundHandlerAdapter {
   private final HttpServerRequest request;
   private final HttpRequest head;
-  private final Runnable sent;
+  private final Runnable onSent;
 
   /**
-   * @param request paused
-   * @param sent called after the last byte
+   * Creates the handler.
+   *
+   * @param request the client's request, which must be paused
+   * @param onSent called after the last byte has been written
    */
-  RequestForwarder(HttpServerRequest request, HttpRequest head, Runnable sent) {
+  RequestForwarder(HttpServerRequest request, HttpRequest head, Runnable onSent) {
     this.request = request;
     this.head = head;
-    this.sent = sent;
+    this.onSent = onSent;
   }
 
   @Override
@@ -35,7 +37,7 @@ final class RequestForwarder extends ChannelInboundHandlerAdapter {
     request.handler(chunk -> send(engine, chunk));
     request.endHandler(end -> {
       engine.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT);
-      sent.run();
+      onSent.run();
     });
     request.resume();
     engine.fireChannelActive();
@@ -56,7 +58,10 @@ final class RequestForwarder extends ChannelInboundHandlerAdapter {
     engine.fireChannelWritabilityChanged();
   }
 
-  /** What the engine did not want to read is read and dropped, so that the client may go on. */
+  /**
+   * Discards the rest of the request body after the engine closes the connection, so that the
+   * client is not blocked.
+   */
   @Override
   public void channelInactive(ChannelHandlerContext engine) {
     request.resume();

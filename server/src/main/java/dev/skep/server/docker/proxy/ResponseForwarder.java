@@ -15,23 +15,25 @@ import io.vertx.core.http.HttpVersion;
 import io.vertx.core.internal.buffer.BufferInternal;
 
 /**
- * Gives the engine's answer to the client as it comes, no faster than the client reads. If the
- * engine goes before its end, the client's connection ends too, because nothing else tells a client
- * that an answer is incomplete.
+ * Streams the engine's response to the client with backpressure. If the engine disconnects
+ * mid-response, the client's connection is closed too, because that is the only way to signal an
+ * incomplete response.
  */
 final class ResponseForwarder extends SimpleChannelInboundHandler<HttpObject> {
   private enum Stage {
-    AWAITED,
-    /** Something like "100 Continue" has come; the answer itself follows. */
+    WAITING,
+    /**
+     * An interim response such as "100 Continue" was received, and the final response is pending.
+     */
     INTERIM,
-    BEGUN,
-    ENDED
+    STREAMING,
+    COMPLETE
   }
 
   private final HttpServerRequest request;
   private final HttpServerResponse response;
   private final EngineAddress address;
-  private Stage stage = Stage.AWAITED;
+  private Stage stage = Stage.WAITING;
 
   ResponseForwarder(HttpServerRequest request, EngineAddress address) {
     this.request = request;
@@ -46,14 +48,14 @@ final class ResponseForwarder extends SimpleChannelInboundHandler<HttpObject> {
       return;
     }
     if (message instanceof HttpResponse head) {
-      begin(head);
+      forwardHead(head);
     }
     if (message instanceof HttpContent content) {
-      proceed(engine, content);
+      forwardContent(engine, content);
     }
   }
 
-  private void begin(HttpResponse head) {
+  private void forwardHead(HttpResponse head) {
     HttpResponseStatus status = head.status();
     if (status.codeClass() == HttpStatusClass.INFORMATIONAL) {
       stage = Stage.INTERIM;
@@ -62,18 +64,18 @@ final class ResponseForwarder extends SimpleChannelInboundHandler<HttpObject> {
       }
       return;
     }
-    stage = Stage.BEGUN;
+    stage = Stage.STREAMING;
     response.setStatusCode(status.code()).setStatusMessage(status.reasonPhrase());
-    ConnectionHeaders.toClient(head.headers(), response.headers());
+    HopByHopHeaders.toClient(head.headers(), response.headers());
     if (!head.headers().contains(HttpHeaderNames.CONTENT_LENGTH)) {
       response.setChunked(true);
     }
   }
 
-  private void proceed(ChannelHandlerContext engine, HttpContent content) {
+  private void forwardContent(ChannelHandlerContext engine, HttpContent content) {
     boolean last = content instanceof LastHttpContent;
     if (stage == Stage.INTERIM) {
-      stage = last ? Stage.AWAITED : stage;
+      stage = last ? Stage.WAITING : stage;
       return;
     }
     if (content.content().isReadable()) {
@@ -84,18 +86,20 @@ final class ResponseForwarder extends SimpleChannelInboundHandler<HttpObject> {
       }
     }
     if (content instanceof LastHttpContent end) {
-      stage = Stage.ENDED;
-      end.trailingHeaders().forEach(each -> response.putTrailer(each.getKey(), each.getValue()));
+      stage = Stage.COMPLETE;
+      end.trailingHeaders()
+          .forEach(trailer -> response.putTrailer(trailer.getKey(), trailer.getValue()));
       response.end();
       engine.close();
     }
   }
 
-  /** Lets the client know at once that a stream has begun which may be silent for hours. */
+  /** Sends the response headers immediately, because a stream may produce no data for hours. */
   @Override
   public void channelReadComplete(ChannelHandlerContext engine) {
-    // Where the end of a body is the end of the connection, the head has to wait for the body.
-    if (stage == Stage.BEGUN
+    // In HTTP/1.0 the body is delimited by closing the connection, so the headers must wait for the
+    // body.
+    if (stage == Stage.STREAMING
         && !response.headWritten()
         && request.version() != HttpVersion.HTTP_1_0) {
       response.writeHead();
@@ -105,17 +109,21 @@ final class ResponseForwarder extends SimpleChannelInboundHandler<HttpObject> {
   @Override
   public void channelInactive(ChannelHandlerContext engine) {
     switch (stage) {
-      case AWAITED, INTERIM ->
-          Unavailable.send(
+      case WAITING, INTERIM ->
+          UnavailableResponse.send(
               request,
-              "the engine at " + address.text() + " gave no answer: see its log, and try again");
-      case BEGUN -> response.reset();
-      case ENDED -> {}
+              "no response from the Docker Engine at "
+                  + address.text()
+                  + ": check its log and try again");
+      case STREAMING -> response.reset();
+      case COMPLETE -> {}
     }
-    stage = Stage.ENDED;
+    stage = Stage.COMPLETE;
   }
 
-  /** The end of the connection tells the rest. */
+  /**
+   * Closes the connection. The failure is then reported to the client by {@link #channelInactive}.
+   */
   @Override
   public void exceptionCaught(ChannelHandlerContext engine, Throwable cause) {
     engine.close();

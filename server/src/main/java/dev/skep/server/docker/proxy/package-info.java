@@ -1,12 +1,14 @@
 /**
- * The way through to this host's Docker Engine. {@link dev.skep.server.docker.proxy.EngineProxy} is
- * the way in.
+ * Proxies requests to the local Docker Engine. {@link dev.skep.server.docker.proxy.EngineProxy} is
+ * the entry point.
  *
- * <p>What always holds: what passes is neither read nor changed, except for the headers that belong
- * to one connection; nothing is kept but what is on its way, so whoever reads slowly slows the
- * writer down; whichever side goes, the other learns of it. Everything about a request happens on
- * the event loop of its client's connection. Each request has a connection to the engine of its
- * own: making one takes some 50 µs, and none is ever found dead.
+ * <p>Traffic is neither inspected nor modified, except for hop-by-hop headers. Bodies are streamed
+ * with backpressure, so a slow reader slows down the writer. When one side disconnects, the other
+ * side is closed too.
+ *
+ * <p>Each request is handled entirely on the event loop of its client connection, and uses a new
+ * connection to the engine. Connecting takes about 50 µs and avoids the problem of stale pooled
+ * connections.
  */
 @NullMarked
 package dev.skep.server.docker.proxy;

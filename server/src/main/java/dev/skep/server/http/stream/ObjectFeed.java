@@ -20,262 +20,278 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells all who keep the lists of a cluster what is new in them. A viewer is no more than a
- * revision: what happened since is taken from the store's history when there is room for it, as one
- * moment, so a slow viewer skips what has passed and nothing waits for it in memory. Those who are
- * at the same revision, which nearly all are, get the same bytes.
+ * Streams object changes to clients that keep a local copy of the cluster's objects. For each
+ * client, the feed tracks only a revision. When the client can accept more data, the changes since
+ * that revision are read from the store's history and sent as one batch. A slow client therefore
+ * skips intermediate states, and nothing is queued for it in memory. Clients at the same revision,
+ * which is the usual case, share the same encoded bytes.
  *
- * <p>All of it happens on one event loop.
+ * <p>All state is confined to a single event loop.
  */
 public final class ObjectFeed {
   private static final Logger LOG = LoggerFactory.getLogger(ObjectFeed.class);
 
   /**
-   * The time from one moment to the next. People see no difference, and what viewers cost is mostly
-   * the number of writes.
+   * Minimum interval between batches. The delay is not noticeable to users, and the cost of a
+   * client depends mostly on the number of writes.
    */
-  private static final Duration PACE = Duration.ofMillis(250);
+  private static final Duration BATCH_INTERVAL = Duration.ofMillis(250);
 
   /**
-   * Whoever had no room is told again with one of so many moments, together with all others like
-   * it: so they are at few revisions, and cost little.
+   * Slow clients, whose write queue was full, are updated only on every Nth batch. They then share
+   * a few revisions, which reduces the encoding cost.
    */
-  private static final int LATE_MOMENTS = 16;
+  private static final int SLOW_CLIENT_BATCH_STRIDE = 16;
 
-  /** A sign of life in the silence; browsers tell pages of events, but not of comments. */
-  private static final Duration PINGS = Duration.ofSeconds(15);
+  /**
+   * Interval between keep-alive pings. Pings are sent as events because browsers do not deliver SSE
+   * comments to the page.
+   */
+  private static final Duration PING_INTERVAL = Duration.ofSeconds(15);
 
-  /** Who has taken nothing for so many pings is gone, or as good as that. */
-  private static final int MAX_STUCK_PINGS = 4;
+  /**
+   * Number of consecutive ping intervals that a client's write queue may stay full before the
+   * client is disconnected.
+   */
+  private static final int MAX_SKIPPED_PINGS = 4;
 
-  private static final Buffer PING = Buffer.buffer(EventText.of("ping", Map.of()));
+  private static final Buffer PING = Buffer.buffer(SseEncoder.encode("ping", Map.of()));
 
   private final Vertx vertx;
-  private final Duration pace;
-  private final Duration pings;
+  private final Duration batchInterval;
+  private final Duration pingInterval;
   private final Context loop;
-  private final List<Viewer> viewers = new ArrayList<>();
-  private final AtomicBoolean heard = new AtomicBoolean();
+  private final List<Subscriber> viewers = new ArrayList<>();
+  private final AtomicBoolean wakeScheduled = new AtomicBoolean();
   private @Nullable Source source;
-  private boolean resting;
-  private boolean called;
-  private long moments;
-  private long ping;
+  private boolean throttled;
+  private boolean flushPending;
+  private long batchCount;
+  private long pingTimerId;
 
-  /** A store and the watch that tells when there is something new. */
-  private record Source(Store store, Subscription news) {}
+  /** A store and the subscription that signals new commits. */
+  private record Source(Store store, Subscription subscription) {}
 
-  private static final class Viewer {
-    final EventOutlet outlet;
+  private static final class Subscriber {
+    final EventSink sink;
     Revision after;
-    boolean late;
+    boolean lagging;
     boolean reading;
-    int stuck;
+    int skippedPings;
 
-    Viewer(EventOutlet outlet, Revision after) {
-      this.outlet = outlet;
+    Subscriber(EventSink sink, Revision after) {
+      this.sink = sink;
       this.after = after;
     }
   }
 
   public ObjectFeed(Vertx vertx) {
-    this(vertx, PACE, PINGS);
+    this(vertx, BATCH_INTERVAL, PING_INTERVAL);
   }
 
-  ObjectFeed(Vertx vertx, Duration pace, Duration pings) {
+  ObjectFeed(Vertx vertx, Duration batchInterval, Duration pingInterval) {
     this.vertx = vertx;
-    this.pace = pace;
-    this.pings = pings;
+    this.batchInterval = batchInterval;
+    this.pingInterval = pingInterval;
     this.loop = vertx.getOrCreateContext();
   }
 
-  /** Tells a viewer what happens after a revision, until either side ends it. */
-  public void tell(Store store, Revision after, EventOutlet outlet) {
-    Viewer viewer = new Viewer(outlet, after);
+  /** Streams the changes after a revision to a client, until either side closes the stream. */
+  public void subscribe(Store store, Revision after, EventSink sink) {
+    Subscriber viewer = new Subscriber(sink, after);
     loop.runOnContext(_ -> {
       listen(store);
       viewers.add(viewer);
-      // Only now, or it might go before it has come.
-      outlet.onClose(() -> loop.runOnContext(gone -> remove(viewer)));
-      outlet.onDrain(() -> loop.runOnContext(free -> call()));
-      if (outlet.isClosed()) {
+      // Register the handlers after adding the viewer. Otherwise, it could be removed before it is
+      // added.
+      sink.onClose(() -> loop.runOnContext(ignored -> remove(viewer)));
+      sink.onDrain(() -> loop.runOnContext(ignored -> requestFlush()));
+      if (sink.isClosed()) {
         remove(viewer);
       } else if (after.compareTo(store.state().revision()) > 0) {
-        // Another cluster's, or from a manager that knows more than this one does yet.
+        // The revision is from another cluster, or from a manager that is ahead of this one.
         read(store, after, after).onFailure(failure -> end(viewer, failure));
       }
-      call();
+      requestFlush();
     });
   }
 
   private void listen(Store store) {
-    Source known = source;
-    if (known != null && known.store() == store) {
+    Source current = source;
+    if (current != null && current.store() == store) {
       return;
     }
-    if (known == null) {
-      ping = vertx.setPeriodic(pings.toMillis(), _ -> ping());
+    if (current == null) {
+      pingTimerId = vertx.setPeriodic(pingInterval.toMillis(), _ -> ping());
     } else {
-      known.news().close();
+      current.subscription().close();
       List.copyOf(viewers).forEach(viewer -> end(viewer, null));
     }
-    Subscription news = store.watch(store.state().revision(), _ -> wake());
-    Source opened = new Source(store, news);
+    Subscription subscription = store.watch(store.state().revision(), _ -> wake());
+    Source opened = new Source(store, subscription);
     source = opened;
-    news.ended().whenComplete((_, failure) -> loop.runOnContext(_ -> ended(opened, failure)));
+    subscription
+        .completion()
+        .whenComplete((_, failure) -> loop.runOnContext(_ -> onSourceEnded(opened, failure)));
   }
 
-  /** When the state has jumped, each viewer hears for itself that it has to begin anew. */
-  private void ended(Source over, @Nullable Throwable failure) {
-    if (source != over) {
+  /**
+   * Handles the end of the store subscription. After a compaction, the feed subscribes again, and
+   * each client is notified individually that it must reload its lists.
+   */
+  private void onSourceEnded(Source endedSource, @Nullable Throwable failure) {
+    if (source != endedSource) {
       return;
     }
-    List<Viewer> left = List.copyOf(viewers);
-    forget();
-    if (failure instanceof StoreException.Compacted && !left.isEmpty()) {
-      listen(over.store());
-      call();
+    List<Subscriber> remaining = List.copyOf(viewers);
+    closeSource();
+    if (failure instanceof StoreException.Compacted && !remaining.isEmpty()) {
+      listen(endedSource.store());
+      requestFlush();
     } else {
-      left.forEach(viewer -> end(viewer, failure));
+      remaining.forEach(viewer -> end(viewer, failure));
     }
   }
 
-  private void forget() {
-    Source known = source;
-    if (known != null) {
+  private void closeSource() {
+    Source current = source;
+    if (current != null) {
       source = null;
-      known.news().close();
-      vertx.cancelTimer(ping);
+      current.subscription().close();
+      vertx.cancelTimer(pingTimerId);
     }
   }
 
-  /** On a thread of the store. */
+  /** Schedules a batch on the event loop. Called on a store thread. */
   private void wake() {
-    if (heard.compareAndSet(false, true)) {
+    if (wakeScheduled.compareAndSet(false, true)) {
       loop.runOnContext(_ -> {
-        heard.set(false);
-        call();
+        wakeScheduled.set(false);
+        requestFlush();
       });
     }
   }
 
-  /** Tells what is new: now, or when the last moment is long enough ago. */
-  private void call() {
-    if (resting) {
-      called = true;
+  /** Sends pending changes now, or as soon as the batch interval has elapsed. */
+  private void requestFlush() {
+    if (throttled) {
+      flushPending = true;
       return;
     }
-    resting = true;
-    called = false;
+    throttled = true;
+    flushPending = false;
     vertx.setTimer(
-        pace.toMillis(),
+        batchInterval.toMillis(),
         _ -> {
-          resting = false;
-          if (called) {
-            call();
+          throttled = false;
+          if (flushPending) {
+            requestFlush();
           }
         });
-    Source from = source;
-    if (from != null) {
-      next(from.store());
+    Source current = source;
+    if (current != null) {
+      flush(current.store());
     }
   }
 
-  private void next(Store store) {
-    moments++;
-    Revision upTo = store.state().revision();
-    Map<Revision, List<Viewer>> behind = new HashMap<>();
-    for (Viewer viewer : viewers) {
-      if (viewer.after.compareTo(upTo) >= 0) {
+  private void flush(Store store) {
+    batchCount++;
+    Revision targetRevision = store.state().revision();
+    Map<Revision, List<Subscriber>> behind = new HashMap<>();
+    for (Subscriber viewer : viewers) {
+      if (viewer.after.compareTo(targetRevision) >= 0) {
         continue;
       }
       if (viewer.reading) {
-        called =
-            true; // What it is about to be told may have been collected before the last commit.
+        flushPending =
+            true; // The batch being read for this viewer may not include the latest commit.
         continue;
       }
-      boolean full = viewer.outlet.isFull();
-      viewer.late |= full;
-      if (!viewer.late || (!full && moments % LATE_MOMENTS == 0)) {
+      boolean full = viewer.sink.isFull();
+      viewer.lagging |= full;
+      if (!viewer.lagging || (!full && batchCount % SLOW_CLIENT_BATCH_STRIDE == 0)) {
         behind.computeIfAbsent(viewer.after, _ -> new ArrayList<>()).add(viewer);
       } else if (!full) {
-        called = true;
+        flushPending = true;
       }
     }
-    behind.forEach((after, group) -> next(store, after, upTo, group));
+    behind.forEach((after, group) -> flush(store, after, targetRevision, group));
   }
 
-  private void next(Store store, Revision after, Revision upTo, List<Viewer> group) {
+  private void flush(Store store, Revision after, Revision targetRevision, List<Subscriber> group) {
     group.forEach(viewer -> viewer.reading = true);
-    read(store, after, upTo)
-        .onSuccess(told -> group.forEach(viewer -> write(viewer, told)))
+    read(store, after, targetRevision)
+        .onSuccess(batch -> group.forEach(viewer -> write(viewer, batch)))
         .onFailure(failure -> group.forEach(viewer -> end(viewer, failure)));
   }
 
-  private static void write(Viewer viewer, ToldMoment told) {
+  private static void write(Subscriber viewer, EncodedChangeBatch batch) {
     viewer.reading = false;
-    viewer.late = false;
-    viewer.stuck = 0;
-    viewer.after = told.upTo();
-    if (told.text().length() > 0) {
-      viewer.outlet.write(told);
+    viewer.lagging = false;
+    viewer.skippedPings = 0;
+    viewer.after = batch.lastRevision();
+    if (batch.text().length() > 0) {
+      viewer.sink.write(batch);
     }
   }
 
-  /** What happened after a revision, at least up to another. */
-  private Future<ToldMoment> read(Store store, Revision after, Revision upTo) {
-    Moment moment = new Moment();
-    CompletableFuture<Moment> read = new CompletableFuture<>();
+  /**
+   * Reads and encodes the changes in a range of revisions. The batch may extend beyond the end of
+   * the range.
+   */
+  private Future<EncodedChangeBatch> read(Store store, Revision after, Revision targetRevision) {
+    ChangeBatch batch = new ChangeBatch();
+    CompletableFuture<ChangeBatch> read = new CompletableFuture<>();
     Subscription history =
         store.watch(
             after,
             committed -> {
               if (!read.isDone()) {
-                moment.add(committed);
-                if (committed.revision().compareTo(upTo) >= 0) {
-                  read.complete(moment);
+                batch.add(committed);
+                if (committed.revision().compareTo(targetRevision) >= 0) {
+                  read.complete(batch);
                 }
               }
             });
     history
-        .ended()
+        .completion()
         .whenComplete((_, failure) ->
             read.completeExceptionally(
                 failure == null ? new IllegalStateException("the store is closed") : failure));
     return Future.fromCompletionStage(read, loop)
         .onComplete(_ -> history.close())
-        .compose(all -> vertx.executeBlocking(() -> ToldMoment.of(all), false));
+        .compose(complete -> vertx.executeBlocking(() -> EncodedChangeBatch.of(complete), false));
   }
 
   private void ping() {
-    for (Viewer viewer : List.copyOf(viewers)) {
-      if (!viewer.outlet.isFull()) {
-        viewer.stuck = 0;
-        viewer.outlet.write(PING);
-      } else if (++viewer.stuck > MAX_STUCK_PINGS) {
+    for (Subscriber viewer : List.copyOf(viewers)) {
+      if (!viewer.sink.isFull()) {
+        viewer.skippedPings = 0;
+        viewer.sink.write(PING);
+      } else if (++viewer.skippedPings > MAX_SKIPPED_PINGS) {
         remove(viewer);
-        viewer.outlet.drop();
+        viewer.sink.abort();
       }
     }
   }
 
-  private void end(Viewer viewer, @Nullable Throwable failure) {
+  private void end(Subscriber viewer, @Nullable Throwable failure) {
     if (!viewers.contains(viewer)) {
       return;
     }
     remove(viewer);
     if (failure instanceof StoreException.Compacted compacted) {
-      viewer.outlet.write(Buffer.buffer(EventText.of(compacted)));
+      viewer.sink.write(Buffer.buffer(SseEncoder.encode(compacted)));
     } else if (failure != null) {
-      LOG.error("a watch failed", failure);
+      LOG.error("watch failed", failure);
     }
-    viewer.outlet.end();
+    viewer.sink.end();
   }
 
-  private void remove(Viewer viewer) {
+  private void remove(Subscriber viewer) {
     viewers.remove(viewer);
     if (viewers.isEmpty()) {
-      forget();
+      closeSource();
     }
   }
 }

@@ -1,9 +1,10 @@
 /**
- * Streams of server-sent events: where they go, and what is told to all who keep the lists of a
- * cluster.
+ * Server-sent event streams: their transports, and the feed for clients that keep a local copy of
+ * the cluster's objects.
  *
- * <p>What always holds: a reader costs its place in the history and one message under way, however
- * slow it is, and no reader waits for another. What many are told is written once.
+ * <p>For each client, the server keeps only a position in the commit history and at most one
+ * in-flight message, so a slow client neither accumulates memory nor delays other clients. A
+ * message that is sent to several clients is encoded only once.
  */
 @NullMarked
 package dev.skep.server.http.stream;

@@ -6,79 +6,83 @@ import dev.skep.api.http.NodeView;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
-import dev.skep.store.atomix.Trouble;
+import dev.skep.store.atomix.ManagerAlarm;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Nodes as the API shows them. */
+/** Builds the API views of nodes. */
 public final class NodeViews {
   private static final String REACHABLE = "reachable";
 
   private NodeViews() {}
 
-  public static List<NodeView> all(ClusterState state, Optional<Id> self, List<Trouble> troubles) {
+  public static List<NodeView> all(
+      ClusterState state, Optional<Id> self, List<ManagerAlarm> alarms) {
     return state
         .nodes()
         .sorted(Comparator.comparing(Node::id))
-        .map(node -> of(state, node, self, troubles))
+        .map(node -> of(state, node, self, alarms))
         .toList();
   }
 
   public static NodeView.Detail detail(
-      ClusterState state, Node node, Optional<Id> self, List<Trouble> troubles) {
+      ClusterState state, Node node, Optional<Id> self, List<ManagerAlarm> alarms) {
     String root = state.cluster().map(Cluster::trust).map(Cluster.Trust::caCertificate).orElse("");
-    return new NodeView.Detail(of(state, node, self, troubles), root);
+    return new NodeView.Detail(of(state, node, self, alarms), root);
   }
 
   /**
-   * A node.
+   * Returns the view of a node.
    *
-   * @param self the node that answers
-   * @param troubles of managers, as far as it knows
+   * @param self the node that serves the request
+   * @param alarms the manager alarms known to that node
    */
   public static NodeView of(
-      ClusterState state, Node node, Optional<Id> self, List<Trouble> troubles) {
+      ClusterState state, Node node, Optional<Id> self, List<ManagerAlarm> alarms) {
     return new NodeView(
         node.id().toString(),
         node.meta().name(),
         self.filter(node.id()::equals).isPresent(),
-        word(node.role()),
-        word(node.availability()),
-        word(node.status().state()),
+        apiName(node.role()),
+        apiName(node.availability()),
+        apiName(node.status().state()),
         node.status().message(),
         node.status().address(),
-        manager(state, node, troubles),
+        manager(state, node, alarms),
         node.meta().labels(),
         host(node.description()),
-        state.use(node.id()).activeTasks(),
+        state.reservations(node.id()).activeTasks(),
         node.meta().version(),
         node.meta().createdAt(),
         node.meta().updatedAt());
   }
 
   private static NodeView.@Nullable ManagerStatus manager(
-      ClusterState state, Node node, List<Trouble> troubles) {
+      ClusterState state, Node node, List<ManagerAlarm> alarms) {
     Node.Manager manager = node.manager();
     if (manager == null) {
       return null;
     }
-    boolean leads = state.leader().filter(node.id()::equals).isPresent();
-    String reachability = leads ? REACHABLE : reachability(manager);
-    String trouble =
-        troubles.stream()
-            .filter(known -> known.manager().equals(node.id()))
-            .map(Trouble::words)
+    boolean isLeader = state.leader().filter(node.id()::equals).isPresent();
+    String reachability = isLeader ? REACHABLE : reachability(manager);
+    String alarm =
+        alarms.stream()
+            .filter(candidate -> candidate.manager().equals(node.id()))
+            .map(ManagerAlarm::message)
             .findFirst()
             .orElse("");
-    return new NodeView.ManagerStatus(leads, reachability, manager.apiAddress(), trouble);
+    return new NodeView.ManagerStatus(isLeader, reachability, manager.apiAddress(), alarm);
   }
 
-  /** Whether the leader's log reaches a manager, in swarm's word. */
+  /**
+   * Returns Docker Swarm's reachability value for a manager, which indicates whether the leader can
+   * replicate the Raft log to it.
+   */
   public static String reachability(Node.Manager manager) {
-    @Nullable Boolean reached = manager.reached();
+    @Nullable Boolean reached = manager.reachable();
     return reached == null ? "unknown" : reached ? REACHABLE : "unreachable";
   }
 
@@ -97,8 +101,8 @@ public final class NodeViews {
         description.skepVersion());
   }
 
-  /** A constant of the model as the API writes it. */
-  public static String word(Enum<?> constant) {
+  /** Returns the API spelling of an enum constant: lower case, with hyphens. */
+  public static String apiName(Enum<?> constant) {
     return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 }

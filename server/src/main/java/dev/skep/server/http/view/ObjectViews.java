@@ -1,15 +1,15 @@
 package dev.skep.server.http.view;
 
 import dev.skep.admission.policy.PolicyReview;
-import dev.skep.admission.policy.SchemaCheck;
+import dev.skep.admission.policy.SchemaValidator;
 import dev.skep.api.Id;
+import dev.skep.api.http.ApplySetView;
 import dev.skep.api.http.ClusterView;
 import dev.skep.api.http.NetworkView;
 import dev.skep.api.http.NotificationView;
 import dev.skep.api.http.PayloadView;
 import dev.skep.api.http.PolicyView;
 import dev.skep.api.http.RegistryView;
-import dev.skep.api.http.SetView;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Config;
@@ -34,11 +34,11 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Networks, secrets, configs, sets and the cluster as the API shows them. */
+/** Builds the API views of networks, secrets, configs, apply sets and the cluster. */
 public final class ObjectViews {
   private ObjectViews() {}
 
-  /** All objects of a kind, by name. */
+  /** Returns the views of all objects of a kind, sorted by name. */
   public static <T extends Resource, V> List<V> all(
       ClusterState state, Kind kind, Class<T> type, Function<T, V> view) {
     return state
@@ -49,23 +49,28 @@ public final class ObjectViews {
         .toList();
   }
 
-  /** The name of an object, or its id if it is gone. */
+  /** Returns the name of an object, or its ID if the object no longer exists. */
   static String name(ClusterState state, Kind kind, Id id) {
     return state.resource(kind, id).map(found -> found.meta().name()).orElse(id.toString());
   }
 
-  /** The stack that an object belongs to; empty when it belongs to none. */
+  /**
+   * Returns the name of the stack that an object belongs to, or an empty string if there is none.
+   */
   public static String stackOf(Resource resource) {
     return resource.meta().labels().getOrDefault(Stack.NAMESPACE_LABEL, "");
   }
 
-  /** The logins at registries, by registry, those for all services first. */
+  /**
+   * Returns the stored registry logins, sorted by registry, with cluster-wide logins before
+   * per-service ones.
+   */
   public static List<RegistryView> logins(ClusterState state) {
-    Stream<RegistryView> shared =
+    Stream<RegistryView> clusterLogins =
         state.cluster().stream()
             .flatMap(cluster -> cluster.logins().stream())
-            .map(login -> new RegistryView(login.registry().host(), "", "", login.givenAt()));
-    Stream<RegistryView> ofServices =
+            .map(login -> new RegistryView(login.registry().host(), "", "", login.storedAt()));
+    Stream<RegistryView> serviceLogins =
         state
             .services()
             .filter(service -> !service.isRemoving())
@@ -75,9 +80,9 @@ public final class ObjectViews {
                         new RegistryView(
                             login.registry().host(),
                             service.meta().name(),
-                            login.place(),
-                            login.givenAt())));
-    return Stream.concat(shared, ofServices)
+                            login.scope(),
+                            login.storedAt())));
+    return Stream.concat(clusterLogins, serviceLogins)
         .sorted(
             Comparator.comparing(RegistryView::registry)
                 .thenComparing(RegistryView::service)
@@ -104,15 +109,15 @@ public final class ObjectViews {
         network.meta().updatedAt(),
         status.map(Network.Status::vni).orElse(0),
         status.stream().flatMap(s -> s.subnets().stream()).map(ObjectViews::pool).toList(),
-        state.networkUse(network.meta().name()).takenCount(),
+        state.networkUsage(network.meta().name()).allocatedCount(),
         status.map(Network.Status::capacity).orElse(0L),
         status.stream()
-            .flatMap(s -> s.balancers().stream())
+            .flatMap(s -> s.loadBalancers().stream())
             .collect(
                 Collectors.toMap(
                     balancer -> balancer.node().toString(),
                     balancer -> balancer.address().toString())),
-        state.waitingOn(network.id()).orElse(""));
+        state.waitReason(network.id()).orElse(""));
   }
 
   private static NetworkView.Pool pool(Network.Subnet subnet) {
@@ -136,13 +141,13 @@ public final class ObjectViews {
         payload.meta().updatedAt());
   }
 
-  /** With its content. */
+  /** Returns the view of a config, including its content. */
   public static PayloadView.Config of(Config config, ClusterAccess cluster) {
-    byte[] content = cluster.reveal(config.versions().getLast()).toArray();
+    byte[] content = cluster.decrypt(config.versions().getLast()).toArray();
     return new PayloadView.Config(of(config), Base64.getEncoder().encodeToString(content));
   }
 
-  /** A notification with how it fares. */
+  /** Returns the view of a notification, including its delivery status. */
   public static NotificationView of(Notification notification) {
     Notification.Spec spec = notification.spec();
     return new NotificationView(
@@ -150,7 +155,7 @@ public final class ObjectViews {
         notification.meta().name(),
         notification.meta().labels(),
         spec.url(),
-        spec.kinds().stream().map(Kind::word).toList(),
+        spec.kinds().stream().map(Kind::displayName).toList(),
         spec.names(),
         spec.reasons(),
         JsonReader.read(spec.body()),
@@ -163,14 +168,14 @@ public final class ObjectViews {
         notification.meta().updatedAt());
   }
 
-  /** With what breaks the policy in this state. */
-  public static PolicyView of(ClusterState state, Policy policy, SchemaCheck schemas) {
+  /** Returns the view of a policy, including its violations in the given state. */
+  public static PolicyView of(ClusterState state, Policy policy, SchemaValidator schemas) {
     return new PolicyView(
         policy.id().toString(),
         policy.meta().name(),
         policy.meta().labels(),
         policy.message(),
-        policy.enforce().word(),
+        policy.enforce().wireName(),
         policy.appliesTo(),
         JsonReader.read(policy.schema()),
         PolicyReview.of(state, policy, schemas).stream()
@@ -190,33 +195,34 @@ public final class ObjectViews {
         cluster.id().toString(),
         cluster.meta().name(),
         cluster.meta().labels(),
-        text(spec.heartbeatPeriod()),
+        formatDuration(spec.heartbeatPeriod()),
         spec.missedHeartbeats(),
         spec.taskHistoryLimit(),
         spec.addressPool(),
         spec.subnetSize(),
         spec.dataPathPort(),
-        text(spec.certificateExpiry()),
+        formatDuration(spec.certificateExpiry()),
         cluster.meta().version(),
         cluster.meta().createdAt(),
         cluster.meta().updatedAt());
   }
 
-  /** A duration as manifests write it, for example {@code 1m30s}. */
-  public static String text(Duration duration) {
+  /** Formats a duration in manifest syntax, for example {@code 1m30s}. */
+  public static String formatDuration(Duration duration) {
     return duration.toString().substring("PT".length()).toLowerCase(Locale.ROOT);
   }
 
-  public static SetView of(ClusterState state, ApplySet set) {
-    return new SetView(
+  public static ApplySetView of(ClusterState state, ApplySet set) {
+    return new ApplySetView(
         set.meta().name(),
         set.members().stream().map(member -> member(state, member)).toList(),
         set.meta().createdAt(),
         set.meta().updatedAt());
   }
 
-  private static SetView.Member member(ClusterState state, ApplySet.Member member) {
+  private static ApplySetView.Member member(ClusterState state, ApplySet.Member member) {
     String name = name(state, member.kind(), member.object());
-    return new SetView.Member(member.kind().word(), name, member.fields(), member.leaving());
+    return new ApplySetView.Member(
+        member.kind().displayName(), name, member.fields(), member.pendingDeletion());
   }
 }

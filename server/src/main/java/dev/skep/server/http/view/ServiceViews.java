@@ -15,14 +15,14 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.swarm.ServiceAnswer;
 import dev.skep.api.swarm.ServiceCodec;
+import dev.skep.api.swarm.ServiceResponse;
 import dev.skep.api.tree.Mapping;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.rollingupdate.PreviousSpec;
-import dev.skep.controllers.scheduling.Eligibility;
-import dev.skep.controllers.slots.Attempts;
+import dev.skep.controllers.scheduling.NodeEligibility;
+import dev.skep.controllers.slots.RolloutAttempts;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -38,14 +38,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Services as the API shows them. */
+/** Builds the API views of services. */
 public final class ServiceViews {
   private ServiceViews() {}
 
   /**
-   * The services that a filter lets through, by name.
+   * Returns the views of the services that match a filter, sorted by name.
    *
-   * @param outcome tells what became of a change of each, if one is asked about
+   * @param outcome returns a service's outcome for the change specified in the request, if any
    */
   public static List<ServiceView> all(
       ClusterState state,
@@ -64,42 +64,43 @@ public final class ServiceViews {
     ServiceView view = of(state, service, outcome);
     return new ServiceView.Detail(
         view,
-        swarm(state, service, view, ServiceCodec::withDefaults, ServiceCodec::withDefaults),
+        toSwarmResponse(
+            state, service, view, ServiceCodec::withDefaults, ServiceCodec::withDefaults),
         addresses(state, service));
   }
 
   /**
-   * A service as swarm's API answers it.
+   * Returns a service in the format of the Docker Swarm API.
    *
-   * @param form in which its spec is told
-   * @param earlier that of the spec before
+   * @param specMapper transforms the current spec before it is encoded
+   * @param previousSpecMapper transforms the previous spec before it is encoded
    */
-  public static Mapping swarm(
+  public static Mapping toSwarmResponse(
       ClusterState state,
       Service service,
       ServiceView view,
-      UnaryOperator<ServiceSpec> form,
-      UnaryOperator<ServiceSpec> earlier) {
-    return ServiceAnswer.of(
+      UnaryOperator<ServiceSpec> specMapper,
+      UnaryOperator<ServiceSpec> previousSpecMapper) {
+    return ServiceResponse.of(
         view,
-        form.apply(revision(state, service).spec()),
-        PreviousSpec.of(state, service).map(earlier).orElse(null),
+        specMapper.apply(revision(state, service).spec()),
+        PreviousSpec.of(state, service).map(previousSpecMapper).orElse(null),
         addresses(state, service));
   }
 
   private static List<ServiceView.VirtualAddress> addresses(ClusterState state, Service service) {
-    return service.chosen().addresses().stream()
+    return service.allocatedEndpoint().addresses().stream()
         .flatMap(virtual -> address(state, virtual).stream())
         .toList();
   }
 
-  /** With the length of the prefix, as swarm shows it. */
+  /** Returns a virtual IP with its prefix length, as Docker Swarm displays it. */
   private static Optional<ServiceView.VirtualAddress> address(
       ClusterState state, ServiceEndpoint.VirtualAddress virtual) {
     return state
-        .networkNamed(virtual.network())
+        .networkByName(virtual.network())
         .flatMap(network ->
-            network.blocks().stream()
+            network.cidrs().stream()
                 .filter(block -> block.contains(virtual.address()))
                 .findFirst()
                 .map(block ->
@@ -112,14 +113,15 @@ public final class ServiceViews {
   private static ServiceRevision revision(ClusterState state, Service service) {
     return state
         .serviceRevision(service.revision())
-        .orElseThrow(() -> new IllegalStateException("no revision of service " + service.id()));
+        .orElseThrow(
+            () -> new IllegalStateException("missing revision for service " + service.id()));
   }
 
   public static ServiceView of(
       ClusterState state, Service service, Function<Service, Optional<ChangeOutcome>> outcome) {
     ServiceRevision revision = revision(state, service);
     ServiceSpec spec = revision.spec();
-    Count count = count(state, service, spec);
+    TaskCounts count = count(state, service, spec);
     TaskSpec.Amount reserved = spec.task().resources().reservations();
     return new ServiceView(
         service.id().toString(),
@@ -134,14 +136,14 @@ public final class ServiceViews {
         reserved.nanoCpus(),
         reserved.memoryBytes(),
         spec.task().container().image(),
-        ports(spec.endpoint().numbered(service.chosen().ports())),
+        ports(spec.endpoint().resolvePorts(service.allocatedEndpoint().ports())),
         service.meta().labels(),
         revision.number(),
         spec.update().monitor().toMillis(),
         state
-            .waitingOn(service.id())
-            .or(() -> ofTasks(state, service))
-            .or(() -> ofPorts(state, service, spec))
+            .waitReason(service.id())
+            .or(() -> taskWaitReason(state, service))
+            .or(() -> portConflict(state, service, spec))
             .orElse(""),
         update(service.update()),
         outcome.apply(service).map(ServiceViews::outcome).orElse(null),
@@ -151,26 +153,32 @@ public final class ServiceViews {
         service.meta().updatedAt());
   }
 
-  /** What most of its tasks wait for; empty when none waits. */
-  private static Optional<String> ofTasks(ClusterState state, Service service) {
+  /**
+   * Returns the most common wait reason among the service's tasks, or empty if no task is waiting.
+   */
+  private static Optional<String> taskWaitReason(ClusterState state, Service service) {
     SortedMap<String, Integer> reasons = new TreeMap<>();
     state
         .tasksOfService(service.id())
-        .filter(Task::isWanted)
-        .flatMap(task -> state.waitingOn(task.id()).stream())
+        .filter(Task::shouldRun)
+        .flatMap(task -> state.waitReason(task.id()).stream())
         .forEach(reason -> reasons.merge(reason, 1, Integer::sum));
     return reasons.entrySet().stream()
         .max(Map.Entry.comparingByValue())
-        .map(most -> {
-          int tasks = most.getValue();
-          return tasks + (tasks == 1 ? " task: " : " tasks: ") + most.getKey();
+        .map(mostCommon -> {
+          int tasks = mostCommon.getValue();
+          return tasks + (tasks == 1 ? " task: " : " tasks: ") + mostCommon.getKey();
         });
   }
 
-  /** Where one of its published ports does not answer, since the host needs it otherwise. */
-  private static Optional<String> ofPorts(ClusterState state, Service service, ServiceSpec spec) {
+  /**
+   * Returns a warning if a published port is unavailable on a node because another process is using
+   * it.
+   */
+  private static Optional<String> portConflict(
+      ClusterState state, Service service, ServiceSpec spec) {
     Set<Node.Port> published =
-        spec.endpoint().numbered(service.chosen().ports()).stream()
+        spec.endpoint().resolvePorts(service.allocatedEndpoint().ports()).stream()
             .filter(port -> port.mode() == PublishMode.INGRESS)
             .map(port -> new Node.Port(port.protocol(), port.published()))
             .collect(Collectors.toSet());
@@ -180,14 +188,14 @@ public final class ServiceViews {
             .nodes()
             .filter(node -> node.status().state() == Node.State.READY)
             .flatMap(node ->
-                node.description().takenPorts().stream()
+                node.description().conflictingPorts().stream()
                     .filter(published::contains)
                     .map(port ->
                         "port "
                             + port
-                            + " does not answer on "
+                            + " is unavailable on "
                             + node.meta().name()
-                            + ", where another program has it"))
+                            + " because another process is using it"))
             .min(Comparator.naturalOrder());
   }
 
@@ -195,11 +203,12 @@ public final class ServiceViews {
     return update == null
         ? null
         : new ServiceView.Update(
-            update.state().word(), update.startedAt(), update.completedAt(), update.message());
+            update.state().wireName(), update.startedAt(), update.completedAt(), update.message());
   }
 
   private static ServiceView.Outcome outcome(ChangeOutcome outcome) {
-    return new ServiceView.Outcome(outcome.state().word(), outcome.message(), outcome.rolls());
+    return new ServiceView.Outcome(
+        outcome.state().wireName(), outcome.message(), outcome.replacesTasks());
   }
 
   public static String mode(Mode mode) {
@@ -215,68 +224,75 @@ public final class ServiceViews {
     return ports.stream()
         .map(port ->
             new PortView(
-                port.protocol().word(),
+                port.protocol().wireName(),
                 port.target(),
                 port.published(),
-                NodeViews.word(port.mode())))
+                NodeViews.apiName(port.mode())))
         .toList();
   }
 
   /**
-   * What {@code service ls} counts; swarm counts a task on a lost node as running no more.
+   * The task counts shown by {@code service ls}. As in Docker Swarm, tasks on a node that is down
+   * do not count as running.
    *
-   * @param running tasks; of a job, those of its present run
-   * @param desired how many there shall be now
-   * @param completed tasks of a job's present run
+   * @param running the number of running tasks; for a job, only those of the current run
+   * @param desired the number of tasks that should be running now
+   * @param completed the number of completed tasks in a job's current run
    */
-  public record Count(long running, long desired, long completed) {}
+  public record TaskCounts(long running, long desired, long completed) {}
 
   /** Counts the tasks of a service. */
-  public static Count count(ClusterState state, Service service) {
+  public static TaskCounts count(ClusterState state, Service service) {
     return count(state, service, revision(state, service).spec());
   }
 
-  private static Count count(ClusterState state, Service service, ServiceSpec spec) {
-    Set<Id> alike = spec.isJob() ? Attempts.alike(state, service.id(), spec) : Set.of();
+  private static TaskCounts count(ClusterState state, Service service, ServiceSpec spec) {
+    Set<Id> runRevisions =
+        spec.isJob() ? RolloutAttempts.equivalentRevisions(state, service.id(), spec) : Set.of();
     long running =
         state
             .tasksOfService(service.id())
-            .filter(task -> task.state() == TaskState.RUNNING && !isLost(state, task))
-            .filter(task -> !spec.isJob() || alike.contains(task.revision()))
+            .filter(task -> task.state() == TaskState.RUNNING && !isOnDownNode(state, task))
+            .filter(task -> !spec.isJob() || runRevisions.contains(task.revision()))
             .count();
     return switch (spec.mode()) {
-      case Mode.Replicated replicated -> new Count(running, replicated.replicas(), 0);
-      case Mode.Global _ -> new Count(running, places(state, service, spec).size(), 0);
+      case Mode.Replicated replicated -> new TaskCounts(running, replicated.replicas(), 0);
+      case Mode.Global _ -> new TaskCounts(running, globalSlots(state, service, spec).size(), 0);
       case Mode.ReplicatedJob job ->
-          new Count(running, job.maxConcurrent(), completed(state, service, alike).size());
+          new TaskCounts(
+              running, job.maxConcurrent(), completed(state, service, runRevisions).size());
       case Mode.GlobalJob _ -> {
-        List<SlotKey> completed = completed(state, service, alike);
-        Set<SlotKey> left = places(state, service, spec);
-        completed.forEach(left::remove);
-        yield new Count(running, left.size(), completed.size());
+        List<SlotKey> completed = completed(state, service, runRevisions);
+        Set<SlotKey> remaining = globalSlots(state, service, spec);
+        completed.forEach(remaining::remove);
+        yield new TaskCounts(running, remaining.size(), completed.size());
       }
     };
   }
 
-  private static List<SlotKey> completed(ClusterState state, Service service, Set<Id> alike) {
+  private static List<SlotKey> completed(
+      ClusterState state, Service service, Set<Id> runRevisions) {
     return state
         .tasksOfService(service.id())
-        .filter(task -> task.isCompletion() && alike.contains(task.revision()))
+        .filter(task -> task.isCompletion() && runRevisions.contains(task.revision()))
         .map(Task::slotKey)
         .toList();
   }
 
-  /** The nodes that have a task of a service with one on each, or shall get one. */
-  private static Set<SlotKey> places(ClusterState state, Service service, ServiceSpec spec) {
-    Eligibility eligibility = Eligibility.of(spec);
-    Stream<SlotKey> free =
-        state.nodes().filter(eligibility::takes).map(node -> SlotKey.on(node.id()));
+  /**
+   * Returns the slots of a global service, one for each node that has one of its tasks or is
+   * eligible to run one.
+   */
+  private static Set<SlotKey> globalSlots(ClusterState state, Service service, ServiceSpec spec) {
+    NodeEligibility eligibility = NodeEligibility.of(spec);
+    Stream<SlotKey> eligible =
+        state.nodes().filter(eligibility::canAcceptTask).map(node -> SlotKey.forNode(node.id()));
     Stream<SlotKey> used =
-        state.tasksOfService(service.id()).filter(Task::isWanted).map(Task::slotKey);
-    return Stream.concat(free, used).collect(Collectors.toCollection(HashSet::new));
+        state.tasksOfService(service.id()).filter(Task::shouldRun).map(Task::slotKey);
+    return Stream.concat(eligible, used).collect(Collectors.toCollection(HashSet::new));
   }
 
-  private static boolean isLost(ClusterState state, Task task) {
+  private static boolean isOnDownNode(ClusterState state, Task task) {
     return state
         .node(task.node() == null ? task.id() : task.node())
         .filter(node -> node.status().state() != Node.State.DOWN)

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Stacks as the API shows them. */
+/** Builds the API views of stacks. */
 public final class StackViews {
   private StackViews() {}
 
@@ -33,7 +33,7 @@ public final class StackViews {
         of(state, stack), YamlWriter.write(JsonReader.read(stack.manifest())));
   }
 
-  /** What a stack was, oldest first. */
+  /** Returns a stack's revision history, oldest first. */
   public static List<StackView.Revision> revisions(Stack stack) {
     return stack.revisions().stream()
         .map(revision ->
@@ -41,7 +41,7 @@ public final class StackViews {
                 revision.number(),
                 stack.current().filter(revision::equals).isPresent(),
                 revision.appliedAt(),
-                revision.by(),
+                revision.appliedBy(),
                 revision.files(),
                 revision.services().size(),
                 revision.summary()))
@@ -60,12 +60,14 @@ public final class StackViews {
         stack.meta().createdAt());
   }
 
-  /** The services of a stack that are not being removed. */
+  /**
+   * Returns a predicate that matches a stack's services, excluding those that are being removed.
+   */
   public static Predicate<Service> belongsTo(String stack) {
     return service -> !service.isRemoving() && ObjectViews.stackOf(service).equals(stack);
   }
 
-  /** The tasks of a stack's services. */
+  /** Returns the tasks of a stack's services. */
   public static Stream<Task> tasks(ClusterState state, String stack) {
     return state
         .services()

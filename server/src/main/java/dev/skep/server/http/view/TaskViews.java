@@ -9,7 +9,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
-import dev.skep.controllers.slots.Attempts;
+import dev.skep.controllers.slots.RolloutAttempts;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Tasks of one state as the API shows them. */
+/** Builds the API views of the tasks in a cluster state. */
 public final class TaskViews {
   private static final Comparator<Task> ORDER =
       Comparator.comparing(Task::service)
@@ -28,24 +28,24 @@ public final class TaskViews {
 
   private final ClusterState state;
 
-  /** Which tasks of a service are attempts at what it shall be. */
-  private final Map<Id, Attempts> attempts = new HashMap<>();
+  /** Caches the rollout attempts for each service's current spec, keyed by service ID. */
+  private final Map<Id, RolloutAttempts> attempts = new HashMap<>();
 
   TaskViews(ClusterState state) {
     this.state = state;
   }
 
-  /** By service and slot, oldest first. */
+  /** Returns the views of the tasks, sorted by service, slot and creation time. */
   public static List<TaskView> all(ClusterState state, Stream<Task> tasks) {
     TaskViews views = new TaskViews(state);
     return tasks.sorted(ORDER).map(views::of).toList();
   }
 
-  public static TaskView one(ClusterState state, Task task) {
+  public static TaskView single(ClusterState state, Task task) {
     return new TaskViews(state).of(task);
   }
 
-  /** The name that people read: {@code service.slot}. */
+  /** Returns a task's display name: {@code service.slot}. */
   public static String name(ClusterState state, Task task) {
     return task.shortName(ObjectViews.name(state, Kind.SERVICE, task.service()));
   }
@@ -64,23 +64,24 @@ public final class TaskViews {
         task.node() == null ? "" : task.node().toString(),
         task.node() == null ? "" : ObjectViews.name(state, Kind.NODE, task.node()),
         spec(task.revision()).map(spec -> spec.task().container().image()).orElse(""),
-        task.desired().word(),
-        task.state().word(),
+        task.desired().wireName(),
+        task.state().wireName(),
         status.at(),
         status.message(),
         status.error(),
-        state.waitingOn(task.id()).orElse(""),
+        state.waitReason(task.id()).orElse(""),
         ports(status),
         container == null ? "" : container.id().toString(),
         container == null ? 0 : container.exitCode(),
-        service.map(s -> attempts(s).include(task)).orElse(false),
+        service.map(s -> attempts(s).includes(task)).orElse(false),
         task.meta().createdAt(),
         status.misconfigured());
   }
 
-  private Attempts attempts(Service service) {
+  private RolloutAttempts attempts(Service service) {
     return attempts.computeIfAbsent(
-        service.id(), id -> Attempts.of(state, service, spec(service.revision()).orElseThrow()));
+        service.id(),
+        id -> RolloutAttempts.of(state, service, spec(service.revision()).orElseThrow()));
   }
 
   private Optional<ServiceSpec> spec(Id revision) {
@@ -89,7 +90,8 @@ public final class TaskViews {
 
   private static List<PortView> ports(Task.Status status) {
     return status.ports().stream()
-        .map(port -> new PortView(port.protocol().word(), port.target(), port.published(), "host"))
+        .map(port ->
+            new PortView(port.protocol().wireName(), port.target(), port.published(), "host"))
         .toList();
   }
 }

@@ -17,9 +17,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Changes of objects as changes of the views that clients have. Tasks, which change most, are told
- * by what is different. What a view counts of other objects is as old as the object's own last
- * change.
+ * Converts object changes to incremental updates for clients that cache API views. Tasks change
+ * most often, so their updates contain only the changed fields. Counts that a view derives from
+ * other objects are refreshed only when the view's own object changes.
  */
 public final class ViewChanges {
   private final ClusterState state;
@@ -31,10 +31,11 @@ public final class ViewChanges {
   }
 
   /**
-   * Those of nodes, services, stacks and tasks, in order.
+   * Returns the view changes for nodes, services, stacks and tasks, in order.
    *
-   * @param state after them
-   * @param changes an object that was updated from itself is told as a whole
+   * @param state the state after the changes
+   * @param changes the changes; an update whose old and new values are equal is sent as the full
+   *     object
    */
   public static List<ViewChange> of(ClusterState state, List<Change> changes) {
     ViewChanges views = new ViewChanges(state);
@@ -48,7 +49,7 @@ public final class ViewChanges {
       case Change.Created(Resource after) ->
           view(after).map(view -> change("created", after, view));
       case Change.Updated(Service before, Service after) ->
-          // The revision that it had may be gone.
+          // Send the full view, because the previous revision may have been deleted.
           view(after).map(view -> change("updated", after, view));
       case Change.Updated(Resource _, Stack after) when after.isRemoving() ->
           Optional.of(change("deleted", after, Map.of()));
@@ -64,14 +65,15 @@ public final class ViewChanges {
           isShown(before.kind())
               ? Optional.of(change("deleted", before, Map.of()))
               : Optional.empty();
-      case Change.Explained(Kind kind, var id, String reason) when isShown(kind) ->
+      case Change.WaitReasonChanged(Kind kind, var id, String reason) when isShown(kind) ->
           Optional.of(
               new ViewChange(
                   "updated",
-                  kind.word(),
+                  kind.displayName(),
                   id.toString(),
                   Tree.of(Map.of("waitingOn", Tree.of(reason)))));
-      case Change.Explained _, Change.Recorded _, Change.TermStarted _ -> Optional.empty();
+      case Change.WaitReasonChanged _, Change.EventRecorded _, Change.TermStarted _ ->
+          Optional.empty();
     };
   }
 
@@ -83,7 +85,7 @@ public final class ViewChanges {
   }
 
   private static ViewChange change(String op, Resource object, Map<?, ?> fields) {
-    return new ViewChange(op, object.kind().word(), object.id().toString(), tree(fields));
+    return new ViewChange(op, object.kind().displayName(), object.id().toString(), tree(fields));
   }
 
   private static Tree tree(Map<?, ?> fields) {
@@ -102,6 +104,6 @@ public final class ViewChanges {
   }
 
   private static Map<?, ?> fields(Record view) {
-    return (Map<?, ?>) ApiCodec.tree(view);
+    return (Map<?, ?>) ApiCodec.toTree(view);
   }
 }

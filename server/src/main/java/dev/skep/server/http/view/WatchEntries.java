@@ -8,53 +8,56 @@ import dev.skep.api.model.Resource;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.store.Committed;
+import dev.skep.api.store.CommitResult;
 import dev.skep.api.value.Kind;
 import java.util.List;
 import java.util.Optional;
 
-/** Commits as a watch tells them. */
+/** Converts commits to watch entries. */
 public final class WatchEntries {
   private WatchEntries() {}
 
-  /** One entry for each change, in order. */
-  public static List<WatchEntry> of(Committed committed) {
+  /** Returns one entry for each change in a commit, in order. */
+  public static List<WatchEntry> of(CommitResult committed) {
     return committed.changes().stream()
-        .filter(change -> !isCounting(change))
+        .filter(change -> !isCursorUpdate(change))
         .map(change -> entry(committed, change))
         .toList();
   }
 
-  /** How far a notification is says nothing to those who see the events themselves. */
-  private static boolean isCounting(Change change) {
+  /**
+   * Returns whether a change only advances a notification's delivery cursor, which is of no
+   * interest to watchers.
+   */
+  private static boolean isCursorUpdate(Change change) {
     return change instanceof Change.Updated(Notification before, Notification after)
-        && after.withMeta(before.meta()).withSent(before.sent()).equals(before)
+        && after.withMeta(before.meta()).withLastSentEvent(before.lastSentEvent()).equals(before)
         && after.meta().labels().equals(before.meta().labels());
   }
 
-  private static WatchEntry entry(Committed committed, Change change) {
+  private static WatchEntry entry(CommitResult committed, Change change) {
     ClusterState state = committed.state();
     return switch (change) {
       case Change.Created(Resource after) ->
-          changed(committed, "created", after, WatchWords.created(state, after), "");
+          changed(committed, "created", after, WatchSummaries.created(state, after), "");
       case Change.Updated(Resource before, Resource after) ->
           changed(
               committed,
               "updated",
               after,
-              WatchWords.updated(state, before, after),
-              WatchWords.reason(before, after));
+              WatchSummaries.updated(state, before, after),
+              WatchSummaries.reason(before, after));
       case Change.Deleted(Resource before) -> changed(committed, "deleted", before, "", "");
-      case Change.Explained(Kind kind, Id id, String reason) ->
+      case Change.WaitReasonChanged(Kind kind, Id id, String reason) ->
           entry(
               committed,
               "waiting",
               kind,
               id.toString(),
               state.resource(kind, id).map(r -> name(state, r)).orElse(id.toString()),
-              reason.isEmpty() ? "waits no longer" : "waits",
+              reason.isEmpty() ? "no longer waiting" : "",
               reason);
-      case Change.Recorded(Event event) -> of(event);
+      case Change.EventRecorded(Event event) -> of(event);
       case Change.TermStarted(long term, Id leader) ->
           entry(
               committed,
@@ -62,18 +65,18 @@ public final class WatchEntries {
               Kind.NODE,
               leader.toString(),
               ObjectViews.name(state, Kind.NODE, leader),
-              "leads in term " + term,
+              "elected leader in term " + term,
               "");
     };
   }
 
-  /** An event that has been committed. */
+  /** Returns the entry for a committed event. */
   public static WatchEntry of(Event event) {
     return new WatchEntry(
         event.revision(),
         event.at(),
         "event",
-        event.kind().word(),
+        event.kind().displayName(),
         event.object().toString(),
         event.name(),
         event.reason(),
@@ -82,21 +85,35 @@ public final class WatchEntries {
   }
 
   private static WatchEntry changed(
-      Committed committed, String op, Resource resource, String what, String why) {
+      CommitResult committed, String op, Resource resource, String summary, String reason) {
     return entry(
         committed,
         op,
         resource.kind(),
         resource.id().toString(),
         name(committed.state(), resource),
-        what,
-        why);
+        summary,
+        reason);
   }
 
   private static WatchEntry entry(
-      Committed committed, String op, Kind kind, String id, String name, String what, String why) {
+      CommitResult committed,
+      String op,
+      Kind kind,
+      String id,
+      String name,
+      String summary,
+      String reason) {
     return new WatchEntry(
-        committed.revision().value(), committed.at(), op, kind.word(), id, name, what, why, "");
+        committed.revision().value(),
+        committed.at(),
+        op,
+        kind.displayName(),
+        id,
+        name,
+        summary,
+        reason,
+        "");
   }
 
   private static String name(ClusterState state, Resource resource) {

@@ -1,5 +1,5 @@
 /**
- * What the API tells of a state: pure functions from resources to the records of {@code
+ * Pure functions that convert resources in the cluster state to the API records in {@code
  * dev.skep.api.http}.
  */
 @NullMarked

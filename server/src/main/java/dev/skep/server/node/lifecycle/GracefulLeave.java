@@ -6,19 +6,22 @@ import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.server.node.Await;
 import dev.skep.server.node.LifecycleException;
-import dev.skep.server.node.manager.OpenManager;
+import dev.skep.server.node.manager.RunningManager;
 import java.time.Duration;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a member does before it leaves: it goes without harm, or it is refused. Blocks. */
+/**
+ * Prepares a node to leave the cluster, or rejects the request if leaving is unsafe for the
+ * cluster. All methods block.
+ */
 final class GracefulLeave {
-  /** Tasks have this long to stop; their own grace periods are usually shorter. */
-  private static final Duration DRAIN_PATIENCE = Duration.ofSeconds(15);
+  /** Maximum time to wait for tasks to stop. Their own grace periods are usually shorter. */
+  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(15);
 
-  private static final Duration RETIRE_PATIENCE = Duration.ofSeconds(10);
-  private static final Duration POLL = Duration.ofMillis(50);
+  private static final Duration DEMOTION_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
   private static final Logger LOG = LoggerFactory.getLogger(GracefulLeave.class);
 
   private final Member member;
@@ -28,46 +31,54 @@ final class GracefulLeave {
   }
 
   /**
-   * @throws LifecycleException if it would do harm and is not forced
+   * Demotes this node if it is a manager, and stops its tasks.
+   *
+   * @throws LifecycleException if leaving would endanger the cluster and is not forced
    */
   void prepare(boolean force) {
     if (!force && member.manager().isEmpty()) {
-      member.catchUp();
+      member.refreshRole();
     }
     if (member.manager().isPresent()) {
-      leaveManagers(member.manager().get(), force);
+      leaveAsManager(member.manager().get(), force);
     } else if (member.identity().isManager() && !force) {
-      // Its store is not open, so nobody here knows whether it can be spared.
+      // The store is not open, so it is unknown whether the cluster would keep its quorum without
+      // this manager.
       throw LeaveRules.withoutQuorum();
     }
     member.disconnect();
-    if (!member.agent().drain(DRAIN_PATIENCE)) {
-      LOG.warn("some tasks did not stop in {} s and are left", DRAIN_PATIENCE.toSeconds());
+    if (!member.agent().drain(DRAIN_TIMEOUT)) {
+      LOG.warn(
+          "some tasks did not stop within {} s and were left running", DRAIN_TIMEOUT.toSeconds());
     }
   }
 
-  private void leaveManagers(OpenManager manager, boolean force) {
+  private void leaveAsManager(RunningManager manager, boolean force) {
     ClusterState state = manager.store().state();
-    List<Node> all = state.nodes().filter(node -> node.manager() != null).toList();
-    int reachable = (int) all.stream().filter(node -> isSelf(node) || counts(state, node)).count();
-    boolean led = manager.store().leadership().view().leader().isPresent();
+    List<Node> managers = state.nodes().filter(node -> node.manager() != null).toList();
+    int reachable =
+        (int)
+            managers.stream()
+                .filter(node -> isSelf(node) || countsTowardQuorum(state, node))
+                .count();
+    boolean hasLeader = manager.store().leadership().view().leader().isPresent();
     if (!force) {
-      if (led) {
+      if (hasLeader) {
         manager.checkReady();
       }
-      LeaveRules.refusal(led, reachable, all.size() - reachable)
-          .ifPresent(refusal -> {
-            throw refusal;
+      LeaveRules.check(hasLeader, reachable, managers.size() - reachable)
+          .ifPresent(rejection -> {
+            throw rejection;
           });
     }
-    if (all.size() > 1 && led) {
+    if (managers.size() > 1 && hasLeader) {
       try {
-        retire(manager);
+        demoteSelf(manager);
       } catch (RuntimeException e) {
         if (!force) {
           throw e;
         }
-        LOG.warn("leaves without the consent of the other managers: {}", e.getMessage());
+        LOG.warn("leaving without confirmation from the other managers: {}", e.getMessage());
       }
     }
   }
@@ -76,21 +87,24 @@ final class GracefulLeave {
     return node.id().equals(member.node());
   }
 
-  private static boolean counts(ClusterState state, Node node) {
-    return Admission.countsForQuorum(state, node);
+  private static boolean countsTowardQuorum(ClusterState state, Node node) {
+    return Admission.countsTowardQuorum(state, node);
   }
 
-  /** The state says that this node is a worker, and the leader takes it out of the store. */
-  private void retire(OpenManager manager) {
+  /**
+   * Demotes this node in the cluster state and waits for the leader to remove it from the Raft
+   * cluster.
+   */
+  private void demoteSelf(RunningManager manager) {
     Id self = member.node();
     Await.on(
         manager
             .access()
             .submit("leave", (state, request) -> Admission.stepDown(state, request, self)));
-    long deadline = System.nanoTime() + RETIRE_PATIENCE.toNanos();
+    long deadline = System.nanoTime() + DEMOTION_TIMEOUT.toNanos();
     while (System.nanoTime() < deadline && member.manager().isPresent()) {
       try {
-        Thread.sleep(POLL);
+        Thread.sleep(POLL_INTERVAL);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         return;

@@ -3,9 +3,9 @@ package dev.skep.server.node.lifecycle;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.session.SessionMessage.ManagerAddress;
-import dev.skep.api.session.SessionMessage.TunnelOrder;
-import dev.skep.api.session.SessionMessage.TunnelRefused;
-import dev.skep.api.session.SessionMessage.TunnelWish;
+import dev.skep.api.session.SessionMessage.TunnelCommand;
+import dev.skep.api.session.SessionMessage.TunnelRejected;
+import dev.skep.api.session.SessionMessage.TunnelRequest;
 import dev.skep.server.ca.ClusterTls;
 import dev.skep.server.ca.Credentials;
 import dev.skep.server.ca.EcKeys;
@@ -21,20 +21,20 @@ import dev.skep.server.node.MemberRecord.RaftPeer;
 import dev.skep.server.node.MemberRecordFile;
 import dev.skep.server.node.NodeAgent;
 import dev.skep.server.node.NodeEnvironment;
-import dev.skep.server.node.enrolment.AddressProof;
-import dev.skep.server.node.enrolment.Enrolment;
-import dev.skep.server.node.enrolment.EnrolmentClient;
-import dev.skep.server.node.enrolment.MemberAddresses;
-import dev.skep.server.node.enrolment.Whereabouts;
+import dev.skep.server.node.enrollment.EnrollmentClient;
+import dev.skep.server.node.enrollment.EnrollmentProtocol;
+import dev.skep.server.node.enrollment.ManagerAddressCheck;
+import dev.skep.server.node.enrollment.MemberAddresses;
+import dev.skep.server.node.enrollment.ProbeListener;
 import dev.skep.server.node.manager.ManagerRole;
-import dev.skep.server.node.manager.OpenManager;
+import dev.skep.server.node.manager.RunningManager;
 import dev.skep.server.session.HostPort;
 import dev.skep.server.session.client.KnownManagers;
 import dev.skep.server.session.client.SessionClient;
-import dev.skep.server.session.client.TunnelOrders;
+import dev.skep.server.session.client.TunnelRequestListener;
 import dev.skep.server.session.client.WebSocketConnector;
-import dev.skep.server.tunnel.BackConnector;
 import dev.skep.server.tunnel.NodeTunnels;
+import dev.skep.server.tunnel.ReverseTunnelConnector;
 import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;
 import java.security.KeyPair;
@@ -54,18 +54,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This host as a member of a cluster: its credentials, its agent and session, and the manager's
- * part as long as the cluster wants it to be a manager.
+ * The components that run while this host is part of a cluster: its credentials, its agent and
+ * session, and the manager components while the node has the manager role.
  */
 public final class Member implements AutoCloseable {
-  private static final Duration CARE_INTERVAL = Duration.ofSeconds(30);
-  private static final Duration RENEWAL_PAUSE = Duration.ofSeconds(1);
+  private static final Duration MAINTENANCE_INTERVAL = Duration.ofSeconds(30);
+  private static final Duration RENEWAL_RETRY_DELAY = Duration.ofSeconds(1);
 
-  /** Nobody waits for a renewal; each manager gets its time to answer. */
-  private static final Duration RENEW_PATIENCE = Duration.ofMinutes(5);
+  /** Timeout for a background certificate renewal. It is long enough to try every manager. */
+  private static final Duration RENEWAL_TIMEOUT = Duration.ofMinutes(5);
 
-  /** Somebody waits, and managers that are gone take some seconds each. */
-  private static final Duration CATCH_UP_PATIENCE = Duration.ofSeconds(5);
+  /**
+   * Timeout for a role refresh. It is short because a user is waiting and each unreachable manager
+   * takes several seconds.
+   */
+  private static final Duration ROLE_REFRESH_TIMEOUT = Duration.ofSeconds(5);
 
   private static final Logger LOG = LoggerFactory.getLogger(Member.class);
 
@@ -78,25 +81,25 @@ public final class Member implements AutoCloseable {
   private final WebSocketConnector connector;
   private final NodeAgent agent;
   private final SessionClient session;
-  private final BackConnector backConnector;
+  private final ReverseTunnelConnector reverseTunnels;
   private final NodeTunnels tunnels;
-  private final CompletableFuture<Void> served = new CompletableFuture<>();
+  private final CompletableFuture<Void> sessionEstablished = new CompletableFuture<>();
   private final ManagerRole role;
-  private final ReentrantLock renewing = new ReentrantLock();
+  private final ReentrantLock renewalLock = new ReentrantLock();
   private final CertificateMetrics metrics;
   private final double renewalFraction;
-  private final ScheduledExecutorService care =
+  private final ScheduledExecutorService maintenanceExecutor =
       Executors.newSingleThreadScheduledExecutor(
-          Thread.ofVirtual().name("skep-member-care").factory());
+          Thread.ofVirtual().name("skep-member-maintenance").factory());
   private volatile String error = "";
   private volatile boolean closed;
-  private volatile Optional<String> copied;
-  private volatile boolean begun;
+  private volatile Optional<String> cloneError;
+  private volatile boolean started;
 
   /**
-   * Reads what the member is from its files.
+   * Loads the membership from its files.
    *
-   * @throws IOException if a file is broken; the message names it
+   * @throws IOException if a file is corrupt; the message names the file
    */
   Member(NodeEnvironment environment, MemberFiles files) throws IOException {
     this.environment = environment;
@@ -106,19 +109,20 @@ public final class Member implements AutoCloseable {
     this.tls = new ClusterTls(() -> credentials);
     this.renewalFraction = environment.random().nextDouble();
     this.managers =
-        new KnownManagers(record.get().managers(), this::managersChanged, environment.random());
-    this.tunnels = new NodeTunnels(this::tellLeader, environment.random());
-    this.backConnector =
-        new BackConnector(
+        new KnownManagers(record.get().managers(), this::onManagersChanged, environment.random());
+    this.tunnels = new NodeTunnels(this::sendToLeader, environment.random());
+    this.reverseTunnels =
+        new ReverseTunnelConnector(
             ((VertxInternal) environment.vertx()).nettyEventLoopGroup(),
             tls,
-            environment.destination());
-    this.role = new ManagerRole(environment, files, record, tls, tunnels, this::removedFromStore);
+            environment.tunnelTarget());
+    this.role = new ManagerRole(environment, files, record, tls, tunnels, this::onRemovedFromRaft);
     this.connector = new WebSocketConnector(environment.vertx(), tls);
-    this.copied = whetherCopied();
-    if (copied.isPresent()) {
-      // The agent would begin the other host's tasks a second time.
-      files.forgetAssignments();
+    this.cloneError = detectClone();
+    if (cloneError.isPresent()) {
+      // Delete the assignments so that the agent does not start duplicates of the original host's
+      // tasks.
+      files.deleteAssignments();
     }
     this.agent =
         environment
@@ -134,65 +138,75 @@ public final class Member implements AutoCloseable {
             agent,
             managers,
             connector,
-            new Hooks(),
-            new Orders(),
+            new MembershipHandler(),
+            new TunnelRequestHandler(),
             environment.random());
     this.metrics =
         new CertificateMetrics(
             environment.metrics(), () -> credentials.certificate(), () -> credentials.root());
   }
 
-  /** Begins; what cannot begin now is tried again and told by {@link #error}. */
+  /**
+   * Starts the member. Components that fail to start are retried periodically, and the failure is
+   * reported by {@link #error}.
+   */
   void start() {
-    begin();
-    care.scheduleWithFixedDelay(
-        this::takeCare, CARE_INTERVAL.toMillis(), CARE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+    tryStart();
+    maintenanceExecutor.scheduleWithFixedDelay(
+        this::runMaintenance,
+        MAINTENANCE_INTERVAL.toMillis(),
+        MAINTENANCE_INTERVAL.toMillis(),
+        TimeUnit.MILLISECONDS);
   }
 
-  /** A copy of another host does nothing: it would take the tasks and the votes of the other. */
-  private boolean begin() {
-    if (begun) {
+  /**
+   * Starts the agent session and the manager role. Nothing is started on a cloned host, because it
+   * would take over the original node's tasks and Raft votes.
+   */
+  private boolean tryStart() {
+    if (started) {
       return true;
     }
-    if (copied.isPresent()) {
-      LOG.error("{}", copied.get());
-      error = copied.get();
+    if (cloneError.isPresent()) {
+      LOG.error("{}", cloneError.get());
+      error = cloneError.get();
       return false;
     }
-    begun = true;
+    started = true;
     error = "";
-    // The session first: tasks here shall not look lost while the store is being opened.
+    // Start the session first, so that local tasks are not considered lost while the store is
+    // opening.
     session.start();
     if (identity().isManager()) {
-      role.enter(identity());
+      role.start(identity());
     }
     return true;
   }
 
-  private Optional<String> whetherCopied() {
+  private Optional<String> detectClone() {
     return identity().isManager()
-        ? Whereabouts.copied(record.get(), identity().node())
+        ? ManagerAddressCheck.detectClone(record.get(), identity().node())
         : Optional.empty();
   }
 
   private void reportsAvailable() {
     @Nullable SessionClient client = session;
-    // The agent may have something to say before the session has been made.
+    // The agent may have status updates before the session client has been created.
     if (client != null) {
       client.reportsAvailable();
     }
   }
 
-  private void managersChanged(List<ManagerAddress> told) {
-    record.update(known -> known.withManagers(told));
-    backConnector.keepOnly(told);
+  private void onManagersChanged(List<ManagerAddress> addresses) {
+    record.update(current -> current.withManagers(addresses));
+    reverseTunnels.retainManagers(addresses);
   }
 
-  private boolean tellLeader(TunnelWish wanted) {
-    return session.send(wanted);
+  private boolean sendToLeader(TunnelRequest tunnelRequest) {
+    return session.send(tunnelRequest);
   }
 
-  /** This manager's connections to what other nodes have. */
+  /** Returns this manager's tunnels to other nodes. */
   NodeTunnels tunnels() {
     return tunnels;
   }
@@ -213,26 +227,31 @@ public final class Member implements AutoCloseable {
     return Pem.of(credentials.root());
   }
 
-  /** The open manager; empty on a worker, and while it cannot be opened. */
-  Optional<OpenManager> manager() {
+  /**
+   * Returns the running manager, or empty if this node is a worker or the manager could not be
+   * started.
+   */
+  Optional<RunningManager> manager() {
     return role.manager();
   }
 
-  /** Completes when the role of a manager was taken up, or at once on a worker. */
+  /** Returns a stage that completes when this node's manager has started and is up to date. */
   CompletionStage<Void> ready() {
     return role.ready();
   }
 
-  /** Completes when a leader has served this node for the first time. */
-  CompletionStage<Void> served() {
-    return served;
+  /**
+   * Returns a stage that completes when this node has established its first session with a leader.
+   */
+  CompletionStage<Void> sessionEstablished() {
+    return sessionEstablished;
   }
 
-  /** What is wrong now, for users; empty when nothing is. */
+  /** Returns the current user-facing error, or an empty string if there is none. */
   String error() {
-    Instant end = credentials.certificate().getNotAfter().toInstant();
-    if (environment.clock().instant().isAfter(end)) {
-      return "This node's certificate expired at " + end + ". Leave the swarm and join it again.";
+    Instant expiry = credentials.certificate().getNotAfter().toInstant();
+    if (environment.clock().instant().isAfter(expiry)) {
+      return "This node's certificate expired at " + expiry + ". Leave the swarm and rejoin it.";
     }
     return error.isEmpty() ? role.error() : error;
   }
@@ -241,42 +260,42 @@ public final class Member implements AutoCloseable {
     return agent;
   }
 
-  private void takeCare() {
+  private void runMaintenance() {
     try {
-      if (copied.isPresent()) {
-        copied = whetherCopied();
+      if (cloneError.isPresent()) {
+        cloneError = detectClone();
       }
-      if (!begin()) {
+      if (!tryStart()) {
         return;
       }
       if (identity().isManager()) {
-        role.enter(identity());
+        role.start(identity());
       }
       if (!environment.clock().instant().isBefore(credentials.renewAt(renewalFraction))) {
         renew();
       }
     } catch (IOException e) {
-      LOG.warn("the certificate could not be renewed; trying again: {}", e.getMessage());
+      LOG.warn("failed to renew the certificate; will retry: {}", e.getMessage());
     } catch (RuntimeException e) {
-      LOG.error("looking after the membership failed", e);
+      LOG.error("periodic membership maintenance failed", e);
     }
   }
 
-  private void removedFromStore() {
+  private void onRemovedFromRaft() {
     Thread.ofVirtual()
         .name("skep-demotion")
         .start(() -> {
-          LOG.info("this node is no manager any more");
-          role.leave();
+          LOG.info("this node is no longer a manager");
+          role.stopAndDeleteStore();
           while (!closed) {
             try {
               renew();
               return;
             } catch (IOException e) {
-              LOG.debug("no certificate yet: {}", e.getMessage());
+              LOG.debug("certificate renewal failed; retrying: {}", e.getMessage());
             }
             try {
-              Thread.sleep(RENEWAL_PAUSE);
+              Thread.sleep(RENEWAL_RETRY_DELAY);
             } catch (InterruptedException e) {
               return;
             }
@@ -285,144 +304,151 @@ public final class Member implements AutoCloseable {
   }
 
   /**
-   * Takes up the role that the cluster wants now, if a manager answers: who was promoted or demoted
-   * a moment ago may not have heard of it. Blocks.
+   * Fetches the node's desired role from a manager, if one is reachable, and switches to it. A node
+   * that was just promoted or demoted may not have been notified yet. This method blocks.
    */
-  void catchUp() {
-    if (!begun) {
+  void refreshRole() {
+    if (!started) {
       return;
     }
     try {
-      renew(CATCH_UP_PATIENCE);
+      renew(ROLE_REFRESH_TIMEOUT);
     } catch (IOException e) {
-      LOG.debug("the role stays as it was: {}", e.getMessage());
+      LOG.debug("failed to refresh the node's role; keeping the current role: {}", e.getMessage());
     }
   }
 
   private void renew() throws IOException {
-    renew(RENEW_PATIENCE);
+    renew(RENEWAL_TIMEOUT);
   }
 
   /**
-   * Gets a certificate for the role that the cluster wants, and takes that role up.
+   * Obtains a certificate for the node's desired role and switches to that role.
    *
-   * @param patience after which no further manager is asked
+   * @param timeout the time after which no more managers are tried
    */
-  private void renew(Duration patience) throws IOException {
-    renewing.lock();
+  private void renew(Duration timeout) throws IOException {
+    renewalLock.lock();
     try {
       KeyPair pair = EcKeys.generate();
-      Enrolment.Answer answer = askAll(pair, patience);
+      EnrollmentProtocol.Response response = requestCertificate(pair, timeout);
       Credentials renewed =
           Credentials.of(
-              pair.getPrivate(), Pem.certificate(answer.certificate()), credentials.root());
+              pair.getPrivate(), Pem.certificate(response.certificate()), credentials.root());
       if (renewed.identity().isManager()) {
-        // A manager's certificate without the key would be of no use after a crash.
-        files.save(ClusterKey.parse(answer.clusterKey()));
-        record.update(known -> known.withPeers(answer.peers()));
+        // Save the cluster key first, because a manager certificate without it would be useless
+        // after a crash.
+        files.save(ClusterKey.parse(response.clusterKey()));
+        record.update(current -> current.withPeers(response.peers()));
       }
       files.save(renewed);
       credentials = renewed;
       LOG.atInfo().addKeyValue("role", renewed.identity().role()).log("certificate renewed");
       if (renewed.identity().isManager()) {
-        role.enter(renewed.identity());
+        role.start(renewed.identity());
       } else {
-        role.leave();
-        files.forgetManager();
+        role.stopAndDeleteStore();
+        files.deleteManagerFiles();
       }
     } catch (CertificateException | IllegalArgumentException e) {
-      throw new IOException("the answer to the renewal cannot be used: " + e.getMessage(), e);
+      throw new IOException("invalid certificate renewal response: " + e.getMessage(), e);
     } finally {
-      renewing.unlock();
+      renewalLock.unlock();
     }
   }
 
-  private Enrolment.Answer askAll(KeyPair pair, Duration patience) throws IOException {
-    MemberRecord known = record.get();
-    Enrolment.Request request =
-        new Enrolment.Request(
+  private EnrollmentProtocol.Response requestCertificate(KeyPair pair, Duration timeout)
+      throws IOException {
+    MemberRecord current = record.get();
+    EnrollmentProtocol.Request request =
+        new EnrollmentProtocol.Request(
             "",
             SigningRequest.pem(pair),
-            known.advertiseHost(),
-            new Node.Manager(known.apiAddress(), known.raftAddress()),
+            current.advertiseHost(),
+            new Node.Manager(current.apiAddress(), current.raftAddress()),
             Node.Availability.ACTIVE,
             environment.host().description(),
             false);
-    EnrolmentClient client = new EnrolmentClient(environment.vertx());
-    IOException last = new IOException("no manager is known");
-    long begun = System.nanoTime();
+    EnrollmentClient client = new EnrollmentClient(environment.vertx());
+    IOException lastError = new IOException("no manager addresses are known");
+    long startNanos = System.nanoTime();
     for (ManagerAddress manager : managers.all()) {
-      if (System.nanoTime() - begun > patience.toNanos()) {
+      if (System.nanoTime() - startNanos > timeout.toNanos()) {
         break;
       }
       try {
-        return client.renew(HostPort.parse(manager.address(), 0), tls, request, this::proof);
+        return client.renew(
+            HostPort.parse(manager.address(), 0), tls, request, this::openProbeListener);
       } catch (LifecycleException e) {
-        last = new IOException(e.getMessage(), e);
+        lastError = new IOException(e.getMessage(), e);
       } catch (IOException e) {
-        last = e;
+        lastError = e;
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new IOException("interrupted", e);
       }
     }
-    throw last;
+    throw lastError;
   }
 
-  /** This node is to be a manager, and its leader wants to see that its addresses lead here. */
-  private AddressProof proof(List<RaftPeer> leader) {
+  /** Opens the listener for the leader's reachability probe during a promotion. */
+  private ProbeListener openProbeListener(List<RaftPeer> leader) {
     try {
-      AddressProof.reach(leader);
-      return AddressProof.open(
-          credentials, MemberAddresses.listening(record.get(), environment.raftListen()));
+      ProbeListener.checkReachable(leader);
+      return ProbeListener.open(
+          credentials, MemberAddresses.listenAddresses(record.get(), environment.raftListen()));
     } catch (LifecycleException e) {
-      LOG.warn("cannot serve as a manager: {}", e.getMessage());
-      // The leader will find nobody and take the promotion back, which users see.
-      return AddressProof.open(credentials, List.of());
+      LOG.warn("cannot run as a manager: {}", e.getMessage());
+      // Do not listen on any address. The leader's probe then fails and the promotion is reverted,
+      // which is visible to users.
+      return ProbeListener.open(credentials, List.of());
     }
   }
 
-  private final class Hooks implements SessionClient.Membership {
+  private final class MembershipHandler implements SessionClient.MembershipListener {
     @Override
-    public void renew() throws IOException {
+    public void renewCertificate() throws IOException {
       Member.this.renew();
     }
 
     @Override
-    public void removed() {
+    public void onRemoved() {
       if (error.isEmpty()) {
-        LOG.warn("the cluster does not know this node any more; its tasks were ended");
-      }
-      error = "This node was removed from the swarm. Use \"swarm leave\" to leave it here, too.";
-    }
-
-    @Override
-    public void copied() {
-      if (error.isEmpty()) {
-        LOG.warn("another machine has this node's identity; the tasks here were ended");
+        LOG.warn("this node was removed from the cluster; its tasks have been stopped");
       }
       error =
-          "Another machine runs with this node's identity and had it first: this one is a copy of"
-              + " it. Run 'skep swarm leave --force' here and join the swarm again; that does"
-              + " nothing to the other one.";
+          "This node was removed from the swarm. Run \"swarm leave\" on this node to clear its"
+              + " local state.";
     }
 
     @Override
-    public void served() {
+    public void onDuplicateIdentity() {
+      if (error.isEmpty()) {
+        LOG.warn(
+            "another machine is using this node's identity; the local tasks have been stopped");
+      }
+      error =
+          "Another machine was already running with this node's identity, so this machine is a"
+              + " clone. Run 'skep swarm leave --force' on this machine and rejoin the swarm. This"
+              + " does not affect the other machine.";
+    }
+
+    @Override
+    public void onSessionEstablished() {
       error = "";
-      served.complete(null);
+      sessionEstablished.complete(null);
     }
   }
 
-  private final class Orders implements TunnelOrders {
+  private final class TunnelRequestHandler implements TunnelRequestListener {
     @Override
-    public void connectBack(TunnelOrder order) {
-      backConnector.connect(order);
+    public void connectBack(TunnelCommand order) {
+      reverseTunnels.connect(order);
     }
 
     @Override
-    public void refused(TunnelRefused refusal) {
-      tunnels.refused(refusal);
+    public void onRejected(TunnelRejected rejection) {
+      tunnels.onRejected(rejection);
     }
   }
 
@@ -430,22 +456,25 @@ public final class Member implements AutoCloseable {
     return identity().node();
   }
 
-  /** Stops the session, so that no more tasks come; the agent goes on. */
+  /** Closes the session so that no new tasks are assigned. The agent keeps running. */
   void disconnect() {
     session.close();
   }
 
-  /** Stops everything; tasks and files stay. Blocks. */
+  /**
+   * Stops all components and blocks until they have stopped. Tasks keep running, and the files are
+   * kept.
+   */
   @Override
   public void close() {
     closed = true;
     metrics.close();
-    // Without an interrupt: it may be opening the store.
-    care.shutdown();
+    // Do not interrupt the maintenance thread, because it may be opening the store.
+    maintenanceExecutor.shutdown();
     session.close();
     agent.close();
     tunnels.close();
-    backConnector.close();
+    reverseTunnels.close();
     role.close();
     connector.close();
   }

@@ -14,10 +14,10 @@ import dev.skep.server.node.MemberFiles;
 import dev.skep.server.node.NodeEnvironment;
 import dev.skep.server.node.NodeInfo;
 import dev.skep.server.node.NodeLifecycle;
-import dev.skep.server.node.enrolment.Founder;
-import dev.skep.server.node.enrolment.JoinTokens;
-import dev.skep.server.node.enrolment.Joiner;
-import dev.skep.server.node.manager.OpenManager;
+import dev.skep.server.node.enrollment.ClusterBootstrap;
+import dev.skep.server.node.enrollment.ClusterJoiner;
+import dev.skep.server.node.enrollment.JoinTokens;
+import dev.skep.server.node.manager.RunningManager;
 import dev.skep.server.tunnel.NodeTunnels;
 import java.io.IOException;
 import java.time.Duration;
@@ -35,14 +35,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The life cycle of this host. One transition at a time: outside a cluster, joining, member.
+ * Implements the node lifecycle. A node has three states: not in a cluster, joining, or a cluster
+ * member. Only one transition runs at a time.
  *
- * <p>What it is follows from the files alone, so a start after any crash goes on where the last
- * step on disk was.
+ * <p>The state is derived entirely from files, so after a crash the node resumes from the last
+ * persisted step.
  */
 public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
-  /** Swarm's bound of init and join. */
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  /** Timeout for init and join, as in Docker Swarm. */
+  private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(20);
 
   private static final Logger LOG = LoggerFactory.getLogger(NodeDaemon.class);
 
@@ -52,80 +53,85 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("skep-lifecycle-", 0).factory());
   private final ReentrantLock transition = new ReentrantLock();
   private volatile @Nullable Member member;
-  private volatile @Nullable JoinAttempt joining;
-  private volatile @Nullable Thread joiner;
+  private volatile @Nullable ClusterJoiner pendingJoin;
+  private volatile @Nullable Thread joinThread;
   private volatile String error = "";
+  private volatile String dockerError = "";
 
-  /** A life cycle that does nothing yet. */
+  /** Creates the node daemon without starting it. Call {@link #resume} to start it. */
   public NodeDaemon(NodeEnvironment environment) {
     this.environment = environment;
     this.files = new MemberFiles(environment.data());
   }
 
   /**
-   * Goes on where the last process was; blocks for a moment.
+   * Resumes the membership or pending join recorded in the data directory. Blocks briefly.
    *
-   * @throws IOException if the data directory is broken; the message names the file
+   * @throws IOException if the data directory is corrupt; the message names the affected file
    */
   public void resume() throws IOException {
-    files.tidy();
+    files.cleanUp();
     if (files.isMember()) {
-      begin();
+      startMember();
     } else {
-      Optional<JoinAttempt> begun = files.joining();
-      if (begun.isPresent()) {
-        Joiner resumed = new Joiner(environment, files, begun.get());
-        joining = begun.get();
+      Optional<JoinAttempt> attempt = files.joinAttempt();
+      if (attempt.isPresent()) {
+        ClusterJoiner resumed = new ClusterJoiner(environment, files, attempt.get());
+        pendingJoin = resumed;
         CompletableFuture.supplyAsync(() -> finishJoin(resumed), executor)
             .whenComplete((role, failure) -> {
               if (failure != null && !(Await.cause(failure) instanceof LifecycleException)) {
-                LOG.error("the join failed", failure);
+                LOG.error("failed to join the cluster", failure);
               }
             });
       }
     }
   }
 
-  private Member begin() throws IOException {
-    Member begun = new Member(environment, files);
-    member = begun;
-    begun.start();
+  private Member startMember() throws IOException {
+    Member started = new Member(environment, files);
+    member = started;
+    started.start();
     LOG.atInfo()
-        .addKeyValue("node", begun.node())
-        .addKeyValue("role", begun.identity().role())
-        .log("member of cluster {}", begun.identity().cluster());
-    return begun;
+        .addKeyValue("node", started.node())
+        .addKeyValue("role", started.identity().role())
+        .log("running as a member of cluster {}", started.identity().cluster());
+    return started;
   }
 
   @Override
   public NodeInfo info() {
-    @Nullable Member present = member;
-    if (present == null) {
-      NodeInfo.State state = joining == null ? NodeInfo.State.INACTIVE : NodeInfo.State.PENDING;
-      return NodeInfo.outside(state, error, environment.host());
+    @Nullable Member currentMember = member;
+    if (currentMember == null) {
+      @Nullable ClusterJoiner joiner = pendingJoin;
+      return joiner == null
+          ? NodeInfo.outsideCluster(NodeInfo.State.INACTIVE, error, dockerError, environment.host())
+          : NodeInfo.outsideCluster(
+              NodeInfo.State.PENDING, joiner.lastError(), dockerError, environment.host());
     }
-    Optional<OpenManager> manager = present.manager();
+    Optional<RunningManager> manager = currentMember.manager();
     return new NodeInfo(
-        state(present),
-        Optional.of(present.node()),
-        Optional.of(present.identity().cluster()),
-        Optional.of(present.identity().role()),
-        present.record().advertiseHost(),
-        manager.filter(OpenManager::isReady).isPresent(),
-        manager.filter(OpenManager::leads).isPresent(),
-        present.error(),
-        present.managers(),
+        state(currentMember),
+        Optional.of(currentMember.node()),
+        Optional.of(currentMember.identity().cluster()),
+        Optional.of(currentMember.identity().role()),
+        currentMember.record().advertiseHost(),
+        manager.filter(RunningManager::isReady).isPresent(),
+        manager.filter(RunningManager::isLeader).isPresent(),
+        currentMember.error(),
+        currentMember.error(),
+        currentMember.managers(),
         environment.host().description(),
         environment.host().engineError(),
-        present.caCertificate(),
-        manager.map(part -> part.troubles().all()).orElse(List.of()));
+        currentMember.caCertificate(),
+        manager.map(runningManager -> runningManager.alarms().all()).orElse(List.of()));
   }
 
-  private static NodeInfo.State state(Member present) {
-    if (!present.error().isEmpty()) {
+  private static NodeInfo.State state(Member currentMember) {
+    if (!currentMember.error().isEmpty()) {
       return NodeInfo.State.ERROR;
     }
-    return present.manager().filter(manager -> !manager.isReady()).isPresent()
+    return currentMember.manager().filter(manager -> !manager.isReady()).isPresent()
         ? NodeInfo.State.LOADING
         : NodeInfo.State.ACTIVE;
   }
@@ -133,41 +139,41 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   @Override
   public CompletionStage<Id> init(InitRequest request) {
     return transition(() -> {
-      @Nullable Member present = member;
-      if (request.forceNewCluster() && present != null) {
-        return forceNewCluster(present);
+      @Nullable Member currentMember = member;
+      if (request.forceNewCluster() && currentMember != null) {
+        return forceNewCluster(currentMember);
       }
-      refuseIfMember();
-      Id node = new Founder(environment, files).found(request);
+      requireNotMember();
+      Id node = new ClusterBootstrap(environment, files).bootstrap(request);
       try {
-        Await.on(begin().ready(), PATIENCE);
+        Await.on(startMember().ready(), JOIN_TIMEOUT);
       } catch (RuntimeException e) {
-        // A cluster that nobody has seen need not stay: the user corrects the request and repeats
-        // it.
-        end();
+        // The cluster was never available, so remove it. The user can then correct the request and
+        // retry.
+        removeMembership();
         throw e;
       }
       return node;
     });
   }
 
-  private Id forceNewCluster(Member present) throws IOException {
-    if (!present.identity().isManager()) {
+  private Id forceNewCluster(Member currentMember) throws IOException {
+    if (!currentMember.identity().isManager()) {
       throw LifecycleException.notManager();
     }
-    Id node = present.node();
-    present.close();
+    Id node = currentMember.node();
+    currentMember.close();
     member = null;
     try {
-      ForcedCluster.prepare(files, node);
+      ForceNewCluster.prepare(files, node);
     } catch (IOException | RuntimeException e) {
-      begin();
+      startMember();
       throw e;
     }
-    Member alone = begin();
-    Await.on(alone.ready(), PATIENCE);
-    ForcedCluster.dismissOthers(
-        alone.manager().orElseThrow(LifecycleException::notManager).access(), node);
+    Member restarted = startMember();
+    Await.on(restarted.ready(), JOIN_TIMEOUT);
+    ForceNewCluster.demoteOtherManagers(
+        restarted.manager().orElseThrow(LifecycleException::notManager).access(), node);
     return node;
   }
 
@@ -176,102 +182,116 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
     CompletableFuture<Node.Role> joined =
         transition(
                 () -> {
-                  refuseIfMember();
+                  requireNotMember();
                   JoinAttempt attempt = JoinAttempt.of(request);
-                  Joiner begun = new Joiner(environment, files, attempt);
+                  ClusterJoiner clusterJoiner = new ClusterJoiner(environment, files, attempt);
                   files.save(attempt);
-                  joining = attempt;
-                  return begun;
+                  error = "";
+                  pendingJoin = clusterJoiner;
+                  return clusterJoiner;
                 })
             .thenApplyAsync(this::finishJoin, executor);
     return joined
-        .orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS)
+        .orTimeout(JOIN_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
         .exceptionallyCompose(failure ->
             CompletableFuture.failedStage(
-                failure instanceof TimeoutException
-                    ? LifecycleException.timeout()
-                    : Await.cause(failure)));
+                failure instanceof TimeoutException ? joinTimeout() : Await.cause(failure)));
   }
 
-  /** Blocks until the join has succeeded or is refused. */
-  private Node.Role finishJoin(Joiner begun) {
-    joiner = Thread.currentThread();
+  private LifecycleException joinTimeout() {
+    @Nullable ClusterJoiner joiner = pendingJoin;
+    return LifecycleException.joinTimeout(joiner == null ? "" : joiner.lastError());
+  }
+
+  /** Blocks until the join succeeds or is rejected. */
+  private Node.Role finishJoin(ClusterJoiner clusterJoiner) {
+    joinThread = Thread.currentThread();
     try {
-      Node.Role role = begun.run();
+      Node.Role role = clusterJoiner.run();
       transition.lock();
       try {
-        Member joined = begin();
-        joining = null;
+        Member joined = startMember();
+        pendingJoin = null;
         error = "";
-        Await.on(role == Node.Role.MANAGER ? joined.ready() : joined.served(), PATIENCE);
+        dockerError = "";
+        Await.on(
+            role == Node.Role.MANAGER ? joined.ready() : joined.sessionEstablished(), JOIN_TIMEOUT);
         return role;
       } finally {
         transition.unlock();
       }
-    } catch (LifecycleException refused) {
+    } catch (LifecycleException rejection) {
       if (member == null) {
-        abandonJoin(String.valueOf(refused.getMessage()));
+        failJoin(rejection);
       }
-      throw refused;
+      throw rejection;
     } catch (IOException e) {
-      abandonJoin(String.valueOf(e.getMessage()));
-      throw new LifecycleException(Reason.CANNOT_SERVE, String.valueOf(e.getMessage()));
+      LifecycleException failure =
+          new LifecycleException(Reason.CANNOT_SERVE, String.valueOf(e.getMessage()));
+      failJoin(failure);
+      throw failure;
     } catch (InterruptedException e) {
-      throw new LifecycleException(Reason.NOT_MEMBER, "the join was given up");
+      throw new LifecycleException(Reason.NOT_MEMBER, "the join was canceled");
     } finally {
-      joiner = null;
+      joinThread = null;
     }
   }
 
-  private void abandonJoin(String why) {
-    LOG.warn("not joined: {}", why);
-    joining = null;
-    error = why;
+  private void failJoin(LifecycleException failure) {
+    LOG.warn("failed to join the cluster: {}", failure.getMessage());
+    abandonJoin(String.valueOf(failure.getMessage()), failure.dockerMessage());
+  }
+
+  private void abandonJoin(String message, String dockerMessage) {
+    error = message;
+    dockerError = dockerMessage;
+    pendingJoin = null;
     try {
-      files.forgetJoining();
+      files.deleteJoinAttempt();
     } catch (IOException e) {
-      LOG.error("the join cannot be forgotten: {}", e.toString());
+      LOG.error("failed to delete the pending join attempt: {}", e.toString());
     }
   }
 
   @Override
   public CompletionStage<Void> leave(boolean force) {
-    @Nullable Thread running = joiner;
-    if (member == null && joining != null && running != null) {
+    @Nullable Thread running = joinThread;
+    if (member == null && pendingJoin != null && running != null) {
       running.interrupt();
-      abandonJoin("");
+      LOG.info("join canceled by a request to leave the cluster");
+      abandonJoin("", "");
       return CompletableFuture.runAsync(() -> {}, executor);
     }
     return transition(
             () -> {
-              @Nullable Member present = member;
-              if (present == null) {
+              @Nullable Member currentMember = member;
+              if (currentMember == null) {
                 throw LifecycleException.notMember();
               }
-              new GracefulLeave(present).prepare(force);
-              end();
+              new GracefulLeave(currentMember).prepare(force);
+              removeMembership();
               return true;
             })
         .thenAccept(done -> {});
   }
 
-  /** Ends the membership and deletes its files. */
-  private void end() throws IOException {
-    @Nullable Member present = member;
-    if (present != null) {
-      present.close();
+  /** Stops the member and deletes its files. */
+  private void removeMembership() throws IOException {
+    @Nullable Member currentMember = member;
+    if (currentMember != null) {
+      currentMember.close();
     }
     member = null;
     files.remove();
-    LOG.info("member of no cluster");
+    LOG.info("this node is no longer part of a cluster");
   }
 
   @Override
   public CompletionStage<String> joinToken(Node.Role role, boolean rotate) {
     return CompletableFuture.supplyAsync(
         () -> {
-          OpenManager manager = manager();
-          return new JoinTokens(manager.access(), manager.envelope())
+          RunningManager manager = manager();
+          return new JoinTokens(manager.access(), manager.cipher())
               .token(role, rotate, environment.random());
         },
         executor);
@@ -279,7 +299,7 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
 
   @Override
   public UsageMeter usage() {
-    return present().agent().usage();
+    return currentMember().agent().usage();
   }
 
   @Override
@@ -290,37 +310,40 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   @Override
   public NodeTunnels tunnels() {
     manager();
-    return present().tunnels();
+    return currentMember().tunnels();
   }
 
-  private Member present() {
-    @Nullable Member present = member;
-    if (present == null) {
+  private Member currentMember() {
+    @Nullable Member currentMember = member;
+    if (currentMember == null) {
       throw LifecycleException.notInCluster();
     }
-    return present;
+    return currentMember;
   }
 
-  private OpenManager manager() {
-    Member present = present();
-    OpenManager manager =
-        present
+  private RunningManager manager() {
+    Member currentMember = currentMember();
+    RunningManager manager =
+        currentMember
             .manager()
             .orElseThrow(() ->
-                present.identity().isManager()
-                    ? LifecycleException.managerNotOpen(present.error())
+                currentMember.identity().isManager()
+                    ? LifecycleException.managerNotOpen(currentMember.error())
                     : LifecycleException.notManager());
     manager.checkReady();
     return manager;
   }
 
-  private void refuseIfMember() {
-    if (member != null || joining != null) {
+  private void requireNotMember() {
+    if (member != null) {
       throw LifecycleException.alreadyMember();
+    }
+    if (pendingJoin != null) {
+      throw LifecycleException.joinInProgress();
     }
   }
 
-  /** A step that may block and that only one thread does at a time. */
+  /** A state transition. It may block, and only one runs at a time. */
   private interface Transition<T> {
     T run() throws IOException;
   }
@@ -340,16 +363,19 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
         executor);
   }
 
-  /** Stops; the membership and its tasks stay. Blocks. */
+  /**
+   * Stops the node's components and blocks until they have stopped. The node remains a cluster
+   * member, and its tasks keep running.
+   */
   @Override
   public void close() {
-    @Nullable Thread running = joiner;
+    @Nullable Thread running = joinThread;
     if (running != null) {
       running.interrupt();
     }
-    @Nullable Member present = member;
-    if (present != null) {
-      present.close();
+    @Nullable Member currentMember = member;
+    if (currentMember != null) {
+      currentMember.close();
     }
     executor.shutdownNow();
   }

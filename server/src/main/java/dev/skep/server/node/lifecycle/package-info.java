@@ -1,7 +1,7 @@
 /**
- * How this host goes from outside a cluster to a member and back: {@link
- * dev.skep.server.node.lifecycle.NodeDaemon} does one transition at a time, {@link
- * dev.skep.server.node.lifecycle.Member} is what runs in between.
+ * The state transitions for joining and leaving a cluster. {@link
+ * dev.skep.server.node.lifecycle.NodeDaemon} performs one transition at a time, and {@link
+ * dev.skep.server.node.lifecycle.Member} runs while the host is part of a cluster.
  */
 @NullMarked
 package dev.skep.server.node.lifecycle;

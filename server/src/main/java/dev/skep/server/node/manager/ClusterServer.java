@@ -1,6 +1,6 @@
 package dev.skep.server.node.manager;
 
-import dev.skep.admission.decision.RefusedException;
+import dev.skep.admission.decision.RejectedException;
 import dev.skep.api.codec.ApiCodec;
 import dev.skep.api.model.Node;
 import dev.skep.api.store.Store;
@@ -10,13 +10,13 @@ import dev.skep.server.ca.NodeIdentity;
 import dev.skep.server.node.Await;
 import dev.skep.server.node.LifecycleException;
 import dev.skep.server.node.LifecycleException.Reason;
-import dev.skep.server.node.enrolment.Enrolment;
-import dev.skep.server.node.enrolment.EnrolmentService;
+import dev.skep.server.node.enrollment.EnrollmentProtocol;
+import dev.skep.server.node.enrollment.EnrollmentService;
 import dev.skep.server.session.Dispatcher;
 import dev.skep.server.session.HostPort;
 import dev.skep.server.session.SessionSocket;
 import dev.skep.server.tunnel.NodeTunnels;
-import dev.skep.store.atomix.transport.Refusals;
+import dev.skep.store.atomix.transport.RejectionLogger;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
@@ -34,9 +34,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a manager offers to other hosts on one port: enrolment to those with a token, sessions and
- * renewals to members, the API to managers. TLS 1.3 only; all but enrolment needs a certificate of
- * a node that is still a member.
+ * The server that a manager exposes to other nodes on a single TLS 1.3 port. It provides enrollment
+ * to nodes with a join token, sessions and certificate renewal to members, and the API to managers.
+ * Everything except enrollment requires the certificate of a current member.
  */
 final class ClusterServer implements AutoCloseable {
   private static final int FORBIDDEN = 403;
@@ -45,39 +45,50 @@ final class ClusterServer implements AutoCloseable {
   private static final int INTERNAL_ERROR = 500;
   private static final int UNAVAILABLE = 503;
 
-  /** Sessions send something at least once in a heartbeat, whose period is shorter. */
-  private static final int IDLE_SECONDS = 120;
+  /**
+   * Idle timeout for connections. It is longer than the heartbeat period, so active sessions never
+   * reach it.
+   */
+  private static final int IDLE_TIMEOUT_SECONDS = 120;
 
-  private static final long LISTEN_SECONDS = 10;
+  private static final long LISTEN_TIMEOUT_SECONDS = 10;
   private static final Logger LOG = LoggerFactory.getLogger(ClusterServer.class);
 
   private final Store store;
   private final BooleanSupplier ready;
   private final Dispatcher dispatcher;
-  private final EnrolmentService enrolment;
+  private final EnrollmentService enrollment;
   private final NodeTunnels tunnels;
   private final Handler<HttpServerRequest> api;
-  private final Refusals refusals;
-  private final Strangers strangers;
-  private final RateLimit enrolments = new RateLimit(ENROLMENT_BURST, ENROLMENTS_PER_SECOND);
-  private final RateLimit admissions = new RateLimit(ENROLMENT_BURST, ADMISSIONS_PER_SECOND);
+  private final RejectionLogger rejections;
+  private final AnonymousConnections anonymousConnections;
+  private final RateLimiter enrollmentLimiter =
+      new RateLimiter(ENROLLMENT_BURST, ENROLLMENTS_PER_SECOND);
+  private final RateLimiter admissionLimiter =
+      new RateLimiter(ENROLLMENT_BURST, ADMISSIONS_PER_SECOND);
   private final HttpServer server;
 
-  /** A rack of new hosts may come at once. */
-  private static final int ENROLMENT_BURST = 50;
+  /** Burst size for enrollments, large enough for a rack of new hosts to join at the same time. */
+  private static final int ENROLLMENT_BURST = 50;
 
   /**
-   * Bounds guessing and mistakes. Nodes that are let in count only until they have their answer.
+   * Rate limit for enrollment attempts, which slows down token guessing and misconfigured clients.
+   * A successful enrollment is refunded when it completes.
    */
-  private static final double ENROLMENTS_PER_SECOND = 10;
+  private static final double ENROLLMENTS_PER_SECOND = 10;
 
-  /** So many more are let in: whoever has a token must not keep the leader signing, either. */
+  /**
+   * Maximum rate at which successful enrollments are exempted from the enrollment rate limit. It
+   * prevents a client with a valid token from keeping the leader busy signing certificates.
+   */
   private static final double ADMISSIONS_PER_SECOND = 40;
 
   /**
-   * @param ready whether the store has the cluster's state; nobody is answered before
-   * @param api serves other managers
-   * @param refusals told of whoever asks for what it may not
+   * Creates the server.
+   *
+   * @param ready returns whether the cluster state is loaded; all requests are rejected until then
+   * @param api the handler for API requests from other managers
+   * @param rejections logs rejected requests
    */
   ClusterServer(
       Vertx vertx,
@@ -85,31 +96,38 @@ final class ClusterServer implements AutoCloseable {
       Store store,
       BooleanSupplier ready,
       Dispatcher dispatcher,
-      EnrolmentService enrolment,
+      EnrollmentService enrollment,
       NodeTunnels tunnels,
       Handler<HttpServerRequest> api,
-      Refusals refusals) {
+      RejectionLogger rejections) {
     this.store = store;
     this.ready = ready;
     this.dispatcher = dispatcher;
-    this.enrolment = enrolment;
+    this.enrollment = enrollment;
     this.tunnels = tunnels;
     this.api = api;
-    this.refusals = refusals;
-    this.strangers = new Strangers(vertx, Strangers.PATIENCE, Strangers.MOST, refusals);
+    this.rejections = rejections;
+    this.anonymousConnections =
+        new AnonymousConnections(
+            vertx,
+            AnonymousConnections.REQUEST_TIMEOUT,
+            AnonymousConnections.MAX_CONNECTIONS,
+            rejections);
     HttpServerOptions options =
-        new HttpServerOptions().setIdleTimeout(IDLE_SECONDS).setIdleTimeoutUnit(TimeUnit.SECONDS);
+        new HttpServerOptions()
+            .setIdleTimeout(IDLE_TIMEOUT_SECONDS)
+            .setIdleTimeoutUnit(TimeUnit.SECONDS);
     this.server =
         vertx
-            .createHttpServer(tls.server(SessionSocket.bounded(options)))
-            .connectionHandler(strangers::connected)
+            .createHttpServer(tls.configureServer(SessionSocket.applyLimits(options)))
+            .connectionHandler(anonymousConnections::onConnected)
             .requestHandler(this::route);
   }
 
   /**
-   * Begins to listen; blocks.
+   * Starts listening, and blocks until the port is bound.
    *
-   * @throws IOException if the address cannot be used; the message is for operators
+   * @throws IOException if the address cannot be bound; the message is written for operators
    */
   int listen(HostPort address) throws IOException {
     try {
@@ -117,45 +135,54 @@ final class ClusterServer implements AutoCloseable {
           .listen(address.port(), address.host())
           .toCompletionStage()
           .toCompletableFuture()
-          .get(LISTEN_SECONDS, TimeUnit.SECONDS)
+          .get(LISTEN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
           .actualPort();
     } catch (ExecutionException e) {
-      throw new IOException(
-          "listen tcp " + address + ": " + Await.cause(e).getMessage(), Await.cause(e));
+      throw new ListenException(address, Await.cause(e));
     } catch (TimeoutException | InterruptedException e) {
-      throw new IOException("listen tcp " + address + ": no answer in time", e);
+      throw new IOException("listen tcp " + address + ": timed out", e);
     }
   }
 
   private void route(HttpServerRequest request) {
     if (!ready.getAsBoolean()) {
-      // Agents look for another manager, and come back.
+      // Agents try another manager and retry this one later.
       String message = String.valueOf(LifecycleException.loading().getMessage());
-      refuse(request, UNAVAILABLE, Reason.TIMEOUT, message);
+      reject(request, UNAVAILABLE, Reason.TIMEOUT, message);
       return;
     }
     Optional<NodeIdentity> peer =
-        ClusterTls.peer(request.connection().sslSession()).filter(this::isMember);
+        ClusterTls.peerIdentity(request.connection().sslSession()).filter(this::isMember);
     switch (request.path()) {
-      case Enrolment.ENROL_PATH -> enrol(request);
+      case EnrollmentProtocol.ENROLL_PATH -> enroll(request);
       case SessionSocket.PATH ->
           peer.ifPresentOrElse(node -> openSession(node, request), () -> forbid(request));
       case NodeTunnels.PATH ->
-          peer.ifPresentOrElse(node -> tunnels.arrived(node, request), () -> forbid(request));
-      case Enrolment.RENEW_PATH ->
+          peer.ifPresentOrElse(node -> tunnels.onConnection(node, request), () -> forbid(request));
+      case EnrollmentProtocol.RENEW_PATH ->
           peer.ifPresentOrElse(
-              node -> answer(request, asked -> enrolment.renew(node.node(), asked)),
+              node -> readAndRespond(request, renewal -> enrollment.renew(node.node(), renewal)),
               () -> forbid(request));
       case null, default ->
-          peer.filter(NodeIdentity::isManager)
-              .filter(this::isManager)
-              .ifPresentOrElse(node -> api.handle(request), () -> forbid(request));
+          peer.ifPresentOrElse(node -> serveApi(node, request), () -> forbid(request));
+    }
+  }
+
+  private void serveApi(NodeIdentity peer, HttpServerRequest request) {
+    if (peer.isManager() && isManager(peer)) {
+      api.handle(request);
+    } else {
+      reject(
+          request,
+          FORBIDDEN,
+          Reason.NOT_MEMBER,
+          "this node has left the cluster or is not a manager; run the command on a manager");
     }
   }
 
   /**
-   * Whether the certificate is of this cluster. That the node is still in it is looked at by those
-   * who know: the leader for sessions and renewals, the state for the API.
+   * Returns whether the certificate belongs to this cluster. Current membership is checked later:
+   * by the leader for sessions and renewals, and against the cluster state for API requests.
    */
   private boolean isMember(NodeIdentity peer) {
     return store.state().cluster().filter(c -> c.id().equals(peer.cluster())).isPresent();
@@ -174,91 +201,103 @@ final class ClusterServer implements AutoCloseable {
         .toWebSocket()
         .onSuccess(socket -> SessionSocket.serve(peer, socket, dispatcher))
         .onFailure(failure ->
-            LOG.atDebug().addKeyValue("node", peer.node()).log("no session: {}", failure));
+            LOG.atDebug()
+                .addKeyValue("node", peer.node())
+                .log("failed to open a session: {}", failure));
   }
 
-  private void enrol(HttpServerRequest request) {
-    if (enrolments.allows()) {
-      answer(request, this::admit);
+  private void enroll(HttpServerRequest request) {
+    if (enrollmentLimiter.tryAcquire()) {
+      readAndRespond(request, this::admit);
     } else {
-      refuse(request, TOO_MANY_REQUESTS, Reason.TIMEOUT, "too many nodes enrol now; try again");
+      reject(
+          request,
+          TOO_MANY_REQUESTS,
+          Reason.TIMEOUT,
+          "too many nodes are joining at the same time; try again");
     }
   }
 
-  private Enrolment.Answer admit(Enrolment.Request request) {
-    Enrolment.Answer answer = enrolment.enrol(request);
-    if (!answer.certificate().isEmpty() && admissions.allows()) {
-      enrolments.refund();
+  private EnrollmentProtocol.Response admit(EnrollmentProtocol.Request request) {
+    EnrollmentProtocol.Response response = enrollment.enroll(request);
+    if (!response.certificate().isEmpty() && admissionLimiter.tryAcquire()) {
+      enrollmentLimiter.refund();
     }
-    return answer;
+    return response;
   }
 
-  private interface Service {
-    Enrolment.Answer answer(Enrolment.Request request);
+  private interface CertificateHandler {
+    EnrollmentProtocol.Response handle(EnrollmentProtocol.Request request);
   }
 
-  private void answer(HttpServerRequest request, Service service) {
+  private void readAndRespond(HttpServerRequest request, CertificateHandler handler) {
     Buffer received = Buffer.buffer();
     request.handler(chunk -> {
-      if (received.length() + chunk.length() > Enrolment.MAX_REQUEST_BYTES) {
+      if (received.length() + chunk.length() > EnrollmentProtocol.MAX_REQUEST_BYTES) {
         request.connection().close();
       } else {
         received.appendBuffer(chunk);
       }
     });
     request.endHandler(end -> {
-      strangers.heard(request.connection());
+      anonymousConnections.onRequestReceived(request.connection());
       Thread.ofVirtual()
           .start(() ->
-              answerNow(request, received.toString(), service)
+              respond(request, received.toString(), handler)
                   .onComplete(sent -> request.connection().close()));
     });
   }
 
-  private Future<Void> answerNow(HttpServerRequest request, String body, Service service) {
+  private Future<Void> respond(HttpServerRequest request, String body, CertificateHandler handler) {
     try {
-      Enrolment.Answer answer = service.answer(ApiCodec.decode(body, Enrolment.Request.class));
-      return request.response().end(ApiCodec.encode(answer));
+      EnrollmentProtocol.Response response =
+          handler.handle(ApiCodec.decode(body, EnrollmentProtocol.Request.class));
+      return request.response().end(ApiCodec.encode(response));
     } catch (LifecycleException e) {
       int status = e.reason() == Reason.TIMEOUT ? UNAVAILABLE : BAD_REQUEST;
-      return refuse(request, status, e.reason(), String.valueOf(e.getMessage()));
-    } catch (RefusedException e) {
-      return refuse(request, BAD_REQUEST, Reason.TOKEN_REFUSED, String.valueOf(e.getMessage()));
+      return reject(request, status, e.reason(), String.valueOf(e.getMessage()), e.dockerMessage());
+    } catch (RejectedException e) {
+      return reject(request, BAD_REQUEST, Reason.TOKEN_REJECTED, String.valueOf(e.getMessage()));
     } catch (StoreException e) {
-      return refuse(request, UNAVAILABLE, Reason.TIMEOUT, String.valueOf(e.getMessage()));
+      return reject(request, UNAVAILABLE, Reason.TIMEOUT, String.valueOf(e.getMessage()));
     } catch (IllegalArgumentException e) {
-      return refuse(
-          request,
-          BAD_REQUEST,
-          Reason.TOKEN_REFUSED,
-          "the request cannot be read: " + e.getMessage());
+      return reject(
+          request, BAD_REQUEST, Reason.TOKEN_REJECTED, "invalid request: " + e.getMessage());
     } catch (RuntimeException e) {
-      LOG.error("enrolment failed", e);
-      return refuse(
-          request, INTERNAL_ERROR, Reason.TIMEOUT, "the manager failed; its log says why");
+      LOG.error("enrollment failed", e);
+      return reject(
+          request,
+          INTERNAL_ERROR,
+          Reason.TIMEOUT,
+          "internal error on the manager; see its daemon log for details");
     }
   }
 
   private void forbid(HttpServerRequest request) {
-    refuse(
+    reject(
         request,
         FORBIDDEN,
         Reason.NOT_MEMBER,
-        "a certificate of a present member of this cluster is necessary");
+        "a client certificate from a current cluster member is required");
   }
 
-  private Future<Void> refuse(
+  private Future<Void> reject(
       HttpServerRequest request, int status, Reason reason, String message) {
+    return reject(request, status, reason, message, message);
+  }
+
+  private Future<Void> reject(
+      HttpServerRequest request, int status, Reason reason, String message, String dockerMessage) {
     if (status < INTERNAL_ERROR) {
-      refusals.refused(String.valueOf(request.remoteAddress()), message);
+      rejections.record(String.valueOf(request.remoteAddress()), message);
     }
     return request
         .response()
         .setStatusCode(status)
-        .end(ApiCodec.encode(new Enrolment.Refusal(reason, message)));
+        .end(ApiCodec.encode(new EnrollmentProtocol.ErrorResponse(reason, message, dockerMessage)));
   }
 
-  /** Stops to listen and cuts all connections; blocks. */
+  /** Stops listening and closes all connections. Blocks until the server has stopped. */
   @Override
   public void close() {
     Await.on(server.close().toCompletionStage());

@@ -1,9 +1,9 @@
 package dev.skep.server.node.manager;
 
-import dev.skep.api.store.Committed;
+import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Store;
 import dev.skep.controllers.Observations;
-import dev.skep.controllers.driver.Driver;
+import dev.skep.controllers.driver.ControllerDriver;
 import dev.skep.controllers.driver.DriverSettings;
 import dev.skep.controllers.driver.StandardControllers;
 import dev.skep.server.access.ChangeFeed;
@@ -24,75 +24,88 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives the controllers' driver its one thread: brings it what happened, and calls it when it wants
- * to be called.
+ * Runs the controller driver on a dedicated thread. The loop delivers events to the driver and
+ * wakes it up at the requested times.
  */
 final class DriverLoop implements AutoCloseable {
-  /** Commits that wait for the driver; when there are more, the store's watch waits. */
-  private static final int MAX_WAITING = 10_000;
+  /** Maximum number of queued events. When the queue is full, the store's watch blocks. */
+  private static final int MAX_QUEUED_EVENTS = 10_000;
 
-  /** Without any event; the driver looks at everything now and then. */
-  private static final Duration LONGEST_SLEEP = Duration.ofSeconds(10);
+  /**
+   * Maximum time to sleep when no events arrive, so that the driver can run its periodic full
+   * reconciliation.
+   */
+  private static final Duration MAX_SLEEP = Duration.ofSeconds(10);
 
-  /** Then the driver commits what it has planned, and hears what has happened meanwhile. */
-  private static final Duration LONGEST_RUN = Duration.ofMillis(100);
+  /**
+   * Maximum duration of one driver run. The driver then commits what it has planned and processes
+   * new events.
+   */
+  private static final Duration MAX_RUN_TIME = Duration.ofMillis(100);
 
   private static final Logger LOG = LoggerFactory.getLogger(DriverLoop.class);
 
   private final InstantSource clock;
-  private final Driver driver;
+  private final ControllerDriver driver;
   private final ControllerMetrics metrics;
-  private final BlockingQueue<Runnable> events = new ArrayBlockingQueue<>(MAX_WAITING);
-  private final AtomicReference<@Nullable Observations> observed = new AtomicReference<>();
-  private final AtomicBoolean wakeIsDue = new AtomicBoolean();
-  private final AutoCloseable listening;
+  private final BlockingQueue<Runnable> events = new ArrayBlockingQueue<>(MAX_QUEUED_EVENTS);
+  private final AtomicReference<@Nullable Observations> latestObservations =
+      new AtomicReference<>();
+  private final AtomicBoolean wakeUpQueued = new AtomicBoolean();
+  private final AutoCloseable leadershipSubscription;
   private final ChangeFeed feed;
   private final Thread thread;
   private volatile boolean closed;
 
   /**
-   * @param store its callbacks may wait here for a moment
-   * @param clock never goes back and is never behind the state
-   * @param metrics of the controllers
+   * Creates the loop.
+   *
+   * @param store the store, whose callbacks may block briefly while the event queue is full
+   * @param clock a monotonic clock that is never behind the cluster state
+   * @param metrics the controller metrics
    */
   DriverLoop(Store store, InstantSource clock, ControllerMetrics metrics) {
     this.clock = clock;
     this.metrics = metrics;
     this.driver =
-        new Driver(
+        new ControllerDriver(
             store,
-            metrics.measured(StandardControllers.all()),
+            metrics.instrument(StandardControllers.all()),
             DriverSettings.defaults(),
-            (where, cause) -> LOG.error("fault in {}", where, cause),
+            (source, cause) -> LOG.error("unexpected error in {}", source, cause),
             this::wake);
     this.thread = Thread.ofPlatform().name("skep-driver").daemon().unstarted(this::run);
-    this.listening = store.leadership().listen(view -> enter(() -> driver.leadership(view)));
-    this.feed = new ChangeFeed(store, this::committed, this::missed);
+    this.leadershipSubscription =
+        store.leadership().listen(view -> enqueue(() -> driver.onLeadershipChange(view)));
+    this.feed = new ChangeFeed(store, this::onCommitted, this::onCommitsMissed);
   }
 
   void start() {
     thread.start();
   }
 
-  /** What the sessions know now; quick, on any thread. */
+  /**
+   * Passes the latest observations from the agent sessions to the driver. This method is fast and
+   * may be called from any thread.
+   */
   void observe(Observations observations) {
-    observed.set(observations);
+    latestObservations.set(observations);
     wake();
   }
 
-  private void committed(Committed committed) {
-    enter(() -> driver.committed(committed));
+  private void onCommitted(CommitResult committed) {
+    enqueue(() -> driver.onCommit(committed));
   }
 
-  private void missed() {
-    LOG.warn("the driver missed commits; it looks again");
-    enter(driver::missedCommits);
+  private void onCommitsMissed() {
+    LOG.warn("the controller driver missed commits; resynchronizing");
+    enqueue(driver::onMissedCommits);
   }
 
-  private void enter(Runnable event) {
+  private void enqueue(Runnable event) {
     try {
       while (!closed && !events.offer(event, 1, TimeUnit.SECONDS)) {
-        LOG.warn("the driver is behind by {} events", MAX_WAITING);
+        LOG.warn("the controller driver is {} events behind", MAX_QUEUED_EVENTS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -100,9 +113,9 @@ final class DriverLoop implements AutoCloseable {
   }
 
   private void wake() {
-    if (!wakeIsDue.getAndSet(true) && !events.offer(() -> wakeIsDue.set(false))) {
-      // So many events wake it anyway.
-      wakeIsDue.set(false);
+    if (!wakeUpQueued.getAndSet(true) && !events.offer(() -> wakeUpQueued.set(false))) {
+      // The queue is full, so the driver wakes up anyway.
+      wakeUpQueued.set(false);
     }
   }
 
@@ -118,19 +131,19 @@ final class DriverLoop implements AutoCloseable {
         }
         batch.forEach(Runnable::run);
         batch.clear();
-        @Nullable Observations news = observed.getAndSet(null);
-        if (news != null) {
-          driver.observed(news);
+        @Nullable Observations observations = latestObservations.getAndSet(null);
+        if (observations != null) {
+          driver.onObservations(observations);
         }
-        long end = System.nanoTime() + LONGEST_RUN.toNanos();
-        sleep = sleepUntil(driver.run(clock.instant(), () -> System.nanoTime() - end < 0));
-        metrics.tell(driver.tally());
+        long deadline = System.nanoTime() + MAX_RUN_TIME.toNanos();
+        sleep = sleepUntil(driver.run(clock.instant(), () -> System.nanoTime() - deadline < 0));
+        metrics.update(driver.stats());
       } catch (InterruptedException e) {
         return;
       } catch (RuntimeException e) {
-        // The driver catches what planners throw, so this is a fault of its own; without it nothing
-        // would ever be decided again, so it gets another chance.
-        LOG.error("the driver failed", e);
+        // The driver catches exceptions from controllers, so this is a bug in the driver itself.
+        // Keep it running, because all reconciliation would otherwise stop.
+        LOG.error("the controller driver failed", e);
         batch.clear();
         sleep = Duration.ofSeconds(1);
       }
@@ -140,8 +153,8 @@ final class DriverLoop implements AutoCloseable {
   private Duration sleepUntil(Optional<Instant> next) {
     return next.map(when -> Duration.between(clock.instant(), when))
         .map(wait -> wait.isNegative() ? Duration.ZERO : wait)
-        .filter(wait -> wait.compareTo(LONGEST_SLEEP) < 0)
-        .orElse(LONGEST_SLEEP);
+        .filter(wait -> wait.compareTo(MAX_SLEEP) < 0)
+        .orElse(MAX_SLEEP);
   }
 
   @Override
@@ -150,9 +163,9 @@ final class DriverLoop implements AutoCloseable {
     thread.interrupt();
     feed.close();
     try {
-      listening.close();
+      leadershipSubscription.close();
     } catch (Exception e) {
-      throw new IllegalStateException("the listener of the leadership cannot be closed", e);
+      throw new IllegalStateException("failed to close the leadership listener", e);
     }
   }
 }

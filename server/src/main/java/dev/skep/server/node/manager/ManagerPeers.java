@@ -4,13 +4,13 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.store.Committed;
+import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
 import dev.skep.server.ca.NodeIdentity;
 import dev.skep.server.node.MemberRecord;
 import dev.skep.server.node.MemberRecordFile;
-import dev.skep.server.node.enrolment.EnrolmentService;
+import dev.skep.server.node.enrollment.EnrollmentService;
 import dev.skep.server.session.HostPort;
 import dev.skep.store.atomix.transport.AddressBook;
 import dev.skep.store.atomix.transport.PeerVerifier;
@@ -22,8 +22,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the other managers replicate, and who may be one of them: by the state once there is one,
- * by what was remembered before that.
+ * Resolves the Raft addresses of the other managers and authorizes them as peers. It uses the
+ * cluster state when available, and the persisted member record before that.
  */
 final class ManagerPeers implements AddressBook, PeerVerifier {
   private final Id cluster;
@@ -35,26 +35,29 @@ final class ManagerPeers implements AddressBook, PeerVerifier {
     this.record = record;
   }
 
-  /** The store is open: its state counts from now on. */
-  void follow(Store opened) {
-    store = opened;
+  /**
+   * Starts resolving peers from the cluster state instead of the member record. Called once the
+   * store is open.
+   */
+  void attachStore(Store openStore) {
+    store = openStore;
   }
 
-  /** Remembers addresses that a commit has changed. */
-  void committed(Committed committed) {
+  /** Persists the peer addresses if a commit has changed a manager. */
+  void committed(CommitResult committed) {
     if (changesManagers(committed)) {
-      remember();
+      savePeers();
     }
   }
 
-  /** Remembers the addresses that the newest state has; on any thread. */
-  void remember() {
+  /** Persists the peer addresses from the latest state. May be called from any thread. */
+  void savePeers() {
     record.update(
-        known -> state().map(EnrolmentService::peers).map(known::withPeers).orElse(known));
+        current -> state().map(EnrollmentService::peers).map(current::withPeers).orElse(current));
   }
 
-  /** Whether a commit changes a node that is a manager, or was one. */
-  static boolean changesManagers(Committed committed) {
+  /** Returns whether a commit changes a current or former manager. */
+  static boolean changesManagers(CommitResult committed) {
     return committed.changes().stream()
         .anyMatch(change ->
             switch (change) {
@@ -71,12 +74,12 @@ final class ManagerPeers implements AddressBook, PeerVerifier {
         .flatMap(state -> state.node(id))
         .flatMap(node -> Optional.ofNullable(node.manager()))
         .map(Node.Manager::raftAddress)
-        .or(() -> remembered(id))
+        .or(() -> savedAddress(id))
         .map(text -> HostPort.parse(text, 0))
-        .map(at -> InetSocketAddress.createUnresolved(at.host(), at.port()));
+        .map(address -> InetSocketAddress.createUnresolved(address.host(), address.port()));
   }
 
-  private Optional<String> remembered(Id id) {
+  private Optional<String> savedAddress(Id id) {
     return record.get().peers().stream()
         .filter(peer -> peer.node().equals(id))
         .map(MemberRecord.RaftPeer::address)
@@ -87,35 +90,39 @@ final class ManagerPeers implements AddressBook, PeerVerifier {
   public String verify(List<X509Certificate> chain) throws CertificateException {
     NodeIdentity peer = NodeIdentity.of(chain.getFirst());
     if (!peer.isManager() || !peer.cluster().equals(cluster)) {
-      throw new CertificateException("node " + peer.node() + " is no manager of this cluster");
+      throw new CertificateException("node " + peer.node() + " is not a manager of this cluster");
     }
-    // The state here may be old, and a manager that came since may be the very one that the quorum
-    // needs, or the leader that would bring the news; Raft itself counts only its own members.
-    if (isUpToDate() && isNoManager(peer.node())) {
-      throw new CertificateException("node " + peer.node() + " is no manager any more");
+    // Reject the peer only if the local state is up to date. A manager that joined recently may be
+    // needed for the quorum, or may be the leader that sends the missing entries. Accepting it is
+    // safe, because only Raft members count toward the quorum.
+    if (isUpToDate() && isNotManager(peer.node())) {
+      throw new CertificateException("node " + peer.node() + " is no longer a manager");
     }
     return peer.node().toString();
   }
 
   private boolean isUpToDate() {
-    @Nullable Store opened = store;
-    return opened != null && isUpToDate(opened.leadership().view(), opened.state().term());
+    @Nullable Store openStore = store;
+    return openStore != null && isUpToDate(openStore.leadership().view(), openStore.state().term());
   }
 
-  /** The first entry of a leader's term comes after everything that was committed before. */
-  static boolean isUpToDate(Leadership.View view, long termOfState) {
-    return view.leader().isPresent() && termOfState == view.term();
+  /**
+   * Returns whether the state has reached the current leader's term, in which case it includes
+   * everything that was committed in earlier terms.
+   */
+  static boolean isUpToDate(Leadership.View view, long stateTerm) {
+    return view.leader().isPresent() && stateTerm == view.term();
   }
 
-  private boolean isNoManager(Id id) {
+  private boolean isNotManager(Id id) {
     return state()
         .filter(state -> state.node(id).filter(node -> node.manager() != null).isEmpty())
         .isPresent();
   }
 
   private Optional<ClusterState> state() {
-    @Nullable Store opened = store;
-    return Optional.ofNullable(opened)
+    @Nullable Store openStore = store;
+    return Optional.ofNullable(openStore)
         .map(Store::state)
         .filter(state -> state.cluster().isPresent());
   }

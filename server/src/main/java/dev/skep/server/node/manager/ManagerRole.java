@@ -6,7 +6,7 @@ import dev.skep.server.access.StoreAccess;
 import dev.skep.server.ca.ClusterTls;
 import dev.skep.server.ca.NodeIdentity;
 import dev.skep.server.keys.ClusterKey;
-import dev.skep.server.keys.Envelope;
+import dev.skep.server.keys.EnvelopeCipher;
 import dev.skep.server.metrics.ControllerMetrics;
 import dev.skep.server.metrics.StoreMetrics;
 import dev.skep.server.node.Await;
@@ -14,9 +14,9 @@ import dev.skep.server.node.LifecycleException;
 import dev.skep.server.node.MemberFiles;
 import dev.skep.server.node.MemberRecordFile;
 import dev.skep.server.node.NodeEnvironment;
-import dev.skep.server.node.enrolment.EnrolmentService;
-import dev.skep.server.node.enrolment.MemberAddresses;
-import dev.skep.server.node.enrolment.Whereabouts;
+import dev.skep.server.node.enrollment.EnrollmentService;
+import dev.skep.server.node.enrollment.ManagerAddressCheck;
+import dev.skep.server.node.enrollment.MemberAddresses;
 import dev.skep.server.notification.Notifier;
 import dev.skep.server.notification.WebhookClient;
 import dev.skep.server.session.Dispatcher;
@@ -39,34 +39,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What makes a member a manager, opened and closed as the cluster wants it: the store, the
- * controllers that run while it leads, the agents' sessions, and the server for other hosts. It
- * says why they are not open although they should be.
+ * Starts and stops the manager components as the node is promoted and demoted: the store, the
+ * controllers that run on the leader, the agent sessions and the cluster server. If they fail to
+ * start, it reports the reason.
  */
 public final class ManagerRole implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ManagerRole.class);
+  private static final String STOPPED = "manager stopped: ";
 
   private final NodeEnvironment environment;
   private final MemberFiles files;
   private final MemberRecordFile record;
   private final ClusterTls tls;
   private final NodeTunnels tunnels;
-  private final Runnable removed;
+  private final Runnable onRemovedCallback;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
 
-  /** What to close, the last opened first. */
-  private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+  /** The open components, which are closed in reverse order of creation. */
+  private final Deque<AutoCloseable> components = new ArrayDeque<>();
 
-  private volatile Optional<OpenManager> manager = Optional.empty();
+  private volatile Optional<RunningManager> manager = Optional.empty();
   private volatile String error = "";
-  private boolean broken;
+  private boolean failedPermanently;
   private boolean closed;
 
   /**
-   * The role of a member that is no manager yet.
+   * Creates an inactive manager role.
    *
-   * @param tunnels take the connections that nodes open for them
-   * @param removed the store says that this node is no manager any more
+   * @param tunnels receives the tunnel connections that other nodes open
+   * @param removed called when the store reports that this node is no longer a manager
    */
   public ManagerRole(
       NodeEnvironment environment,
@@ -80,32 +81,45 @@ public final class ManagerRole implements AutoCloseable {
     this.record = record;
     this.tls = tls;
     this.tunnels = tunnels;
-    this.removed = removed;
+    this.onRemovedCallback = removed;
   }
 
-  /** The open manager; empty on a worker, and while it cannot be opened. */
-  public Optional<OpenManager> manager() {
+  /**
+   * Returns the running manager, or empty if this node is a worker or the manager could not be
+   * started.
+   */
+  public Optional<RunningManager> manager() {
     return manager;
   }
 
-  /** Completes when the manager is up to date; fails if it cannot be opened. */
+  /**
+   * Returns a stage that completes when the manager is up to date, or fails if it cannot be
+   * started.
+   */
   public CompletionStage<Void> ready() {
     return ready;
   }
 
-  /** Why there is no manager although there should be one; empty otherwise. */
+  /**
+   * Returns the reason why the manager failed to start or stopped running, or an empty string if
+   * there is no error.
+   */
   public String error() {
     return error;
   }
 
-  /** Opens everything unless it is open; a port that is taken may be free the next time. */
-  public synchronized void enter(NodeIdentity identity) {
-    if (closed || broken || manager.isPresent()) {
+  /**
+   * Starts the manager components unless they are already running. It can be called again after a
+   * failure, for example when a port was in use.
+   */
+  public synchronized void start(NodeIdentity identity) {
+    if (closed || failedPermanently || manager.isPresent()) {
       return;
     }
-    Optional<String> moved = Whereabouts.moved(record.get(), identity.node());
-    if (moved.isPresent()) {
-      failed(new IOException(moved.get()));
+    Optional<String> addressError =
+        ManagerAddressCheck.detectAddressChange(record.get(), identity.node());
+    if (addressError.isPresent()) {
+      failed(new IOException(addressError.get()));
       return;
     }
     try {
@@ -117,81 +131,87 @@ public final class ManagerRole implements AutoCloseable {
   }
 
   /**
-   * @throws IOException if a file or a port cannot be used; the message is for operators
+   * Creates and starts all manager components.
+   *
+   * @throws IOException if a file or port cannot be used; the message is written for operators
    */
   private void open(NodeIdentity identity) throws IOException {
     ClusterKey key = files.clusterKey();
-    Envelope envelope = new Envelope(key, environment.random());
+    EnvelopeCipher cipher = new EnvelopeCipher(key, environment.random());
     ExecutorService executor =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("skep-manager-", 0).factory());
-    opened.push(executor::shutdownNow);
-    SteadyClock steady = new SteadyClock(environment.clock());
+    components.push(executor::shutdownNow);
+    MonotonicClock monotonicClock = new MonotonicClock(environment.clock());
     ManagerPeers peers = new ManagerPeers(identity.cluster(), record);
     AtomixStore store =
-        opening(AtomixStore.open(settings(identity, peers), steady, executor, new Listener()));
-    peers.follow(store);
-    StoreClock clock = new StoreClock(store, steady);
-    Store measured = opening(new StoreMetrics(environment.metrics(), store)).measured();
-    StoreAccess access = new StoreAccess(measured, envelope, clock, environment.random());
-    ControllerMetrics controllers = opening(new ControllerMetrics(environment.metrics()));
-    DriverLoop driver = opening(new DriverLoop(measured, clock, controllers));
+        register(
+            AtomixStore.open(
+                settings(identity, peers), monotonicClock, executor, new StoreListener()));
+    peers.attachStore(store);
+    StoreClock clock = new StoreClock(store, monotonicClock);
+    Store instrumentedStore =
+        register(new StoreMetrics(environment.metrics(), store)).instrumentedStore();
+    StoreAccess access = new StoreAccess(instrumentedStore, cipher, clock, environment.random());
+    ControllerMetrics controllers = register(new ControllerMetrics(environment.metrics()));
+    DriverLoop driver = register(new DriverLoop(instrumentedStore, clock, controllers));
     Dispatcher dispatcher =
-        opening(
+        register(
             new Dispatcher(
                 identity.node(),
-                measured,
-                access::reveal,
+                instrumentedStore,
+                access::decrypt,
                 driver::observe,
                 clock,
                 environment.random()));
-    ManagerKeeper keeper = opening(new ManagerKeeper(store, access));
-    opening(
+    MembershipReconciler reconciler = register(new MembershipReconciler(store, access));
+    register(
         new ChangeFeed(
             store,
             committed -> {
               peers.committed(committed);
-              keeper.committed(committed);
+              reconciler.committed(committed);
             },
-            peers::remember));
+            peers::savePeers));
     Notifier notifier =
-        opening(
+        register(
             new Notifier(
                 access,
                 () -> store.leadership().view().isSelf(),
-                opening(new WebhookClient(environment.vertx())),
+                register(new WebhookClient(environment.vertx())),
                 clock));
-    EnrolmentService enrolment =
-        new EnrolmentService(
-            access, key, envelope, store::addMember, environment.clock(), environment.random());
-    ClusterEntry entry = new ClusterEntry(identity.node(), store, files, executor);
+    EnrollmentService enrollment =
+        new EnrollmentService(
+            access, key, cipher, store::addMember, environment.clock(), environment.random());
+    ManagerStartup startup = new ManagerStartup(identity.node(), store, files, executor);
     ClusterServer server =
-        opening(
+        register(
             new ClusterServer(
                 environment.vertx(),
                 tls,
                 store,
-                entry::isReady,
+                startup::isReady,
                 dispatcher,
-                enrolment,
+                enrollment,
                 tunnels,
                 environment.api(),
-                environment.refusals()));
+                environment.rejections()));
     server.listen(HostPort.parse(record.get().listenAddress(), 0));
     driver.start();
-    manager = Optional.of(new OpenManager(store, access, envelope, entry));
+    manager = Optional.of(new RunningManager(store, access, cipher, startup));
     error = "";
     LOG.atInfo()
         .addKeyValue("listen", record.get().listenAddress())
         .addKeyValue("raft", record.get().raftAddress())
-        .log("manager opened");
-    keeper.start();
+        .log("manager started");
+    reconciler.start();
     notifier.start();
-    entry.begin(record.get().peers()).whenComplete(this::started);
+    startup.start(record.get().peers()).whenComplete(this::onStartupCompleted);
   }
 
   private StoreSettings settings(NodeIdentity identity, ManagerPeers peers) {
     String self = identity.node().toString();
-    HostPort raft = MemberAddresses.listening(record.get(), environment.raftListen()).getLast();
+    HostPort raft =
+        MemberAddresses.listenAddresses(record.get(), environment.raftListen()).getLast();
     PeerTransport.Settings transport =
         new PeerTransport.Settings(
             self,
@@ -199,17 +219,17 @@ public final class ManagerRole implements AutoCloseable {
             peers,
             tls::context,
             peers,
-            environment.refusals());
+            environment.rejections());
     return StoreSettings.defaults(identity.node(), files.store(), transport)
         .withName(environment.host().description().hostname());
   }
 
-  private <T extends AutoCloseable> T opening(T part) {
-    opened.push(part);
-    return part;
+  private <T extends AutoCloseable> T register(T component) {
+    components.push(component);
+    return component;
   }
 
-  private void started(Object nothing, Throwable failure) {
+  private void onStartupCompleted(Object ignored, Throwable failure) {
     if (failure == null) {
       LOG.info("manager is up to date");
       ready.complete(null);
@@ -219,30 +239,35 @@ public final class ManagerRole implements AutoCloseable {
   }
 
   private void failed(Throwable cause) {
-    failed("manager stopped: " + cause.getMessage(), cause);
+    failed(STOPPED + cause.getMessage(), cause);
   }
 
-  private void failed(String text, Throwable cause) {
-    if (!error.equals(text)) {
-      // A port or a file that cannot be used needs no stack trace.
-      LOG.error(text, cause instanceof IOException ? null : cause);
+  private void failed(String message, Throwable cause) {
+    if (!error.equals(message)) {
+      // Omit the stack trace for I/O errors, such as an unusable port or file.
+      LOG.error(message, cause instanceof IOException ? null : cause);
     }
-    error = text;
+    error = message;
+    String dockerMessage =
+        cause instanceof ListenException listen ? STOPPED + listen.dockerMessage() : message;
     ready.completeExceptionally(
-        new LifecycleException(LifecycleException.Reason.CANNOT_SERVE, text));
+        new LifecycleException(LifecycleException.Reason.CANNOT_SERVE, message, dockerMessage));
   }
 
-  /** Closes everything and deletes what the store had; it may be entered again. Blocks. */
-  public synchronized void leave() {
+  /**
+   * Stops the manager components and deletes the store's files. The role can be started again
+   * later. This method blocks.
+   */
+  public synchronized void stopAndDeleteStore() {
     closeAll();
     try {
-      files.forgetStore();
+      files.deleteStore();
     } catch (IOException e) {
-      failed("the store's files cannot be deleted: " + e.getMessage(), e);
+      failed("failed to delete the Raft store files: " + e.getMessage(), e);
     }
   }
 
-  /** Stops everything; blocks. The files stay. */
+  /** Stops the manager components and blocks until they have stopped. The files are kept. */
   @Override
   public synchronized void close() {
     closed = true;
@@ -250,29 +275,30 @@ public final class ManagerRole implements AutoCloseable {
   }
 
   private void closeAll() {
-    while (!opened.isEmpty()) {
+    while (!components.isEmpty()) {
       try {
-        opened.pop().close();
+        components.pop().close();
       } catch (Exception e) {
-        LOG.warn("a part of the manager did not close well", e);
+        LOG.warn("failed to close a manager component", e);
       }
     }
     manager = Optional.empty();
   }
 
-  private final class Listener implements MemberListener {
+  private final class StoreListener implements MemberListener {
     @Override
-    public void removed() {
-      removed.run();
+    public void onRemoved() {
+      onRemovedCallback.run();
     }
 
     @Override
-    public void failed(Throwable cause) {
+    public void onFailed(Throwable cause) {
       Thread.ofVirtual()
           .start(() -> {
             synchronized (ManagerRole.this) {
-              // The disk or a newer build's log: opening it again would fail again.
-              broken = true;
+              // The cause is a disk failure or a log from a newer version, so reopening the store
+              // would fail again.
+              failedPermanently = true;
               closeAll();
             }
             ManagerRole.this.failed(cause);

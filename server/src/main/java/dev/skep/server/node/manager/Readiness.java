@@ -7,43 +7,44 @@ import dev.skep.server.node.LifecycleException;
 import java.util.function.Supplier;
 
 /**
- * Whether a manager knows the cluster's state. When it starts it has an earlier one, or none until
- * its log is applied, and only the leader can say up to where the log counts. So it asks for {@link
- * dev.skep.api.store.Store#latest the newest state}; until that has come once, it answers no
- * question about the cluster, serves no agent and does not call itself the leader. Pure.
+ * Indicates whether a manager has loaded the cluster state. At startup, a manager's state is stale
+ * or empty, and it cannot apply its Raft log until it receives the commit index from the leader. It
+ * therefore requests {@link dev.skep.api.store.Store#latest the latest state}. Until that request
+ * succeeds, the manager does not serve cluster queries or agent sessions and does not report itself
+ * as the leader.
  */
 enum Readiness {
-  /** It applies its log or fetches the rest of it, or an election is under way. */
+  /** The manager is applying or fetching its Raft log, or an election is in progress. */
   LOADING,
-  /** Too few managers are there to say what was committed. */
-  WITHOUT_QUORUM,
-  /** What it has is the cluster's state, from now on. */
+  /** Too few managers are reachable to determine which entries are committed. */
+  NO_QUORUM,
+  /** The manager has loaded the cluster state. This state is final. */
   READY;
 
-  /** After the newest state has come. */
-  static Readiness of(ClusterState newest) {
-    // A cluster that is being founded has a log already, but nothing to show.
-    return newest.cluster().isPresent() ? READY : LOADING;
+  /** Returns the readiness after the latest state has been read. */
+  static Readiness of(ClusterState latest) {
+    // A cluster that is still being bootstrapped has a Raft log but no cluster object yet.
+    return latest.cluster().isPresent() ? READY : LOADING;
   }
 
-  /** After the newest state could not be had. */
-  static Readiness without(Throwable reason) {
-    return Await.cause(reason) instanceof StoreException.NoQuorum ? WITHOUT_QUORUM : LOADING;
+  /** Returns the readiness after a failed attempt to read the latest state. */
+  static Readiness fromFailure(Throwable reason) {
+    return Await.cause(reason) instanceof StoreException.NoQuorum ? NO_QUORUM : LOADING;
   }
 
   /**
-   * Refuses whatever needs the cluster's state, unless it is known.
+   * Throws an exception unless the cluster state is loaded.
    *
-   * @param why it cannot be known
-   * @throws LifecycleException {@link LifecycleException#loading} while it will be in a moment
-   * @throws StoreException.NoQuorum if it cannot be at present
+   * @param noQuorumError supplies the exception for a missing quorum
+   * @throws LifecycleException {@link LifecycleException#loading} if the state is still loading
+   * @throws StoreException.NoQuorum if the state cannot be loaded because there is no quorum
    */
-  void check(Supplier<StoreException.NoQuorum> why) {
+  void check(Supplier<StoreException.NoQuorum> noQuorumError) {
     switch (this) {
       case LOADING -> throw LifecycleException.loading();
-      case WITHOUT_QUORUM -> throw why.get();
+      case NO_QUORUM -> throw noQuorumError.get();
       case READY -> {
-        // Nothing to refuse.
+        // The state is loaded, so the request can proceed.
       }
     }
   }

@@ -5,15 +5,15 @@ import java.time.Instant;
 import java.time.InstantSource;
 
 /**
- * The time by which a leader decides: it never goes back while this process lives, and is never
- * behind the last commit, which another host's clock may have stamped. From there it goes on.
+ * The clock that the leader uses for decisions. It is monotonic within this process and is never
+ * behind the last commit, which may have been timestamped by another host.
  *
- * @param clock stamps this manager's commits as well
+ * @param clock the underlying clock, which also timestamps this manager's commits
  */
-record StoreClock(Store store, SteadyClock clock) implements InstantSource {
+record StoreClock(Store store, MonotonicClock clock) implements InstantSource {
   @Override
   public Instant instant() {
-    clock.atLeast(store.state().time());
+    clock.advanceTo(store.state().time());
     return clock.instant();
   }
 }

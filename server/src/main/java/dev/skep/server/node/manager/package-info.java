@@ -1,10 +1,10 @@
 /**
- * What a manager has beyond a worker: its store, the controllers' driver, the server for other
- * hosts, and the care for who the managers are. {@link dev.skep.server.node.manager.ManagerRole}
- * opens and closes all of it.
+ * The components that run only on managers: the store, the controller driver, the cluster server
+ * and Raft membership reconciliation. {@link dev.skep.server.node.manager.ManagerRole} starts and
+ * stops them.
  *
- * <p>What always holds: before a manager has read the newest state once, it answers no question
- * about the cluster; the clock by which it decides is never behind the last commit.
+ * <p>A manager does not serve cluster queries until it has read the latest state once. Its clock
+ * for decisions is never behind the timestamp of the last commit.
  */
 @NullMarked
 package dev.skep.server.node.manager;

@@ -9,69 +9,77 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** The managers that a node has been told of, and whom to try next. Safe for any thread. */
+/**
+ * Tracks the manager addresses known to a node and selects the next manager to connect to.
+ * Thread-safe.
+ */
 public final class KnownManagers {
-  private final Consumer<List<ManagerAddress>> changed;
+  private final Consumer<List<ManagerAddress>> onChange;
   private final Random random;
   private List<ManagerAddress> managers;
   private List<String> untried = new ArrayList<>();
   private @Nullable String preferred;
-  private @Nullable String failed;
+  private @Nullable String lastFailed;
 
   /**
-   * @param managers those known from before; at least one
-   * @param changed keeps a changed list for the next start
-   * @param random decides whom to try
+   * @param managers the previously known managers; must not be empty
+   * @param onChange persists an updated list for the next start
+   * @param random randomizes the order of connection attempts
    */
   public KnownManagers(
       List<ManagerAddress> managers,
-      Consumer<List<ManagerAddress>> changed,
+      Consumer<List<ManagerAddress>> onChange,
       RandomGenerator random) {
     this.managers = List.copyOf(managers);
-    this.changed = changed;
+    this.onChange = onChange;
     this.random = Random.from(random);
   }
 
-  /** All managers, in the order in which they were told. */
+  /** Returns all known managers, in the order in which they were received. */
   public synchronized List<ManagerAddress> all() {
     return managers;
   }
 
-  /** A manager told the present list; an empty one is no news. */
-  void update(List<ManagerAddress> told) {
+  /** Replaces the list with one received from a manager. An empty list is ignored. */
+  void update(List<ManagerAddress> updated) {
     synchronized (this) {
-      if (told.isEmpty() || told.equals(managers)) {
+      if (updated.isEmpty() || updated.equals(managers)) {
         return;
       }
-      managers = List.copyOf(told);
+      managers = List.copyOf(updated);
       untried = new ArrayList<>();
     }
-    changed.accept(told);
+    onChange.accept(updated);
   }
 
-  /** Try this address next, unless it has just failed. */
+  /**
+   * Sets the preferred address for the next connection attempt. It is ignored if the last attempt
+   * to that address failed.
+   */
   synchronized void prefer(String address) {
-    if (!address.equals(failed)) {
+    if (!address.equals(lastFailed)) {
       preferred = address;
     }
   }
 
-  /** No connection, or it broke: try all others first. */
-  synchronized void failed(String address) {
-    failed = address;
+  /** Records a failed or lost connection, so that all other managers are tried first. */
+  synchronized void markFailed(String address) {
+    lastFailed = address;
     if (untried.remove(address)) {
       untried.addFirst(address);
     }
   }
 
-  /** Takes note that a manager serves at this address. */
-  synchronized void served(String address) {
-    if (address.equals(failed)) {
-      failed = null;
+  /** Records that a session was established at this address. */
+  synchronized void markConnected(String address) {
+    if (address.equals(lastFailed)) {
+      lastFailed = null;
     }
   }
 
-  /** The address to try now: the preferred one once, then all others in random order. */
+  /**
+   * Returns the next address to try: the preferred address once, then the others in random order.
+   */
   synchronized String next() {
     if (preferred != null) {
       String address = preferred;
@@ -82,9 +90,9 @@ public final class KnownManagers {
     if (untried.isEmpty()) {
       managers.forEach(manager -> untried.add(manager.address()));
       Collections.shuffle(untried, random);
-      if (failed != null && untried.remove(failed)) {
-        untried.addFirst(failed);
-        failed = null;
+      if (lastFailed != null && untried.remove(lastFailed)) {
+        untried.addFirst(lastFailed);
+        lastFailed = null;
       }
     }
     return untried.removeLast();

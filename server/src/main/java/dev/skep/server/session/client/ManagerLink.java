@@ -1,60 +1,65 @@
 package dev.skep.server.session.client;
 
 import dev.skep.api.session.SessionMessage;
-import dev.skep.server.session.SessionEnd;
+import dev.skep.server.session.SessionCloseCode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 
-/** A node's end of a connection to a manager. Sending never blocks. */
+/** The node's end of a connection to a manager. Sending never blocks. */
 public interface ManagerLink extends AutoCloseable {
-  /** Opens connections. */
+  /** Opens connections to managers. */
   interface Connector {
     /**
-     * Connects within a bounded time.
+     * Connects to a manager, with a timeout.
      *
-     * @param address host:port of a manager's sessions
+     * @param address the manager's session address, as host:port
      */
     ManagerLink open(String address) throws IOException, InterruptedException;
   }
 
-  /** Something that happened on the connection. */
+  /** An event on the connection. */
   sealed interface Event {
-    /** A message came. */
+    /** A message was received. */
     record Received(SessionMessage message) implements Event {
-      /** Names the kind of message only: it may hold secrets. */
+      /** Returns only the message type, because the message may contain secrets. */
       @Override
       public String toString() {
         return message.getClass().getSimpleName();
       }
     }
 
-    /** The connection is gone; the code is {@link SessionEnd}'s, or another one. */
+    /**
+     * The connection was closed. The code is either a {@link SessionCloseCode} code or a standard
+     * WebSocket close code.
+     */
     record Closed(int code) implements Event {
       @Override
       public String toString() {
-        return SessionEnd.of(code).map(Enum::name).orElse("connection lost (" + code + ")");
+        return SessionCloseCode.of(code)
+            .map(SessionCloseCode::description)
+            .orElse("connection lost (close code " + code + ")");
       }
     }
 
-    /** {@link #wake} was called. */
+    /** Signals that the wait was ended by a call to {@link #wake}. */
     record Woken() implements Event {}
   }
 
   /** Sends a message. */
   void send(SessionMessage message);
 
-  /** Sends a heartbeat, and asks the manager for a sign of life. */
-  void beat(SessionMessage.Heartbeat heartbeat);
+  /** Sends a heartbeat, along with a ping to check that the manager is alive. */
+  void sendHeartbeat(SessionMessage.Heartbeat heartbeat);
 
-  /** The next event; empty when none comes in time. */
-  Optional<Event> next(Duration wait) throws InterruptedException;
+  /** Waits for the next event, and returns empty if none arrives within the timeout. */
+  Optional<Event> next(Duration timeout) throws InterruptedException;
 
-  /** Makes {@link #next} return soon; on any thread. */
+  /** Causes {@link #next} to return promptly. Can be called from any thread. */
   void wake();
 
-  /** For how long nothing at all has come from the manager. */
-  Duration silence();
+  /** Returns the time since anything was last received from the manager. */
+  Duration idleTime();
 
   @Override
   void close();

@@ -4,31 +4,32 @@ import java.time.Duration;
 import java.util.random.RandomGenerator;
 
 /**
- * How long to wait before trying again: drawn between a minimum and a bound that doubles with each
- * failure, so that the nodes of a cluster do not come back at once.
+ * Exponential backoff with jitter for reconnecting. Each delay is chosen at random between the
+ * minimum and an upper bound that doubles after every failure, so that the nodes do not all
+ * reconnect at the same time.
  */
 final class ReconnectBackoff {
   private final RandomGenerator random;
   private final long minMillis;
   private final long maxMillis;
-  private long bound;
+  private long upperBoundMillis;
 
   ReconnectBackoff(RandomGenerator random, Duration min, Duration max) {
     this.random = random;
     this.minMillis = min.toMillis();
     this.maxMillis = max.toMillis();
-    this.bound = minMillis;
+    this.upperBoundMillis = minMillis;
   }
 
-  /** The next wait. */
+  /** Returns the next delay. */
   Duration next() {
-    long drawn = random.nextLong(minMillis, bound + 1);
-    bound = Math.min(maxMillis, bound * 2);
-    return Duration.ofMillis(drawn);
+    long delayMillis = random.nextLong(minMillis, upperBoundMillis + 1);
+    upperBoundMillis = Math.min(maxMillis, upperBoundMillis * 2);
+    return Duration.ofMillis(delayMillis);
   }
 
-  /** Begins with short waits again, after a success. */
+  /** Resets the backoff after a successful connection. */
   void reset() {
-    bound = minMillis;
+    upperBoundMillis = minMillis;
   }
 }

@@ -9,47 +9,53 @@ import dev.skep.api.session.SessionMessage.Reports;
 import java.util.List;
 import java.util.Optional;
 
-/** What a session needs of the agent on its node. Called by one thread at a time. */
+/**
+ * The operations that a session needs from the node's agent. Methods are called by one thread at a
+ * time.
+ */
 public interface SessionAgent {
-  /** What the host has; may ask the engine. */
+  /** Returns the description of this host. May query the engine. */
   Node.Description describe();
 
   /**
-   * Takes what changed of the node's networks.
+   * Applies an update to the node's networks.
    *
-   * @return whether it follows what came before; otherwise the session must begin anew
+   * @return true if the update is in sequence; if false, the session must be restarted
    */
-  boolean networks(Networks change);
+  boolean applyNetworks(Networks change);
 
-  /** What heartbeats tell at the moment; quick. */
+  /** Returns the heartbeat to send now. Must return quickly. */
   Heartbeat heartbeat();
 
-  /** A new session begins: reports are numbered from 1 again, unacknowledged ones come again. */
-  void sessionBegins();
+  /**
+   * Called when a new session starts. Report numbering restarts at 1, and unacknowledged reports
+   * are sent again.
+   */
+  void onSessionStart();
 
-  /** No manager serves this node until the next one begins. */
-  void sessionEnds();
+  /** Called when the session ends. The node has no manager until the next session starts. */
+  void onSessionEnd();
 
   /**
-   * Takes assignments.
+   * Applies task assignments.
    *
-   * @return whether they follow those before; otherwise the session must begin anew
+   * @return true if they are in sequence; if false, the session must be restarted
    */
   boolean assign(Assignments assignments);
 
-  /** The next reports to send; empty when there are none. */
+  /** Returns the next reports to send, or empty if there are none. */
   Optional<Reports> nextReports();
 
   /**
-   * What to ask the managers now, to be sent at once.
+   * Returns the requests that are ready to be sent to the manager.
    *
-   * @param due whether it is time to ask again about what was asked about
+   * @param due whether earlier requests are due to be repeated
    */
-  List<SessionMessage> questions(boolean due);
+  List<SessionMessage> pendingRequests(boolean due);
 
-  /** A manager's answer to a question of this session. */
-  void answered(SessionMessage answer);
+  /** Handles a manager's response to a request sent in this session. */
+  void onResponse(SessionMessage response);
 
-  /** The reports up to a number of this session are committed. */
-  void acknowledged(long number);
+  /** Called when this session's reports up to the given number have been committed. */
+  void onAcknowledged(long number);
 }

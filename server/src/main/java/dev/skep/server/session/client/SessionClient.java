@@ -2,21 +2,21 @@ package dev.skep.server.session.client;
 
 import dev.skep.api.Id;
 import dev.skep.api.session.SessionMessage;
-import dev.skep.api.session.SessionMessage.Acknowledged;
 import dev.skep.api.session.SessionMessage.Assignments;
-import dev.skep.api.session.SessionMessage.Granted;
 import dev.skep.api.session.SessionMessage.Heartbeat;
 import dev.skep.api.session.SessionMessage.Hello;
-import dev.skep.api.session.SessionMessage.ImagesUnneeded;
+import dev.skep.api.session.SessionMessage.LeaseGrant;
 import dev.skep.api.session.SessionMessage.Managers;
 import dev.skep.api.session.SessionMessage.Networks;
 import dev.skep.api.session.SessionMessage.Redirect;
 import dev.skep.api.session.SessionMessage.Reports;
-import dev.skep.api.session.SessionMessage.TunnelOrder;
-import dev.skep.api.session.SessionMessage.TunnelRefused;
-import dev.skep.api.session.SessionMessage.TunnelWish;
+import dev.skep.api.session.SessionMessage.ReportsAck;
+import dev.skep.api.session.SessionMessage.TunnelCommand;
+import dev.skep.api.session.SessionMessage.TunnelRejected;
+import dev.skep.api.session.SessionMessage.TunnelRequest;
+import dev.skep.api.session.SessionMessage.UnusedImages;
 import dev.skep.api.session.SessionMessage.Welcome;
-import dev.skep.server.session.SessionEnd;
+import dev.skep.server.session.SessionCloseCode;
 import dev.skep.server.session.client.ManagerLink.Event;
 import java.io.IOException;
 import java.time.Duration;
@@ -29,21 +29,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's side of the agent session: finds the leader, stays connected to it, feeds the agent and
- * brings its reports. One virtual thread does everything in turn.
+ * The node side of the agent session. It finds the leader, stays connected to it, passes its
+ * messages to the agent, and sends the agent's reports. All work runs sequentially on one virtual
+ * thread.
  */
 public final class SessionClient implements AutoCloseable {
-  private static final Duration MIN_BACK_OFF = Duration.ofMillis(100);
-  private static final Duration MAX_BACK_OFF = Duration.ofSeconds(2);
+  private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
+  private static final Duration MAX_BACKOFF = Duration.ofSeconds(2);
 
-  /** For the answer to the hello, which waits for the end of an election. */
+  /**
+   * Timeout for the response to the hello message, which may be delayed until a leader election
+   * completes.
+   */
   private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(5);
 
-  /** An agent that is busy with its engine for longer is left alone. */
-  private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(2);
+  /**
+   * Maximum time that closing waits for the session thread, which may be blocked in a call to the
+   * engine.
+   */
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
-  /** Redirects that are followed without a pause; more happen only while nobody leads. */
-  private static final int MAX_HOPS = 3;
+  /**
+   * Maximum number of redirects to follow without a delay. The limit is exceeded only while the
+   * cluster has no leader.
+   */
+  private static final int MAX_REDIRECTS = 3;
 
   private static final Logger LOG = LoggerFactory.getLogger(SessionClient.class);
 
@@ -51,46 +61,46 @@ public final class SessionClient implements AutoCloseable {
   private final SessionAgent agent;
   private final KnownManagers managers;
   private final ManagerLink.Connector connector;
-  private final Membership membership;
-  private final TunnelOrders tunnels;
-  private final ReconnectBackoff backOff;
+  private final MembershipListener membership;
+  private final TunnelRequestListener tunnels;
+  private final ReconnectBackoff backoff;
   private final AtomicReference<@Nullable ManagerLink> current = new AtomicReference<>();
   private final Id process;
   private final Thread thread;
-  private volatile boolean served;
+  private volatile boolean established;
   private volatile boolean closed;
-  private int hops;
+  private int redirects;
 
-  /** What a session may learn about the node's membership. Calls may block. */
-  public interface Membership {
-    /** The certificate does not fit the node's role any more: get another one. */
-    void renew() throws IOException;
+  /** Callbacks for changes to the node's membership. Implementations may block. */
+  public interface MembershipListener {
+    /** Renews the node's certificate, which no longer matches its role. */
+    void renewCertificate() throws IOException;
 
-    /** The cluster does not know this node any more. */
-    void removed();
+    /** Called when the node has been removed from the cluster. */
+    void onRemoved();
 
-    /** Another machine has this node's identity, too, and had it first. */
-    void copied();
+    /** Called when another machine was already using this node's identity. */
+    void onDuplicateIdentity();
 
-    /** A leader serves this node: whatever was wrong before is over. */
-    void served();
+    /** Called when the leader has accepted a session, which clears any earlier membership error. */
+    void onSessionEstablished();
   }
 
   /**
-   * A client that runs until it is closed.
+   * Creates a client that, once started, runs until it is closed.
    *
-   * @param node this node
-   * @param managers whom to connect to
-   * @param connector opens connections
-   * @param random draws the back-off
+   * @param node this node's ID
+   * @param managers the managers to connect to
+   * @param connector opens connections to managers
+   * @param random the source of backoff jitter
    */
   public SessionClient(
       Id node,
       SessionAgent agent,
       KnownManagers managers,
       ManagerLink.Connector connector,
-      Membership membership,
-      TunnelOrders tunnels,
+      MembershipListener membership,
+      TunnelRequestListener tunnels,
       RandomGenerator random) {
     this.node = node;
     this.agent = agent;
@@ -98,17 +108,17 @@ public final class SessionClient implements AutoCloseable {
     this.connector = connector;
     this.membership = membership;
     this.tunnels = tunnels;
-    this.backOff = new ReconnectBackoff(random, MIN_BACK_OFF, MAX_BACK_OFF);
+    this.backoff = new ReconnectBackoff(random, MIN_BACKOFF, MAX_BACKOFF);
     this.process = Id.random(random);
     this.thread = Thread.ofVirtual().name("skep-session").unstarted(this::run);
   }
 
-  /** Begins. */
+  /** Starts the session thread. */
   public void start() {
     thread.start();
   }
 
-  /** The agent has something to report; quick, on any thread. */
+  /** Signals that the agent has reports to send. Non-blocking and thread-safe. */
   public void reportsAvailable() {
     @Nullable ManagerLink link = current.get();
     if (link != null) {
@@ -117,16 +127,16 @@ public final class SessionClient implements AutoCloseable {
   }
 
   /**
-   * Tells the leader that this manager wants a connection from a node; quick, on any thread.
+   * Sends this manager's tunnel request to the leader. Non-blocking and thread-safe.
    *
-   * @return false if no leader serves this node now
+   * @return false if this node currently has no session with the leader
    */
-  public boolean send(TunnelWish wanted) {
+  public boolean send(TunnelRequest request) {
     @Nullable ManagerLink link = current.get();
-    if (!served || link == null) {
+    if (!established || link == null) {
       return false;
     }
-    link.send(wanted);
+    link.send(request);
     return true;
   }
 
@@ -135,168 +145,178 @@ public final class SessionClient implements AutoCloseable {
       try {
         Thread.sleep(attempt(managers.next()));
       } catch (InterruptedException e) {
-        // Only close() interrupts.
+        // Only close() interrupts this thread.
         return;
       }
     }
   }
 
-  /** One connection from its beginning to its end; returns how long to wait then. */
+  /** Runs one connection until it ends, and returns the delay before the next attempt. */
   private Duration attempt(String address) throws InterruptedException {
     try (ManagerLink link = connector.open(address)) {
       current.set(link);
-      return converse(link, address);
+      return runSession(link, address);
     } catch (IOException e) {
-      LOG.atDebug().addKeyValue("manager", address).log("no session: {}", e.getMessage());
+      LOG.atDebug()
+          .addKeyValue("manager", address)
+          .log("cannot establish a session: {}", e.getMessage());
     } catch (RuntimeException e) {
       if (closed) {
-        // The interrupt of close() surfaces as whatever the agent makes of it.
+        // The agent may have converted the interrupt from close() into another exception.
         throw new InterruptedException();
       }
-      LOG.atError().addKeyValue("manager", address).setCause(e).log("the session failed");
+      LOG.atError().addKeyValue("manager", address).setCause(e).log("session failed");
     } finally {
-      if (served) {
-        agent.sessionEnds();
+      if (established) {
+        agent.onSessionEnd();
       }
-      served = false;
+      established = false;
       current.set(null);
     }
-    managers.failed(address);
-    return backOff.next();
+    managers.markFailed(address);
+    return backoff.next();
   }
 
-  private Duration converse(ManagerLink link, String address)
+  private Duration runSession(ManagerLink link, String address)
       throws IOException, InterruptedException {
     link.send(new Hello(node, agent.describe(), process));
-    Event answer = answer(link);
-    return switch (answer) {
+    Event response = awaitHelloResponse(link);
+    return switch (response) {
       case Event.Received(Welcome welcome) -> {
         LOG.atInfo().addKeyValue("manager", address).log("session opened");
         yield serve(link, welcome, address);
       }
-      case Event.Received(Redirect redirect) -> followed(redirect);
-      case Event.Closed closedByManager -> ended(closedByManager);
-      default -> throw new IOException("an answer that is none: " + answer);
+      case Event.Received(Redirect redirect) -> followRedirect(redirect);
+      case Event.Closed closedByManager -> handleClose(closedByManager);
+      default -> throw new IOException("unexpected response to hello: " + response);
     };
   }
 
-  private static Event answer(ManagerLink link) throws IOException, InterruptedException {
+  private static Event awaitHelloResponse(ManagerLink link)
+      throws IOException, InterruptedException {
     Event event;
     do {
-      event = link.next(HELLO_TIMEOUT).orElseThrow(() -> new IOException("no answer"));
+      event = link.next(HELLO_TIMEOUT).orElseThrow(() -> new IOException("no response to hello"));
     } while (event instanceof Event.Woken);
     return event;
   }
 
-  private Duration followed(Redirect redirect) {
+  private Duration followRedirect(Redirect redirect) {
     managers.update(redirect.managers());
     if (redirect.leaderAddress().isEmpty()) {
-      return backOff.next();
+      return backoff.next();
     }
     managers.prefer(redirect.leaderAddress());
-    return ++hops <= MAX_HOPS ? Duration.ZERO : backOff.next();
+    return ++redirects <= MAX_REDIRECTS ? Duration.ZERO : backoff.next();
   }
 
   private Duration serve(ManagerLink link, Welcome welcome, String address)
       throws IOException, InterruptedException {
     managers.update(welcome.managers());
-    membership.served();
-    managers.served(address);
-    backOff.reset();
-    hops = 0;
-    agent.sessionBegins();
-    served = true;
-    Service service = new Service(link, welcome);
+    membership.onSessionEstablished();
+    managers.markConnected(address);
+    backoff.reset();
+    redirects = 0;
+    agent.onSessionStart();
+    established = true;
+    ActiveSession session = new ActiveSession(link, welcome);
     while (!closed) {
-      Event event = service.next();
+      Event event = session.next();
       switch (event) {
         case Event.Received(Redirect redirect) -> {
-          return followed(redirect);
+          return followRedirect(redirect);
         }
-        case Event.Received(SessionMessage message) -> service.handle(message);
+        case Event.Received(SessionMessage message) -> session.handle(message);
         case Event.Woken woken -> {
-          // Whatever there is to send is sent before the next event.
+          // Pending messages are sent before waiting for the next event.
         }
         case Event.Closed closedByManager -> {
           LOG.atInfo().addKeyValue("manager", address).log("session ended: {}", closedByManager);
-          managers.failed(address);
-          return ended(closedByManager);
+          managers.markFailed(address);
+          return handleClose(closedByManager);
         }
       }
     }
     return Duration.ZERO;
   }
 
-  private Duration ended(Event.Closed end) throws IOException {
-    Optional<SessionEnd> reason = SessionEnd.of(end.code());
-    if (reason.equals(Optional.of(SessionEnd.RENEW))) {
-      membership.renew();
+  private Duration handleClose(Event.Closed end) throws IOException {
+    Optional<SessionCloseCode> reason = SessionCloseCode.of(end.code());
+    if (reason.equals(Optional.of(SessionCloseCode.RENEW))) {
+      membership.renewCertificate();
       return Duration.ZERO;
     }
-    if (reason.equals(Optional.of(SessionEnd.REMOVED))) {
-      // Whatever ran here is wanted elsewhere or nowhere now.
-      endTasks();
-      membership.removed();
-      return MAX_BACK_OFF;
+    if (reason.equals(Optional.of(SessionCloseCode.REMOVED))) {
+      // The node's tasks have been rescheduled elsewhere or are no longer needed.
+      stopAllTasks();
+      membership.onRemoved();
+      return MAX_BACKOFF;
     }
-    if (reason.equals(Optional.of(SessionEnd.COPIED))) {
-      // They run where the original is.
-      endTasks();
-      membership.copied();
-      return MAX_BACK_OFF;
+    if (reason.equals(Optional.of(SessionCloseCode.DUPLICATE_NODE))) {
+      // The tasks are running on the original machine.
+      stopAllTasks();
+      membership.onDuplicateIdentity();
+      return MAX_BACKOFF;
     }
-    return backOff.next();
+    return backoff.next();
   }
 
-  private void endTasks() {
+  private void stopAllTasks() {
     agent.assign(new Assignments(1, true, List.of(), List.of(), List.of()));
   }
 
-  /** A session that was welcomed: heartbeats, reports and the watch over the manager's life. */
-  private final class Service {
+  /**
+   * An established session. It sends heartbeats and reports, and checks that the manager is still
+   * responsive.
+   */
+  private final class ActiveSession {
     private final ManagerLink link;
     private Duration period;
     private Duration lease;
-    private long nextBeatNanos = System.nanoTime();
-    private long awaited;
-    private Heartbeat told = new Heartbeat(0);
+    private long nextHeartbeatNanos = System.nanoTime();
+    private long unacknowledgedReport;
+    private Heartbeat lastHeartbeat = new Heartbeat(0);
 
-    Service(ManagerLink link, Welcome welcome) {
+    ActiveSession(ManagerLink link, Welcome welcome) {
       this.link = link;
       this.period = welcome.heartbeatPeriod();
       this.lease = welcome.lease();
     }
 
-    /** Sends what is due and waits for the next event. */
+    /** Sends any pending messages and waits for the next event. */
     Event next() throws IOException, InterruptedException {
       while (true) {
-        report();
+        sendReports();
         long now = System.nanoTime();
-        boolean due = now - nextBeatNanos >= 0;
-        agent.questions(due).forEach(link::send);
+        boolean due = now - nextHeartbeatNanos >= 0;
+        agent.pendingRequests(due).forEach(link::send);
         Heartbeat heartbeat = agent.heartbeat();
-        // Tasks wait to stop until every node has taken note.
-        if (due || !heartbeat.equals(told)) {
-          told = heartbeat;
-          link.beat(heartbeat);
-          nextBeatNanos = now + period.toNanos();
+        // Send a changed heartbeat immediately, because draining tasks wait until every node has
+        // confirmed the network update.
+        if (due || !heartbeat.equals(lastHeartbeat)) {
+          lastHeartbeat = heartbeat;
+          link.sendHeartbeat(heartbeat);
+          nextHeartbeatNanos = now + period.toNanos();
         }
-        Optional<Event> event = link.next(Duration.ofNanos(nextBeatNanos - now));
+        Optional<Event> event = link.next(Duration.ofNanos(nextHeartbeatNanos - now));
         if (event.isPresent()) {
           return event.get();
         }
-        if (link.silence().compareTo(lease) > 0) {
-          throw new IOException("the manager has been silent for " + lease.toMillis() + " ms");
+        if (link.idleTime().compareTo(lease) > 0) {
+          throw new IOException("the manager has not responded for " + lease.toMillis() + " ms");
         }
       }
     }
 
-    /** One message is under way at a time: so a slow leader makes reports fewer, not longer. */
-    private void report() {
-      if (awaited == 0) {
+    /**
+     * Sends the next reports. Only one message is in flight at a time, so a slow leader receives
+     * fewer reports instead of a growing backlog.
+     */
+    private void sendReports() {
+      if (unacknowledgedReport == 0) {
         Optional<Reports> reports = agent.nextReports();
         if (reports.isPresent()) {
-          awaited = reports.get().number();
+          unacknowledgedReport = reports.get().number();
           link.send(reports.get());
         }
       }
@@ -306,41 +326,44 @@ public final class SessionClient implements AutoCloseable {
       switch (message) {
         case Assignments assignments -> {
           if (!agent.assign(assignments)) {
-            throw new IOException("assignments " + assignments.number() + " do not follow");
+            throw new IOException(
+                "assignments message " + assignments.number() + " is out of sequence");
           }
         }
         case Networks networks -> {
-          if (!agent.networks(networks)) {
-            throw new IOException("networks " + networks.number() + " do not follow");
+          if (!agent.applyNetworks(networks)) {
+            throw new IOException("networks message " + networks.number() + " is out of sequence");
           }
         }
-        case Acknowledged(long number) -> {
-          agent.acknowledged(number);
-          awaited = number >= awaited ? 0 : awaited;
+        case ReportsAck(long number) -> {
+          agent.onAcknowledged(number);
+          unacknowledgedReport = number >= unacknowledgedReport ? 0 : unacknowledgedReport;
         }
-        case Granted _, ImagesUnneeded _ -> agent.answered(message);
-        case TunnelOrder order -> tunnels.connectBack(order);
-        case TunnelRefused refusal -> tunnels.refused(refusal);
-        case Managers(List<SessionMessage.ManagerAddress> told) -> managers.update(told);
+        case LeaseGrant _, UnusedImages _ -> agent.onResponse(message);
+        case TunnelCommand order -> tunnels.connectBack(order);
+        case TunnelRejected rejection -> tunnels.onRejected(rejection);
+        case Managers(List<SessionMessage.ManagerAddress> addresses) -> managers.update(addresses);
         case Welcome changed -> {
           period = changed.heartbeatPeriod();
           lease = changed.lease();
-          nextBeatNanos = System.nanoTime();
+          nextHeartbeatNanos = System.nanoTime();
           managers.update(changed.managers());
         }
-        default -> throw new IOException("not for a node: " + message.getClass().getSimpleName());
+        default ->
+            throw new IOException(
+                "unexpected message from the manager: " + message.getClass().getSimpleName());
       }
     }
   }
 
-  /** Ends the session; the agent goes on and is not called any more. Blocks for a moment. */
+  /** Ends the session, blocking briefly. The agent keeps running but is no longer called. */
   @Override
   public void close() {
     closed = true;
     thread.interrupt();
     try {
       if (thread.isAlive()) {
-        thread.join(CLOSE_PATIENCE);
+        thread.join(CLOSE_TIMEOUT);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -9,49 +9,52 @@ import io.vertx.core.http.WebSocketClientOptions;
 import java.io.IOException;
 
 /**
- * Opens connections to managers with a node's credentials. A client of TLS resumes its sessions,
- * and to whom it speaks it is then who it was when they began; so renewed credentials get a client
- * of their own.
+ * Opens connections to managers using the node's credentials. Resumed TLS sessions keep their
+ * original identity, so a new client is created whenever the credentials are renewed.
  */
 public final class WebSocketConnector implements ManagerLink.Connector, AutoCloseable {
   private final Vertx vertx;
   private final ClusterTls tls;
   private WebSocketClient client;
-  private Credentials shown;
+  private Credentials clientCredentials;
 
   /**
-   * @param tls this node's credentials, those of the moment
+   * @param tls provides this node's current credentials
    */
   public WebSocketConnector(Vertx vertx, ClusterTls tls) {
     this.vertx = vertx;
     this.tls = tls;
-    this.shown = tls.credentials();
+    this.clientCredentials = tls.credentials();
     this.client = newClient();
   }
 
   private WebSocketClient newClient() {
     return vertx.createWebSocketClient(
-        tls.client(
+        tls.configureClient(
             new WebSocketClientOptions()
-                // The trust manager knows whom it sees by the certificate's subject.
+                // The trust manager identifies the peer by the certificate subject instead of the
+                // hostname.
                 .setVerifyHost(false)
                 .setConnectTimeout((int) WebSocketLink.CONNECT_TIMEOUT.toMillis())
-                .setMaxFrameSize(SessionSocket.MAX_FRAME)
-                .setMaxMessageSize(WebSocketLink.MAX_FROM_MANAGER)));
+                .setMaxFrameSize(SessionSocket.MAX_FRAME_BYTES)
+                .setMaxMessageSize(WebSocketLink.MAX_MANAGER_MESSAGE_BYTES)));
   }
 
-  /** Ends what is open under credentials that were renewed meanwhile. */
+  /**
+   * Opens a connection. If the credentials have been renewed, connections that use the old ones are
+   * closed.
+   */
   @Override
   public ManagerLink open(String address) throws IOException, InterruptedException {
-    return WebSocketLink.open(present(), address);
+    return WebSocketLink.open(currentClient(), address);
   }
 
-  private synchronized WebSocketClient present() {
-    Credentials now = tls.credentials();
-    if (!now.equals(shown)) {
+  private synchronized WebSocketClient currentClient() {
+    Credentials current = tls.credentials();
+    if (!current.equals(clientCredentials)) {
       client.close();
       client = newClient();
-      shown = now;
+      clientCredentials = current;
     }
     return client;
   }

@@ -4,7 +4,7 @@ import dev.skep.api.codec.SessionCodec;
 import dev.skep.api.session.SessionMessage;
 import dev.skep.server.session.HostPort;
 import dev.skep.server.session.MessageReader;
-import dev.skep.server.session.SessionEnd;
+import dev.skep.server.session.SessionCloseCode;
 import dev.skep.server.session.SessionSocket;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.ClientWebSocket;
@@ -21,60 +21,66 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** A connection to a manager over a WebSocket with mutual TLS. */
+/** A WebSocket connection to a manager, secured with mutual TLS. */
 final class WebSocketLink implements ManagerLink {
   /**
-   * Room for the complete set of a node with some ten thousand tasks; a manager is trusted, so this
-   * only guards against faults.
+   * Maximum size of a message from a manager, enough for the complete assignments of a node with
+   * tens of thousands of tasks. Managers are trusted, so the limit only protects against bugs.
    */
-  static final int MAX_FROM_MANAGER = 64 * 1024 * 1024;
+  static final int MAX_MANAGER_MESSAGE_BYTES = 64 * 1024 * 1024;
 
-  /** Messages that wait for the agent; an agent that far behind begins a new session. */
+  /**
+   * Maximum number of messages queued for the agent. If the agent falls further behind, the session
+   * is restarted.
+   */
   private static final int MAX_EVENTS = 1_024;
 
-  /** A host that is not there is given up soon: the leader may be another one. */
+  /**
+   * Timeout for the TCP connection. It is short so that the node quickly moves on from an
+   * unreachable host to another manager.
+   */
   static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
   /**
-   * For the connection and both handshakes on it. A manager whose processors are busy, for example
-   * with the handshakes of all its nodes after an election, needs seconds; who gives up earlier
-   * only makes it begin again.
+   * Timeout for connecting, including the TLS and WebSocket handshakes. A manager under CPU load,
+   * for example when all nodes reconnect after an election, can take several seconds to respond. A
+   * shorter timeout would only force it to repeat the handshake.
    */
   private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(5);
 
-  private static final short ABNORMAL = 1006;
+  private static final short ABNORMAL_CLOSURE = 1006;
   private static final Event WOKEN = new Event.Woken();
 
   private final BlockingQueue<Event> events = new ArrayBlockingQueue<>(MAX_EVENTS);
-  private final AtomicBoolean wakeIsDue = new AtomicBoolean();
+  private final AtomicBoolean wakePending = new AtomicBoolean();
   private final ClientWebSocket socket;
   private final MessageReader reader;
-  private volatile long heardNanos = System.nanoTime();
+  private volatile long lastReceivedNanos = System.nanoTime();
 
   private WebSocketLink(ClientWebSocket socket, String address) {
     this.socket = socket;
     this.reader = new MessageReader("manager " + address);
-    socket.binaryMessageHandler(this::received);
-    socket.pongHandler(pong -> heardNanos = System.nanoTime());
+    socket.binaryMessageHandler(this::onMessage);
+    socket.pongHandler(pong -> lastReceivedNanos = System.nanoTime());
     socket.closeHandler(end -> {
       @Nullable Short code = socket.closeStatusCode();
-      offer(new Event.Closed(code == null ? ABNORMAL : code));
+      offer(new Event.Closed(code == null ? ABNORMAL_CLOSURE : code));
     });
-    socket.exceptionHandler(failure -> offer(new Event.Closed(ABNORMAL)));
+    socket.exceptionHandler(failure -> offer(new Event.Closed(ABNORMAL_CLOSURE)));
   }
 
   /**
-   * Connects; blocks.
+   * Opens a connection, blocking until it is established.
    *
-   * @param client has the node's credentials
+   * @param client a client configured with the node's credentials
    */
   static ManagerLink open(WebSocketClient client, String address)
       throws IOException, InterruptedException {
-    HostPort at = HostPort.parse(address, 0);
+    HostPort target = HostPort.parse(address, 0);
     WebSocketConnectOptions options =
         new WebSocketConnectOptions()
-            .setHost(at.host())
-            .setPort(at.port())
+            .setHost(target.host())
+            .setPort(target.port())
             .setURI(SessionSocket.PATH)
             .setTimeout(OPEN_TIMEOUT.toMillis());
     ClientWebSocket socket = client.webSocket();
@@ -93,24 +99,24 @@ final class WebSocketLink implements ManagerLink {
       if (e instanceof InterruptedException interrupted) {
         throw interrupted;
       }
-      throw new IOException("no connection to " + address + " in time", e);
+      throw new IOException("timed out connecting to " + address, e);
     }
   }
 
-  private void received(Buffer bytes) {
-    heardNanos = System.nanoTime();
+  private void onMessage(Buffer bytes) {
+    lastReceivedNanos = System.nanoTime();
     try {
       reader.read(bytes.getBytes()).ifPresent(message -> offer(new Event.Received(message)));
     } catch (IllegalArgumentException e) {
-      offer(new Event.Closed(SessionEnd.MALFORMED.code()));
+      offer(new Event.Closed(SessionCloseCode.MALFORMED.code()));
     }
   }
 
-  /** Never waits: this is the connection's thread. */
+  /** Queues an event without blocking, because this runs on the connection's thread. */
   private void offer(Event event) {
     if (!events.offer(event)) {
       events.clear();
-      events.add(new Event.Closed(SessionEnd.SLOW.code()));
+      events.add(new Event.Closed(SessionCloseCode.SLOW.code()));
       socket.close();
     }
   }
@@ -121,30 +127,31 @@ final class WebSocketLink implements ManagerLink {
   }
 
   @Override
-  public void beat(SessionMessage.Heartbeat heartbeat) {
+  public void sendHeartbeat(SessionMessage.Heartbeat heartbeat) {
     send(heartbeat);
     socket.writePing(Buffer.buffer());
   }
 
   @Override
-  public Optional<Event> next(Duration wait) throws InterruptedException {
-    Optional<Event> event = Optional.ofNullable(events.poll(wait.toNanos(), TimeUnit.NANOSECONDS));
+  public Optional<Event> next(Duration timeout) throws InterruptedException {
+    Optional<Event> event =
+        Optional.ofNullable(events.poll(timeout.toNanos(), TimeUnit.NANOSECONDS));
     if (event.isPresent() && event.get() == WOKEN) {
-      wakeIsDue.set(false);
+      wakePending.set(false);
     }
     return event;
   }
 
   @Override
   public void wake() {
-    if (!wakeIsDue.getAndSet(true)) {
+    if (!wakePending.getAndSet(true)) {
       offer(WOKEN);
     }
   }
 
   @Override
-  public Duration silence() {
-    return Duration.ofNanos(System.nanoTime() - heardNanos);
+  public Duration idleTime() {
+    return Duration.ofNanos(System.nanoTime() - lastReceivedNanos);
   }
 
   @Override

@@ -1,6 +1,6 @@
 /**
- * The node's side of a session: it finds the manager that leads, keeps a connection to it, and
- * brings the agent what that tells.
+ * The node side of an agent session. It finds the leader, maintains a connection to it, and passes
+ * the leader's messages to the agent.
  */
 @NullMarked
 package dev.skep.server.session.client;

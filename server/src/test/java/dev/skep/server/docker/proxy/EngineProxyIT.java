@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The docker CLI and a real engine do not notice what is between them. */
+/** Checks that the proxy is transparent to the docker CLI and a real engine. */
 @Timeout(300)
 class EngineProxyIT {
   @TempDir private static Path files;
@@ -42,7 +42,7 @@ class EngineProxyIT {
     socket = files.resolve("skep.sock");
     vertx = Vertx.vertx();
     proxy = new EngineProxy(Optional.of(EngineAddress.parse("unix://" + host.dockerSocket())));
-    UnixListener.listen(vertx, socket, proxy::pass).await();
+    UnixListener.listen(vertx, socket, proxy::forward).await();
     docker("", "run", "-d", "--name", "box", "skep/pause:1");
   }
 
@@ -54,20 +54,20 @@ class EngineProxyIT {
   }
 
   private static Command command(String... arguments) {
-    List<String> words = new ArrayList<>(List.of("docker", "--host", "unix://" + socket));
-    words.addAll(List.of(arguments));
-    return Command.of(words)
+    List<String> commandLine = new ArrayList<>(List.of("docker", "--host", "unix://" + socket));
+    commandLine.addAll(List.of(arguments));
+    return Command.of(commandLine)
         .withEnvironment(
             Map.of("DOCKER_CONFIG", files.resolve("cli").toString(), "DOCKER_BUILDKIT", "0"));
   }
 
-  /** What the CLI prints when it is given the input. */
+  /** Runs the CLI with the given standard input and returns its standard output. */
   private static String docker(String input, String... arguments) {
     return command(arguments).withInput(input).run().orThrow().stdout();
   }
 
   @Test
-  void aContainerRunsInTheForegroundAndItsExitCodeComesBack() {
+  void foregroundContainerReturnsOutputAndExitCode() {
     ExecResult result =
         command("run", "--rm", "skep/job:1", "sh", "-c", "echo out; echo err >&2; exit 7").run();
     assertThat(result.stdout()).isEqualTo("out\n");
@@ -76,18 +76,18 @@ class EngineProxyIT {
   }
 
   @Test
-  void theEndOfAPipeReachesAProgramThatThenAnswers() {
+  void processReceivesEndOfInputAndCanStillRespond() {
     assertThat(docker("hi\n", "exec", "-i", "box", "cat")).isEqualTo("hi\n");
     assertThat(docker("hi\n", "run", "--rm", "-i", "skep/job:1", "wc", "-c").strip())
         .isEqualTo("3");
-    String much = "0123456789abcde\n".repeat(1 << 18);
-    assertThat(docker(much, "exec", "-i", "box", "md5sum"))
-        .isEqualTo(docker(much, "exec", "-i", "box", "sh", "-c", "cat | md5sum"));
-    assertThat(docker(much, "exec", "-i", "box", "cat")).isEqualTo(much);
+    String largeInput = "0123456789abcde\n".repeat(1 << 18);
+    assertThat(docker(largeInput, "exec", "-i", "box", "md5sum"))
+        .isEqualTo(docker(largeInput, "exec", "-i", "box", "sh", "-c", "cat | md5sum"));
+    assertThat(docker(largeInput, "exec", "-i", "box", "cat")).isEqualTo(largeInput);
   }
 
   @Test
-  void aRefusedExecIsTheEnginesOwnAnswer() {
+  void rejectedExecReturnsEngineError() {
     ExecResult result = command("exec", "nobody", "true").run();
     assertThat(result.exitCode()).isEqualTo(1);
     assertThat(result.stderr())
@@ -96,7 +96,7 @@ class EngineProxyIT {
   }
 
   @Test
-  void logsAreFollowedAsTheyCome() throws IOException {
+  void streamsFollowedLogsLineByLine() throws IOException {
     docker(
         "",
         "run",
@@ -122,7 +122,7 @@ class EngineProxyIT {
   }
 
   @Test
-  void filesAreCopiedBothWays() throws IOException {
+  void copiesFilesInBothDirections() throws IOException {
     byte[] content = new byte[20_000_000];
     new Random(1).nextBytes(content);
     Path file = Files.write(files.resolve("file"), content);
@@ -132,7 +132,7 @@ class EngineProxyIT {
   }
 
   @Test
-  void imagesAreBuilt() throws IOException {
+  void buildsImage() throws IOException {
     Path context = Files.createDirectory(files.resolve("context"));
     Files.writeString(
         context.resolve("Dockerfile"),

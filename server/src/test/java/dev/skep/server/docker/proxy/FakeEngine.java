@@ -9,36 +9,36 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** An engine whose answers the test writes. */
+/** A fake Docker Engine whose responses are written by the test. */
 final class FakeEngine implements AutoCloseable {
-  private static final long PATIENCE_SECONDS = 60;
+  private static final long TIMEOUT_SECONDS = 60;
 
   private final ServerSocketChannel server;
-  private final BlockingQueue<Wire> connections = new LinkedBlockingQueue<>();
-  private final Thread accepting;
+  private final BlockingQueue<RawConnection> connections = new LinkedBlockingQueue<>();
+  private final Thread acceptThread;
 
   FakeEngine(Path path) throws IOException {
     server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
     server.bind(UnixDomainSocketAddress.of(path));
-    accepting = Thread.ofVirtual().start(this::accept);
+    acceptThread = Thread.ofVirtual().start(this::accept);
   }
 
   private void accept() {
     try {
       while (true) {
-        connections.add(Wire.of(server.accept()));
+        connections.add(RawConnection.of(server.accept()));
       }
     } catch (IOException closed) {
-      // By the test.
+      // The test has closed the server.
     }
   }
 
-  /** The next connection that the proxy makes. */
-  Wire next() throws IOException {
+  /** Waits for the next connection from the proxy and returns it. */
+  RawConnection next() throws IOException {
     try {
-      Wire next = connections.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+      RawConnection next = connections.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
       if (next == null) {
-        throw new IOException("the proxy makes no connection to the engine");
+        throw new IOException("timed out waiting for the proxy to connect to the engine");
       }
       return next;
     } catch (InterruptedException e) {
@@ -47,12 +47,15 @@ final class FakeEngine implements AutoCloseable {
     }
   }
 
-  /** Nobody can connect any more; until the accepting thread has ended, somebody still could. */
+  /**
+   * Stops accepting connections. Waits for the accept thread to exit, because clients can still
+   * connect until then.
+   */
   @Override
   public void close() throws IOException {
     server.close();
     try {
-      accepting.join();
+      acceptThread.join();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException(e);

@@ -5,17 +5,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node.Role;
-import dev.skep.api.session.SessionMessage.ConnectBack;
+import dev.skep.api.session.SessionMessage.ConnectEngine;
 import dev.skep.api.session.SessionMessage.ManagerAddress;
-import dev.skep.api.session.SessionMessage.TunnelRefused;
-import dev.skep.api.session.SessionMessage.TunnelWish;
+import dev.skep.api.session.SessionMessage.TunnelRejected;
+import dev.skep.api.session.SessionMessage.TunnelRequest;
 import dev.skep.api.state.Samples;
 import dev.skep.server.ca.ClusterTls;
-import dev.skep.server.ca.TestAuthority;
-import dev.skep.server.http.OneManager;
+import dev.skep.server.ca.TestCertificateAuthority;
+import dev.skep.server.http.InMemoryManager;
 import dev.skep.server.node.InitRequest;
-import dev.skep.server.tunnel.BackConnector;
 import dev.skep.server.tunnel.NodeTunnels;
+import dev.skep.server.tunnel.ReverseTunnelConnector;
 import dev.skep.server.tunnel.UnreachableException;
 import io.netty.channel.EventLoopGroup;
 import io.vertx.core.Vertx;
@@ -42,26 +42,30 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A manager and another node on loopback, with real TLS; the test plays that node's engine. */
+/**
+ * Tests tunnels between a manager and another node over loopback with real TLS. The test acts as
+ * the other node's engine.
+ */
 @Timeout(120)
 class NodeSocketsTest {
-  private static final int MUCH = 8 << 20;
+  private static final int LARGE_RESPONSE_BYTES = 8 << 20;
 
   private final Vertx vertx = Vertx.vertx();
   private final EventLoopGroup loops = ((VertxInternal) vertx).nettyEventLoopGroup();
-  private final TestAuthority authority = new TestAuthority(Samples.id("cluster"));
+  private final TestCertificateAuthority authority =
+      new TestCertificateAuthority(Samples.id("cluster"));
   private final NodeTunnels tunnels =
-      new NodeTunnels(this::tellNode, new SecureRandom(), Duration.ofSeconds(60));
-  private final OneManager manager = new OneManager(tunnels);
+      new NodeTunnels(this::requestTunnel, new SecureRandom(), Duration.ofSeconds(60));
+  private final InMemoryManager manager = new InMemoryManager(tunnels);
 
-  /** What the leader does with a wish. */
-  private volatile Consumer<TunnelWish> leader = wanted -> {};
+  /** Simulates how the leader handles a tunnel request. */
+  private volatile Consumer<TunnelRequest> leader = tunnelRequest -> {};
 
   private final Path files;
   private final FakeEngine engine;
   private final NodeSockets engines;
-  private final BackConnector node;
-  private final BackConnector stranger;
+  private final ReverseTunnelConnector node;
+  private final ReverseTunnelConnector wrongNode;
 
   NodeSocketsTest(@TempDir Path files) throws IOException {
     this.files = files;
@@ -69,20 +73,20 @@ class NodeSocketsTest {
     this.engines =
         new NodeSockets(
             manager, Optional.empty(), files.resolve("engines"), loops, NodeTunnels::toEngine);
-    this.node = connector(OneManager.OTHER, Optional.of(files.resolve("docker.sock")));
-    this.stranger = connector(Samples.id("stranger"), Optional.of(files.resolve("docker.sock")));
+    this.node = connector(InMemoryManager.OTHER, Optional.of(files.resolve("docker.sock")));
+    this.wrongNode = connector(Samples.id("stranger"), Optional.of(files.resolve("docker.sock")));
   }
 
-  private BackConnector connector(Id id, Optional<Path> socket) {
+  private ReverseTunnelConnector connector(Id id, Optional<Path> socket) {
     Optional<EngineAddress> engine = socket.map(path -> EngineAddress.parse("unix://" + path));
-    return new BackConnector(
+    return new ReverseTunnelConnector(
         loops,
         authority.tls(id, Role.WORKER),
-        (order, loop) -> new EngineDestination(engine).connect(loop));
+        (connectMessage, loop) -> new EngineTunnelTarget(engine).connect(loop));
   }
 
-  private boolean tellNode(TunnelWish wanted) {
-    leader.accept(wanted);
+  private boolean requestTunnel(TunnelRequest tunnelRequest) {
+    leader.accept(tunnelRequest);
     return true;
   }
 
@@ -92,67 +96,71 @@ class NodeSocketsTest {
     HttpServer server =
         vertx
             .createHttpServer(
-                authority.tls(OneManager.SELF, Role.MANAGER).server(new HttpServerOptions()))
+                authority
+                    .tls(InMemoryManager.SELF, Role.MANAGER)
+                    .configureServer(new HttpServerOptions()))
             .requestHandler(request ->
-                tunnels.arrived(
-                    ClusterTls.peer(request.connection().sslSession()).orElseThrow(), request))
+                tunnels.onConnection(
+                    ClusterTls.peerIdentity(request.connection().sslSession()).orElseThrow(),
+                    request))
             .listen(0, "127.0.0.1")
             .await();
-    address = new ManagerAddress(OneManager.SELF, "127.0.0.1:" + server.actualPort());
-    leader = wanted -> node.connect(new ConnectBack(wanted.token(), address));
+    address = new ManagerAddress(InMemoryManager.SELF, "127.0.0.1:" + server.actualPort());
+    leader = tunnelRequest -> node.connect(new ConnectEngine(tunnelRequest.token(), address));
   }
 
-  private ManagerAddress address = new ManagerAddress(OneManager.SELF, "");
+  private ManagerAddress address = new ManagerAddress(InMemoryManager.SELF, "");
 
   @AfterEach
   void stop() throws IOException {
     engines.close();
     tunnels.close();
     node.close();
-    stranger.close();
+    wrongNode.close();
     manager.close();
     vertx.close().await();
     engine.close();
   }
 
   private Path socket() {
-    EngineAddress found = engines.of(OneManager.OTHER).toCompletableFuture().join();
+    EngineAddress found = engines.addressOf(InMemoryManager.OTHER).toCompletableFuture().join();
     return ((UnixDomainSocketAddress) found.socket()).getPath();
   }
 
   @Test
-  void whatIsSentToTheSocketReachesTheEngineOfTheNode() throws IOException {
-    try (Wire client = Wire.to(socket())) {
+  void forwardsSocketTrafficToRemoteEngine() throws IOException {
+    try (RawConnection client = RawConnection.connect(socket())) {
       client.send("GET /_ping HTTP/1.1\r\n\r\n");
-      Wire reached = engine.next();
-      assertThat(reached.head()).isEqualTo("get /_ping http/1.1\r\n\r\n");
-      reached.send("HTTP/1.1 200 OK\r\n\r\nOK").close();
-      assertThat(client.rest()).isEqualTo("HTTP/1.1 200 OK\r\n\r\nOK");
+      RawConnection engineSide = engine.next();
+      assertThat(engineSide.readHead()).isEqualTo("get /_ping http/1.1\r\n\r\n");
+      engineSide.send("HTTP/1.1 200 OK\r\n\r\nOK").close();
+      assertThat(client.readToEnd()).isEqualTo("HTTP/1.1 200 OK\r\n\r\nOK");
     }
   }
 
   @Test
-  void whoHasSentEverythingStillGetsAllOfTheAnswer() throws IOException {
-    try (Wire client = Wire.to(socket())) {
-      client.send("hi").endOutput();
-      Wire reached = engine.next();
-      assertThat(reached.rest()).isEqualTo("hi");
-      Thread answer = Thread.startVirtualThread(() -> sendMuch(reached));
-      assertThat(client.in().transferTo(OutputStream.nullOutputStream())).isEqualTo(MUCH);
-      assertThat(answer.isAlive()).isFalse();
+  void clientReceivesFullResponseAfterHalfClose() throws IOException {
+    try (RawConnection client = RawConnection.connect(socket())) {
+      client.send("hi").shutdownOutput();
+      RawConnection engineSide = engine.next();
+      assertThat(engineSide.readToEnd()).isEqualTo("hi");
+      Thread response = Thread.startVirtualThread(() -> sendLargeResponse(engineSide));
+      assertThat(client.in().transferTo(OutputStream.nullOutputStream()))
+          .isEqualTo(LARGE_RESPONSE_BYTES);
+      assertThat(response.isAlive()).isFalse();
     }
   }
 
-  private static void sendMuch(Wire wire) {
+  private static void sendLargeResponse(RawConnection wire) {
     try (wire) {
-      wire.send(new byte[MUCH]);
+      wire.send(new byte[LARGE_RESPONSE_BYTES]);
     } catch (IOException e) {
       throw new AssertionError(e);
     }
   }
 
   @Test
-  void onlyTheOwnerMayOpenTheSocketAndItGoesWithTheManager() throws IOException {
+  void socketIsOwnerOnlyAndDeletedOnClose() throws IOException {
     Path socket = socket();
     assertThat(socket).isEqualTo(socket());
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(socket)))
@@ -162,99 +170,108 @@ class NodeSocketsTest {
   }
 
   @Test
-  void anotherNodeIsTurnedAwayAndTheRightOneStillAwaited() throws Exception {
-    BlockingQueue<TunnelWish> wishes = new LinkedBlockingQueue<>();
-    leader = wishes::add;
-    try (Wire client = Wire.to(socket())) {
-      client.send("hi").endOutput();
-      ConnectBack order = new ConnectBack(wishes.take().token(), address);
-      stranger.connect(order);
-      assertThat(engine.next().rest()).as("what the stranger may bring its engine").isEmpty();
-      node.connect(order);
-      assertThat(engine.next().rest()).isEqualTo("hi");
+  void rejectsWrongNodeAndKeepsWaitingForExpectedNode() throws Exception {
+    BlockingQueue<TunnelRequest> requests = new LinkedBlockingQueue<>();
+    leader = requests::add;
+    try (RawConnection client = RawConnection.connect(socket())) {
+      client.send("hi").shutdownOutput();
+      ConnectEngine connectMessage = new ConnectEngine(requests.take().token(), address);
+      wrongNode.connect(connectMessage);
+      assertThat(engine.next().readToEnd())
+          .as("data that reaches the engine of the wrong node")
+          .isEmpty();
+      node.connect(connectMessage);
+      assertThat(engine.next().readToEnd()).isEqualTo("hi");
     }
   }
 
   @Test
-  void aTokenIsGoodForOneConnection() throws IOException {
+  void tokenIsValidForOneConnection() throws IOException {
     leader =
-        wanted -> {
-          node.connect(new ConnectBack(wanted.token(), address));
-          node.connect(new ConnectBack(wanted.token(), address));
+        tunnelRequest -> {
+          node.connect(new ConnectEngine(tunnelRequest.token(), address));
+          node.connect(new ConnectEngine(tunnelRequest.token(), address));
         };
-    try (Wire client = Wire.to(socket())) {
-      client.send("hi").endOutput();
-      assertThat(new String[] {engine.next().rest(), engine.next().rest()})
+    try (RawConnection client = RawConnection.connect(socket())) {
+      client.send("hi").shutdownOutput();
+      assertThat(new String[] {engine.next().readToEnd(), engine.next().readToEnd()})
           .containsExactlyInAnyOrder("hi", "");
     }
   }
 
   @Test
-  void aNodeWithoutAnEngineSaysSo() throws IOException {
-    try (BackConnector bare = connector(OneManager.OTHER, Optional.empty())) {
-      leader = wanted -> bare.connect(new ConnectBack(wanted.token(), address));
-      assertThat(answer())
+  void returns503WhenRemoteEngineIsAbsentOrStopped() throws IOException {
+    try (ReverseTunnelConnector withoutEngine =
+        connector(InMemoryManager.OTHER, Optional.empty())) {
+      leader =
+          tunnelRequest -> withoutEngine.connect(new ConnectEngine(tunnelRequest.token(), address));
+      assertThat(ping())
           .startsWith("HTTP/1.1 503 ")
-          .endsWith("{\"message\":\"node node-2: it has no Docker Engine\"}");
+          .endsWith("{\"message\":\"node node-2: the node has no Docker Engine\"}");
     }
     engine.close();
-    leader = wanted -> node.connect(new ConnectBack(wanted.token(), address));
-    assertThat(answer()).contains("node node-2: nothing answers at unix:///");
+    leader = tunnelRequest -> node.connect(new ConnectEngine(tunnelRequest.token(), address));
+    assertThat(ping()).contains("node node-2: cannot connect to unix:///");
   }
 
   @Test
-  void aProblemThatCannotBeReadIsOneAllTheSame() throws Exception {
-    BlockingQueue<TunnelWish> wishes = new LinkedBlockingQueue<>();
-    leader = wishes::add;
-    var arrival = tunnels.toEngine(OneManager.OTHER).toCompletableFuture();
+  void tunnelFailsWhenNodeSendsMalformedErrorHeader() throws Exception {
+    BlockingQueue<TunnelRequest> requests = new LinkedBlockingQueue<>();
+    leader = requests::add;
+    var pendingTunnel = tunnels.toEngine(InMemoryManager.OTHER).toCompletableFuture();
     int port = Integer.parseInt(address.address().replaceFirst(".*:", ""));
-    ClusterTls tls = authority.tls(OneManager.OTHER, Role.WORKER);
-    try (Wire wire = Wire.of(tls.context().getSocketFactory().createSocket("127.0.0.1", port))) {
+    ClusterTls tls = authority.tls(InMemoryManager.OTHER, Role.WORKER);
+    try (RawConnection wire =
+        RawConnection.of(tls.context().getSocketFactory().createSocket("127.0.0.1", port))) {
       wire.send(
-          "GET %s HTTP/1.1\r\nHost: x\r\nSkep-Token: %s\r\nSkep-Problem: %%zz\r\n\r\n"
-              .formatted(NodeTunnels.PATH, wishes.take().token()));
-      assertThat(wire.head()).startsWith("http/1.1 204");
+          ("GET %s HTTP/1.1\r\nHost: x\r\nSkep-Token: %s\r\nSkep-Error:" + " %%zz\r\n\r\n")
+              .formatted(NodeTunnels.PATH, requests.take().token()));
+      assertThat(wire.readHead()).startsWith("http/1.1 204");
     }
-    assertThatThrownBy(arrival::join).hasMessageContaining("does not say why");
+    assertThatThrownBy(pendingTunnel::join).hasMessageContaining("sent a malformed error message");
   }
 
   @Test
-  void whoIsNoManagerAnyMoreLosesItsConnections() throws IOException {
-    try (Wire client = Wire.to(socket())) {
+  void closesTunnelsOfFormerManager() throws IOException {
+    try (RawConnection client = RawConnection.connect(socket())) {
       client.send("hi");
-      Wire reached = engine.next();
-      assertThat(reached.text(2)).isEqualTo("hi");
-      node.keepOnly(List.of(address));
-      reached.send("ho");
-      assertThat(client.text(2)).isEqualTo("ho");
-      node.keepOnly(List.of());
-      assertThat(reached.rest()).isEmpty();
+      RawConnection engineSide = engine.next();
+      assertThat(engineSide.readString(2)).isEqualTo("hi");
+      node.retainManagers(List.of(address));
+      engineSide.send("ho");
+      assertThat(client.readString(2)).isEqualTo("ho");
+      node.retainManagers(List.of());
+      assertThat(engineSide.readToEnd()).isEmpty();
     }
   }
 
   @Test
-  void whatTheLeaderSaysAgainstItIsTheAnswer() throws IOException {
-    leader = wanted -> tunnels.refused(new TunnelRefused(wanted.token(), "it is away"));
-    assertThat(answer()).contains("\"node node-2: it is away\"");
+  void returnsLeaderRejectionToClient() throws IOException {
+    leader =
+        tunnelRequest ->
+            tunnels.onRejected(new TunnelRejected(tunnelRequest.token(), "it is away"));
+    assertThat(ping()).contains("\"node node-2: it is away\"");
   }
 
   @Test
-  void aNodeThatDoesNotComeIsGivenUp() {
-    try (NodeTunnels hasty = new NodeTunnels(_ -> true, new SecureRandom(), Duration.ofMillis(1))) {
-      assertThatThrownBy(() -> hasty.toEngine(OneManager.OTHER).toCompletableFuture().join())
-          .hasMessageContaining("it did not connect in time");
+  void timesOutWhenNodeDoesNotConnect() {
+    try (NodeTunnels shortTimeoutTunnels =
+        new NodeTunnels(_ -> true, new SecureRandom(), Duration.ofMillis(1))) {
+      assertThatThrownBy(() ->
+              shortTimeoutTunnels.toEngine(InMemoryManager.OTHER).toCompletableFuture().join())
+          .hasMessageContaining("the node did not connect in time");
     }
   }
 
-  private String answer() throws IOException {
-    try (Wire client = Wire.to(socket())) {
-      return client.send("GET /_ping HTTP/1.1\r\n\r\n").rest();
+  private String ping() throws IOException {
+    try (RawConnection client = RawConnection.connect(socket())) {
+      return client.send("GET /_ping HTTP/1.1\r\n\r\n").readToEnd();
     }
   }
 
   @Test
-  void aNodeThatNobodyKnowsHasNoSocket() {
-    assertThatThrownBy(() -> engines.of(Samples.id("x")).toCompletableFuture().join())
+  void unknownNodeHasNoSocket() {
+    assertThatThrownBy(() -> engines.addressOf(Samples.id("x")).toCompletableFuture().join())
         .isInstanceOf(CompletionException.class)
         .cause()
         .isInstanceOf(UnreachableException.class)

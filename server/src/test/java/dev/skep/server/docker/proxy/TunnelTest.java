@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.Samples;
 import dev.skep.server.ca.ClusterTls;
-import dev.skep.server.ca.TestAuthority;
+import dev.skep.server.ca.TestCertificateAuthority;
 import io.vertx.core.http.HttpServerOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Requests after whose answer bytes go both ways. */
+/**
+ * Tests proxying of hijacked connections, which carry raw bytes in both directions after the
+ * response headers.
+ */
 @Timeout(120)
 class TunnelTest {
   private static final String EXEC =
@@ -35,11 +38,11 @@ class TunnelTest {
       "HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n";
 
   @TempDir private Path files;
-  private ProxyBed bed;
+  private ProxyFixture bed;
 
   @BeforeEach
   void start() throws IOException {
-    bed = new ProxyBed(files);
+    bed = new ProxyFixture(files);
   }
 
   @AfterEach
@@ -48,92 +51,92 @@ class TunnelTest {
   }
 
   @Test
-  void whoHasSentEverythingStillGetsTheAnswer() throws IOException {
-    try (Wire client = bed.client()) {
+  void clientReceivesResponseAfterHalfClose() throws IOException {
+    try (RawConnection client = bed.client()) {
       client.send(EXEC);
-      Wire engine = bed.engine.next();
-      assertThat(engine.head()).contains("upgrade: tcp\r\n", "connection: upgrade, close\r\n");
-      assertThat(engine.text(2)).isEqualTo("{}");
+      RawConnection engine = bed.engine.next();
+      assertThat(engine.readHead()).contains("upgrade: tcp\r\n", "connection: upgrade, close\r\n");
+      assertThat(engine.readString(2)).isEqualTo("{}");
       engine.send(UPGRADED + "$ ");
-      assertThat(client.head()).isEqualTo(UPGRADED.toLowerCase(Locale.ROOT));
-      assertThat(client.text(2)).isEqualTo("$ ");
-      client.send("hi").endOutput();
-      assertThat(engine.rest()).isEqualTo("hi");
+      assertThat(client.readHead()).isEqualTo(UPGRADED.toLowerCase(Locale.ROOT));
+      assertThat(client.readString(2)).isEqualTo("$ ");
+      client.send("hi").shutdownOutput();
+      assertThat(engine.readToEnd()).isEqualTo("hi");
       engine.send("you said hi").close();
-      assertThat(client.rest()).isEqualTo("you said hi");
+      assertThat(client.readToEnd()).isEqualTo("you said hi");
     }
   }
 
   @Test
-  void anEngineThatHasSaidEverythingMayStillListen() throws IOException {
-    try (Wire client = bed.client()) {
+  void engineReceivesInputAfterHalfClose() throws IOException {
+    try (RawConnection client = bed.client()) {
       client.send(EXEC);
-      Wire engine = bed.engine.next();
-      engine.head();
-      engine.text(2);
-      engine.send(UPGRADED + "bye").endOutput();
-      client.head();
-      assertThat(client.rest()).isEqualTo("bye");
+      RawConnection engine = bed.engine.next();
+      engine.readHead();
+      engine.readString(2);
+      engine.send(UPGRADED + "bye").shutdownOutput();
+      client.readHead();
+      assertThat(client.readToEnd()).isEqualTo("bye");
       client.send("late").close();
-      assertThat(engine.rest()).isEqualTo("late");
+      assertThat(engine.readToEnd()).isEqualTo("late");
     }
   }
 
   @Test
-  void aRefusedUpgradeIsAnOrdinaryAnswer() throws IOException {
-    try (Wire client = bed.client()) {
+  void forwardsRejectedUpgradeAsRegularResponse() throws IOException {
+    try (RawConnection client = bed.client()) {
       client.send(EXEC);
-      Wire engine = bed.engine.next();
-      engine.head();
-      engine.text(2);
-      String answer = "HTTP/1.1 409 Conflict\r\nConnection: close\r\nContent-Length: 2\r\n\r\n{}";
-      engine.send(answer).close();
-      assertThat(client.rest()).isEqualTo(answer);
+      RawConnection engine = bed.engine.next();
+      engine.readHead();
+      engine.readString(2);
+      String response = "HTTP/1.1 409 Conflict\r\nConnection: close\r\nContent-Length: 2\r\n\r\n{}";
+      engine.send(response).close();
+      assertThat(client.readToEnd()).isEqualTo(response);
     }
   }
 
   @Test
-  void oldClientsAttachWithoutAnUpgrade() throws IOException {
-    try (Wire client = bed.client()) {
-      // Some do not even wait for the answer.
+  void legacyClientAttachesWithoutUpgrade() throws IOException {
+    try (RawConnection client = bed.client()) {
+      // Some clients send input without waiting for the response.
       client.send("POST /containers/c/attach?stdin=1 HTTP/1.1\r\nHost: d\r\n\r\nhello");
-      Wire engine = bed.engine.next();
-      assertThat(engine.head()).contains("connection: close\r\n").doesNotContain("upgrade");
+      RawConnection engine = bed.engine.next();
+      assertThat(engine.readHead()).contains("connection: close\r\n").doesNotContain("upgrade");
       engine.send("HTTP/1.1 200 OK\r\nContent-Type: application/vnd.docker.raw-stream\r\n\r\n");
-      assertThat(engine.text(5)).isEqualTo("hello");
-      assertThat(client.head()).startsWith("http/1.1 200 ok");
-      client.endOutput();
-      assertThat(engine.rest()).isEmpty();
+      assertThat(engine.readString(5)).isEqualTo("hello");
+      assertThat(client.readHead()).startsWith("http/1.1 200 ok");
+      client.shutdownOutput();
+      assertThat(engine.readToEnd()).isEmpty();
       engine.send("bye").close();
-      assertThat(client.rest()).isEqualTo("bye");
+      assertThat(client.readToEnd()).isEqualTo("bye");
     }
   }
 
   @Test
-  void theSessionsOfBuildKitAreTheEnginesOwnHttp2() throws IOException {
-    try (Wire client = bed.client()) {
+  void passesBuildKitHttp2SessionThroughToEngine() throws IOException {
+    try (RawConnection client = bed.client()) {
       client.send(
           "POST /session HTTP/1.1\r\nHost: d\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n");
-      Wire engine = bed.engine.next();
-      assertThat(engine.head()).contains("upgrade: h2c\r\n");
+      RawConnection engine = bed.engine.next();
+      assertThat(engine.readHead()).contains("upgrade: h2c\r\n");
       engine.send("HTTP/1.1 101 Switching Protocols\r\nUpgrade: h2c\r\n\r\n");
-      assertThat(client.head()).contains("upgrade: h2c\r\n");
+      assertThat(client.readHead()).contains("upgrade: h2c\r\n");
       client.send("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
-      assertThat(engine.text(24)).isEqualTo("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+      assertThat(engine.readString(24)).isEqualTo("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
     }
   }
 
   @Test
-  void whenTheClientIsGoneTheEngineCannotWriteForLong() throws IOException {
-    Wire client = bed.client();
+  void engineWritesFailAfterClientDisconnects() throws IOException {
+    RawConnection client = bed.client();
     client.send(EXEC);
-    Wire engine = bed.engine.next();
-    engine.head();
-    engine.text(2);
+    RawConnection engine = bed.engine.next();
+    engine.readHead();
+    engine.readString(2);
     engine.send(UPGRADED);
-    client.head();
+    client.readHead();
     client.close();
-    assertThat(engine.rest()).isEmpty();
+    assertThat(engine.readToEnd()).isEmpty();
     assertThatThrownBy(
             () -> {
               while (true) {
@@ -144,22 +147,23 @@ class TunnelTest {
   }
 
   @Test
-  void managersAttachOverTlsAndEndTheirOutputThereToo() throws Exception {
-    TestAuthority authority = new TestAuthority(Samples.id("cluster"));
+  void supportsAttachAndHalfCloseOverTls() throws Exception {
+    TestCertificateAuthority authority = new TestCertificateAuthority(Samples.id("cluster"));
     ClusterTls tls = authority.tls(Samples.id("m1"), Node.Role.MANAGER);
-    try (ProxyBed.Port port = bed.listen(tls.server(new HttpServerOptions()));
-        Wire client =
-            Wire.of(tls.context().getSocketFactory().createSocket("127.0.0.1", port.number()))) {
+    try (ProxyFixture.Port port = bed.listen(tls.configureServer(new HttpServerOptions()));
+        RawConnection client =
+            RawConnection.of(
+                tls.context().getSocketFactory().createSocket("127.0.0.1", port.number()))) {
       client.send(EXEC);
-      Wire engine = bed.engine.next();
-      engine.head();
-      engine.text(2);
+      RawConnection engine = bed.engine.next();
+      engine.readHead();
+      engine.readString(2);
       engine.send(UPGRADED);
-      client.head();
-      client.send("hi").endOutput();
-      assertThat(engine.rest()).isEqualTo("hi");
+      client.readHead();
+      client.send("hi").shutdownOutput();
+      assertThat(engine.readToEnd()).isEqualTo("hi");
       engine.send("you said hi").close();
-      assertThat(client.rest()).isEqualTo("you said hi");
+      assertThat(client.readToEnd()).isEqualTo("you said hi");
     }
   }
 }

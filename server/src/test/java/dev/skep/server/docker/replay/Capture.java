@@ -14,14 +14,14 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What a command, or a plain request, once got from a real engine.
+ * A recording of a CLI command or a raw HTTP request, together with the response of a real engine.
  *
- * @param host the number of the host that was asked
- * @param command with {@code docker} as its first word; empty for a plain request
- * @param exit its exit code; -1 if it was cut off because it would not end
- * @param seconds how long it took
- * @param exchanges what went between the two
- * @param request the plain request's method, path, type and body; blank for a command
+ * @param host the number of the host that received the command
+ * @param command the command line, starting with {@code docker}; empty for a raw request
+ * @param exitCode the exit code, or -1 if the command was killed because it did not exit
+ * @param seconds the duration of the command in seconds
+ * @param exchanges the HTTP requests and responses between the client and the engine
+ * @param request the method, path, content type and body of a raw request; blank for a command
  */
 record Capture(
     String name,
@@ -29,30 +29,35 @@ record Capture(
     int host,
     List<String> command,
     String stdin,
-    int exit,
+    int exitCode,
     double seconds,
     String stdout,
     String stderr,
     List<Exchange> exchanges,
     Request request) {
-  /** A request without the command line around it. */
+  /** An HTTP request that is sent directly, without the CLI. */
   record Request(String method, String path, String contentType, String body) {}
 
-  /** The captures beside the project, in the order in which they were made; none elsewhere. */
+  /**
+   * Returns the captures directory, which is located next to the project directory, or empty if it
+   * is not available.
+   */
   static Optional<Path> find() {
     Path captures = Path.of("shared", "docker-api", "captures-28");
-    for (Path here = Path.of("").toAbsolutePath(); here != null; here = here.getParent()) {
-      if (Files.isDirectory(here.resolve(captures))) {
-        return Optional.of(here.resolve(captures));
+    for (Path ancestor = Path.of("").toAbsolutePath();
+        ancestor != null;
+        ancestor = ancestor.getParent()) {
+      if (Files.isDirectory(ancestor.resolve(captures))) {
+        return Optional.of(ancestor.resolve(captures));
       }
     }
     return Optional.ofNullable(System.getProperty("skep.shared"))
         .map(shared -> Path.of(shared, "docker-api", "captures-28"));
   }
 
-  /** All of a folder, in the order in which they were made. */
-  static List<Capture> readAll(Path folder) throws IOException {
-    try (Stream<Path> files = Files.list(folder)) {
+  /** Reads all captures in a directory, in the order in which they were recorded. */
+  static List<Capture> readAll(Path directory) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
       return files
           .filter(file -> file.toString().endsWith(".json"))
           .filter(file -> !file.getFileName().toString().startsWith("_"))
@@ -81,16 +86,19 @@ record Capture(
         json.text("seconds").isEmpty() ? 0 : Double.parseDouble(json.text("seconds")),
         json.text("stdout"),
         json.text("stderr"),
-        exchanges.stream().map(Exchange::captured).toList(),
+        exchanges.stream().map(Exchange::fromCapture).toList(),
         request(first));
   }
 
-  /** A line that has lost its quotes, or a list of words; a shell's script was one word. */
+  /**
+   * Parses the recorded command, which is stored either as a list of arguments or as an unquoted
+   * command line. Everything after {@code sh -c} is a single argument.
+   */
   private static List<String> command(Mapping json) {
     String line = json.text("cli").strip();
     int script = line.indexOf("sh -c ") + 6;
     if (line.isEmpty()) {
-      return json.at("cli").texts();
+      return json.at("cli").strings();
     }
     if (script < 6) {
       return List.of(line.split(" +"));
@@ -101,23 +109,27 @@ record Capture(
         .toList();
   }
 
-  /** Written {@code 2}, or {@code s2} where something stood between. */
+  /**
+   * Parses a host number, which is written as {@code 2}, or as {@code s2} if an intermediary was in
+   * front of the engine.
+   */
   private static int host(String engine) {
     return engine.isEmpty() ? 1 : Integer.parseInt(engine.replace("s", ""));
   }
 
   private static Request request(Mapping exchange) {
     Tree body = exchange.at("req_body");
-    boolean silent = exchange.within("req_headers").text("Content-Length").equals("0");
+    boolean hasEmptyBody =
+        exchange.mappingOrEmpty("req_headers").text("Content-Length").equals("0");
     return new Request(
         exchange.text("method"),
         exchange.text("path"),
-        exchange.within("req_headers").text("Content-Type"),
-        body.isNull() || silent ? "" : JsonWriter.compact(body));
+        exchange.mappingOrEmpty("req_headers").text("Content-Type"),
+        body.isNull() || hasEmptyBody ? "" : JsonWriter.compact(body));
   }
 
-  /** Whether it was no command. */
-  boolean isPlain() {
+  /** Returns whether this capture is a raw HTTP request rather than a CLI command. */
+  boolean isRawRequest() {
     return name.startsWith("raw");
   }
 }

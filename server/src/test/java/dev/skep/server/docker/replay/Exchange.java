@@ -10,19 +10,22 @@ import java.util.Base64;
 import java.util.Set;
 
 /**
- * A request of Docker's API and its answer.
+ * A Docker API request and its response.
  *
- * @param path with its version and query
- * @param body what was answered; a text if it is no JSON, nothing if there was none
+ * @param path the request path, including the API version and the query
+ * @param body the response body: a string if it is not JSON, and empty if there was none
  */
 record Exchange(String method, String path, int status, Tree body) {
-  /** Whose next part of the path names one of them, unless it is a verb. */
+  /**
+   * API collections whose next path segment is an object name or ID, unless it is an action such as
+   * {@code create}.
+   */
   private static final Set<String> COLLECTIONS =
       Set.of("services", "nodes", "tasks", "secrets", "configs", "networks", "containers");
 
-  private static final Set<String> VERBS = Set.of("create", "json", "prune");
+  private static final Set<String> ACTIONS = Set.of("create", "json", "prune");
 
-  static Exchange captured(Mapping exchange) {
+  static Exchange fromCapture(Mapping exchange) {
     return new Exchange(
         exchange.text("method"),
         exchange.text("path"),
@@ -30,24 +33,24 @@ record Exchange(String method, String path, int status, Tree body) {
         body(exchange.at("resp_body")));
   }
 
-  /** What was no text is there in letters that are one. */
+  /** Decodes a captured body. Binary bodies are stored in base64. */
   private static Tree body(Tree captured) {
-    String letters = captured.at("base64").text();
-    return letters.isEmpty()
+    String base64 = captured.at("base64").text();
+    return base64.isEmpty()
         ? captured
-        : Tree.of(new String(Base64.getDecoder().decode(letters), StandardCharsets.UTF_8));
+        : Tree.of(new String(Base64.getDecoder().decode(base64), StandardCharsets.UTF_8));
   }
 
-  /** An answer as it came over the wire. */
-  static Exchange answered(String method, String path, int status, String body) {
+  /** Creates an exchange from a response body as it was received. */
+  static Exchange fromResponse(String method, String path, int status, String body) {
     return new Exchange(method, path, status, json(body));
   }
 
-  /** Events come as one object on each line. */
+  /** Parses a response body. Event streams contain one JSON object per line. */
   private static Tree json(String body) {
     try {
       return body.isBlank()
-          ? Scalar.NOTHING
+          ? Scalar.NULL_VALUE
           : body.strip().contains("}\n{")
               ? Tree.of(body.strip().lines().map(JsonReader::read).toList())
               : JsonReader.read(body);
@@ -56,17 +59,19 @@ record Exchange(String method, String path, int status, Tree body) {
     }
   }
 
-  /** What it was that was asked, whatever it was asked about. */
+  /**
+   * Returns the method and the route, without the API version, the query or the object reference.
+   */
   String route() {
     String[] parts = path.replaceFirst("\\?.*", "").replaceFirst("^/v[0-9.]+", "").split("/");
-    if (parts.length > 2 && COLLECTIONS.contains(parts[1]) && !VERBS.contains(parts[2])) {
+    if (parts.length > 2 && COLLECTIONS.contains(parts[1]) && !ACTIONS.contains(parts[2])) {
       parts[2] = "{ref}";
     }
     return method + " " + String.join("/", parts);
   }
 
-  /** One line: what was asked, and the status. */
-  String line() {
+  /** Returns a one-line summary of the request and the response status. */
+  String summary() {
     return method + " " + URLDecoder.decode(path, StandardCharsets.UTF_8) + " -> " + status;
   }
 }

@@ -18,49 +18,53 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Makes captures again on some hosts of a bed. What belonged to the hosts of then is put into the
- * words of these: addresses, names, tokens, ids and versions.
+ * Replays captures on a range of test bed hosts. The addresses, names, tokens, IDs and versions of
+ * the recorded cluster are translated to those of the current one.
  */
 final class Replay {
-  private static final Duration LONGEST = Duration.ofSeconds(90);
+  private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(90);
   private static final Pattern HOST = Pattern.compile("10\\.76\\.0\\.([123])\\b");
   private static final Pattern NAME = Pattern.compile("\\bnode-00([123])\\b");
   private static final Pattern ID = Pattern.compile("\\b[a-z0-9]{25}\\b");
   private static final Pattern TOKEN = Pattern.compile("SWMTKN-1-[a-z0-9]{50}-([a-z0-9]{25})");
 
-  /** Where they were then. */
-  private static final String FILES = "/srv/stacks";
+  /** The directory that held the stack files when the captures were recorded. */
+  private static final String CAPTURED_FILES_DIRECTORY = "/srv/stacks";
 
   private static final int HOSTS = 3;
-  private static final String WORKERS_SECRET = "a1dv";
+  private static final String WORKER_SECRET_PREFIX = "a1dv";
   private static final String WRONG_SECRET = "a".repeat(25);
 
-  private final ReplayBed bed;
-  private final int before;
+  private final ReplayTestBed bed;
+  private final int hostOffset;
   private final Path files;
   private final Map<String, String> names = new HashMap<>();
 
   /**
-   * On the bed's hosts after some.
+   * Creates a replay that uses the test bed's hosts from the given offset.
    *
-   * @param before how many hosts of the bed come before the first
-   * @param files the working directory
+   * @param hostOffset the number of test bed hosts to skip
+   * @param files the working directory for commands
    */
-  Replay(ReplayBed bed, int before, Path files, List<Capture> captures) {
+  Replay(ReplayTestBed bed, int hostOffset, Path files, List<Capture> captures) {
     this.bed = bed;
-    this.before = before;
+    this.hostOffset = hostOffset;
     this.files = files;
     captures.stream()
         .flatMap(capture -> capture.exchanges().stream())
-        .forEach(exchange -> learn(exchange.body()));
+        .forEach(exchange -> recordNames(exchange.body()));
   }
 
-  /** Who has which id: plain requests go by names instead. */
-  private void learn(Tree answer) {
-    answer.items().forEach(this::learn);
-    if (answer instanceof Mapping object) {
+  /**
+   * Records the name of each captured object ID, so that raw requests can look up the corresponding
+   * object by name.
+   */
+  private void recordNames(Tree response) {
+    response.items().forEach(this::recordNames);
+    if (response instanceof Mapping object) {
       String name =
-          object.within("Spec").text("Name") + object.within("Description").text("Hostname");
+          object.mappingOrEmpty("Spec").text("Name")
+              + object.mappingOrEmpty("Description").text("Hostname");
       if (!name.isEmpty()) {
         names.put(object.text("ID"), name);
       }
@@ -72,74 +76,80 @@ final class Replay {
   }
 
   Host host(int number) {
-    return bed.host(before + number);
+    return bed.host(hostOffset + number);
   }
 
-  private Wiretap tap(int number) {
-    return bed.tap(before + number);
+  private RecordingProxy tap(int number) {
+    return bed.tap(hostOffset + number);
   }
 
-  /** Runs a capture. */
-  Comparison.Outcome run(Capture capture) throws IOException, InterruptedException {
-    Wiretap tap = tap(capture.host());
-    tap.heard();
-    if (capture.isPlain()) {
-      ask(capture.host(), capture.request());
-      // Before it others may have asked what things are called here.
-      List<Exchange> heard = tap.heard();
-      return new Comparison.Outcome(0, "", "", heard.subList(heard.size() - 1, heard.size()));
+  /** Replays a capture and returns the result. */
+  CaptureComparator.Outcome run(Capture capture) throws IOException, InterruptedException {
+    RecordingProxy tap = tap(capture.host());
+    tap.drainExchanges();
+    if (capture.isRawRequest()) {
+      send(capture.host(), capture.request());
+      // Keep only the last exchange, because earlier ones are lookups that translated IDs.
+      List<Exchange> exchanges = tap.drainExchanges();
+      return new CaptureComparator.Outcome(
+          0, "", "", exchanges.subList(exchanges.size() - 1, exchanges.size()));
     }
-    ExecResult done = docker(capture.host(), capture.command(), capture.stdin());
-    String printed = done.stdout().replace(files.toString(), FILES);
-    return new Comparison.Outcome(done.exitCode(), printed, done.stderr(), tap.heard());
+    ExecResult result = docker(capture.host(), capture.command(), capture.stdin());
+    String printed = result.stdout().replace(files.toString(), CAPTURED_FILES_DIRECTORY);
+    return new CaptureComparator.Outcome(
+        result.exitCode(), printed, result.stderr(), tap.drainExchanges());
   }
 
-  /** Runs the command line against a host. */
-  ExecResult docker(int host, List<String> words, String stdin)
+  /** Runs the docker CLI against a host. */
+  ExecResult docker(int host, List<String> arguments, String stdin)
       throws IOException, InterruptedException {
     List<String> line = new java.util.ArrayList<>(List.of("env", "-C", files.toString()));
-    for (String word : words) {
-      line.add(inWordsOfToday(word));
+    for (String argument : arguments) {
+      line.add(translate(argument));
     }
     return Command.of(line)
         .withInput(stdin)
         .withEnvironment(
             Map.of("DOCKER_HOST", "unix://" + tap(host).path(), "DOCKER_CONFIG", files.toString()))
-        .run(LONGEST);
+        .run(COMMAND_TIMEOUT);
   }
 
-  private String inWordsOfToday(String word) throws IOException {
-    String there = HOST.matcher(word).replaceAll(it -> host(number(it.group(1))).address());
-    there = NAME.matcher(there).replaceAll(it -> host(number(it.group(1))).name());
-    there = there.replace(FILES, files.toString());
-    Matcher token = TOKEN.matcher(there);
-    if (there.equals("MANAGER") || there.equals("WORKER")) {
-      return token(there.equals("WORKER"));
+  private String translate(String argument) throws IOException {
+    String translated =
+        HOST.matcher(argument).replaceAll(it -> host(number(it.group(1))).address());
+    translated = NAME.matcher(translated).replaceAll(it -> host(number(it.group(1))).name());
+    translated = translated.replace(CAPTURED_FILES_DIRECTORY, files.toString());
+    Matcher token = TOKEN.matcher(translated);
+    if (translated.equals("MANAGER") || translated.equals("WORKER")) {
+      return token(translated.equals("WORKER"));
     }
-    if (there.startsWith("HOST")) {
-      return there.replace("HOST", host(first()).address());
+    if (translated.startsWith("HOST")) {
+      return translated.replace("HOST", host(firstManager()).address());
     }
-    return token.matches() ? token(token.group(1)) : there;
+    return token.matches() ? token(token.group(1)) : translated;
   }
 
   private static int number(String digits) {
     return Integer.parseInt(digits);
   }
 
-  /** The token of now; that for managers unless the capture was of a worker. */
+  /**
+   * Returns the current join token: the worker token if the capture used one, and the manager token
+   * otherwise.
+   */
   private String token(String secret) throws IOException {
-    String right = token(secret.startsWith(WORKERS_SECRET));
+    String validToken = token(secret.startsWith(WORKER_SECRET_PREFIX));
     return secret.equals(WRONG_SECRET)
-        ? right.substring(0, right.lastIndexOf('-') + 1) + secret
-        : right;
+        ? validToken.substring(0, validToken.lastIndexOf('-') + 1) + secret
+        : validToken;
   }
 
   private String token(boolean worker) throws IOException {
-    return get(first(), "/swarm").at("JoinTokens").at(worker ? "Worker" : "Manager").text();
+    return get(firstManager(), "/swarm").at("JoinTokens").at(worker ? "Worker" : "Manager").text();
   }
 
-  /** The first host that serves a cluster; the first of all if there is none. */
-  private int first() throws IOException {
+  /** Returns the number of the first host that is an active manager, or 1 if there is none. */
+  private int firstManager() throws IOException {
     for (int host = 1; host <= HOSTS; host++) {
       if (host(host).isUp() && get(host, "/info").at("Swarm").at("ControlAvailable").isTrue()) {
         return host;
@@ -149,41 +159,42 @@ final class Replay {
   }
 
   private Tree get(int host, String path) throws IOException {
-    String answer = ask(host, new Capture.Request("GET", path, "", ""));
-    return JsonReader.read(answer.substring(answer.indexOf("\r\n\r\n")).strip());
+    String response = send(host, new Capture.Request("GET", path, "", ""));
+    return JsonReader.read(response.substring(response.indexOf("\r\n\r\n")).strip());
   }
 
-  private String ask(int host, Capture.Request request) throws IOException {
+  private String send(int host, Capture.Request request) throws IOException {
     String path = path(host, request.path());
-    try (var wire = dev.skep.server.docker.proxy.Wire.to(tap(host).path())) {
+    try (var connection = dev.skep.server.docker.proxy.RawConnection.connect(tap(host).path())) {
       String type = request.contentType().isEmpty() ? "application/json" : request.contentType();
       byte[] body = request.body().getBytes(StandardCharsets.UTF_8);
-      wire.send(
+      connection
+          .send(
               "%s %s HTTP/1.1\r\nHost: d\r\nConnection: close\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n"
                   .formatted(request.method(), path, type, body.length))
           .send(body);
-      return wire.rest();
+      return connection.readToEnd();
     }
   }
 
-  private String path(int host, String then) throws IOException {
-    if (then.startsWith("/events", then.indexOf('/', 1))) {
+  private String path(int host, String capturedPath) throws IOException {
+    if (capturedPath.startsWith("/events", capturedPath.indexOf('/', 1))) {
       long now = Instant.now().getEpochSecond();
-      return then.replaceFirst("\\?.*", "?since=" + (now - 20) + "&until=" + now);
+      return capturedPath.replaceFirst("\\?.*", "?since=" + (now - 20) + "&until=" + now);
     }
-    Matcher id = ID.matcher(then);
+    Matcher id = ID.matcher(capturedPath);
     if (!id.find()) {
-      return inWordsOfToday(then);
+      return translate(capturedPath);
     }
-    if (then.contains("/tasks/")) {
+    if (capturedPath.contains("/tasks/")) {
       Tree tasks = get(host, "/tasks?filters=%7B%22service%22%3A%5B%22web0%22%5D%7D");
-      return then.replace(id.group(), tasks.items().getFirst().at("ID").text());
+      return capturedPath.replace(id.group(), tasks.items().getFirst().at("ID").text());
     }
     String name = names.getOrDefault(id.group(), id.group());
-    String collection = then.substring(0, then.indexOf(id.group()));
-    Tree object = get(host, collection + inWordsOfToday(name));
-    String path = then.replace(id.group(), object.at("ID").text());
-    // The first version is that of a client that comes too late.
+    String collection = capturedPath.substring(0, capturedPath.indexOf(id.group()));
+    Tree object = get(host, collection + translate(name));
+    String path = capturedPath.replace(id.group(), object.at("ID").text());
+    // Version 1 is left unchanged, because it simulates a client with a stale version.
     return path.endsWith("version=1")
         ? path
         : path.replaceFirst("version=\\d+", "version=" + object.at("Version").at("Index").text());

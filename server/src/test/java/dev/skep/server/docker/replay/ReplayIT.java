@@ -24,37 +24,46 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The real command line of Docker against skep: it must look as it did against a real engine.
- * {@code -Dskep.soak=true} adds the captures that took longer than a second, and a lost majority.
+ * Runs the real docker CLI against skep and checks that the results match those captured from a
+ * real engine. {@code -Dskep.soak=true} adds the captures that took longer than a second and those
+ * that involve a loss of quorum.
  */
 class ReplayIT {
   private static final boolean SOAK = Boolean.getBoolean("skep.soak");
 
-  /** Only what is different takes so long. */
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  /** Timeout for retrying each capture. It expires only if the replay differs from the capture. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /** Percent of the captures; each stands with its reason in {@code accepted.txt}. */
-  private static final int MOST_ACCEPTED = 3;
+  /**
+   * Maximum percentage of captures with an accepted difference. Each one is listed with its reason
+   * in {@code accepted.txt}.
+   */
+  private static final int MAX_ACCEPTED_PERCENT = 3;
 
-  /** Each part begins with a capture and has three hosts of its own. */
+  /**
+   * The replay is split into parts, and this list names the first capture of each. Each part runs
+   * on its own three hosts.
+   */
   private static final List<String> PARTS =
       List.of("noswarm-info", "network-create-overlay", "node-demote-again");
 
   private static final int HOSTS = 3;
 
-  @TempDir static Path folder;
+  @TempDir static Path directory;
 
   private static List<Capture> captures = List.of();
-  private static Optional<ReplayBed> bed = Optional.empty();
+  private static Optional<ReplayTestBed> bed = Optional.empty();
 
   @BeforeAll
   static void start() throws IOException {
     Optional<Path> found = Capture.find();
-    assumeTrue(found.isPresent(), "no captures in ../shared/docker-api beside the project");
-    assumeTrue(Command.find("docker").isPresent(), "no docker command on this machine");
-    assumeTrue(Prerequisites.isRoot(), "a bed of hosts needs root on Linux");
+    assumeTrue(found.isPresent(), "no captures found in ../shared/docker-api");
+    assumeTrue(Command.find("docker").isPresent(), "the docker CLI is not installed");
+    assumeTrue(Prerequisites.isRoot(), "a test bed requires root on Linux");
     captures = Capture.readAll(found.get());
-    bed = Optional.of(ReplayBed.start(folder.resolve("b"), 2 * HOSTS, SkepdCommand.words()));
+    bed =
+        Optional.of(
+            ReplayTestBed.start(directory.resolve("b"), 2 * HOSTS, SkepdCommand.commandLine()));
   }
 
   @AfterAll
@@ -65,68 +74,69 @@ class ReplayIT {
   }
 
   @Test
-  void skepAnswersAsTheEngineDid() throws Exception {
-    List<Script> done = new ArrayList<>();
+  void responsesMatchDockerEngineCaptures() throws Exception {
+    List<ReplayRunner> completed = new ArrayList<>();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      List<Future<Script>> parts = new ArrayList<>();
+      List<Future<ReplayRunner>> parts = new ArrayList<>();
       for (int part = 0; part < 2; part++) {
         parts.add(threads.submit(part(part, part * HOSTS)));
       }
-      for (Future<Script> part : parts) {
-        done.add(part.get());
+      for (Future<ReplayRunner> part : parts) {
+        completed.add(part.get());
       }
     }
     if (SOAK) {
-      done.add(part(2, HOSTS).call());
+      completed.add(part(2, HOSTS).call());
     }
-    Report report = Report.of(done, Story.table("accepted.txt"));
+    Report report = Report.of(completed, ReplaySetup.readTable("accepted.txt"));
     System.out.println(report.text());
 
     assertThat(report.unexpected()).as(report.text()).isEmpty();
     assertThat(report.accepted().size() * 100)
         .as("accepted differences")
-        .isLessThanOrEqualTo(MOST_ACCEPTED * captures.size());
+        .isLessThanOrEqualTo(MAX_ACCEPTED_PERCENT * captures.size());
   }
 
-  private static Callable<Script> part(int number, int hostsBefore) {
+  private static Callable<ReplayRunner> part(int number, int hostOffset) {
     return () -> {
-      Path files = Files.createDirectories(folder.resolve("files-" + number));
-      Script.files(files);
-      Replay replay = new Replay(bed.orElseThrow(), hostsBefore, files, captures);
-      Script script = new Script(replay, new Comparison(captures), SOAK, PATIENCE);
-      for (Capture capture : from(number)) {
-        script.play(capture);
+      Path files = Files.createDirectories(directory.resolve("files-" + number));
+      ReplayRunner.writeFiles(files);
+      Replay replay = new Replay(bed.orElseThrow(), hostOffset, files, captures);
+      ReplayRunner runner =
+          new ReplayRunner(replay, new CaptureComparator(captures), SOAK, TIMEOUT);
+      for (Capture capture : capturesOfPart(number)) {
+        runner.play(capture);
       }
-      return script;
+      return runner;
     };
   }
 
-  private static List<Capture> from(int part) {
+  private static List<Capture> capturesOfPart(int part) {
     List<String> names = captures.stream().map(Capture::name).toList();
     int end = part + 1 < PARTS.size() ? names.indexOf(PARTS.get(part + 1)) : names.size();
     return captures.subList(part == 0 ? 0 : names.indexOf(PARTS.get(part)), end);
   }
 
   /**
-   * What came of it.
+   * The results of a replay.
    *
-   * @param equal how many captures were as they were
-   * @param accepted reasons by the names of those that may differ, and do
-   * @param unexpected differences by the names of all others
-   * @param apart reasons by the names of those that are not compared
+   * @param matched the number of captures that matched
+   * @param accepted the reasons for accepted differences that occurred, by capture name
+   * @param unexpected all other differences, by capture name
+   * @param excluded the reasons why captures were not compared, by capture name
    */
   private record Report(
-      int equal,
+      int matched,
       Map<String, String> accepted,
       Map<String, List<String>> unexpected,
-      Map<String, String> apart) {
-    static Report of(List<Script> scripts, Map<String, String> reasons) {
+      Map<String, String> excluded) {
+    static Report of(List<ReplayRunner> runners, Map<String, String> reasons) {
       Map<String, String> accepted = new java.util.TreeMap<>();
       Map<String, List<String>> unexpected = new java.util.TreeMap<>();
-      Map<String, String> apart = new java.util.TreeMap<>();
-      for (Script script : scripts) {
-        apart.putAll(script.apart());
-        script
+      Map<String, String> excluded = new java.util.TreeMap<>();
+      for (ReplayRunner runner : runners) {
+        excluded.putAll(runner.excluded());
+        runner
             .differences()
             .forEach((name, found) -> {
               if (reasons.containsKey(name)) {
@@ -137,10 +147,10 @@ class ReplayIT {
             });
       }
       return new Report(
-          scripts.stream().mapToInt(script -> script.equal().size()).sum(),
+          runners.stream().mapToInt(runner -> runner.matched().size()).sum(),
           accepted,
           unexpected,
-          apart);
+          excluded);
     }
 
     String text() {
@@ -149,11 +159,12 @@ class ReplayIT {
         text.append("\n── ").append(name);
         found.forEach(line -> text.append("\n   ").append(line));
       });
-      accepted.forEach(
-          (name, why) -> text.append("\nother: ").append(name).append(": ").append(why));
+      accepted.forEach((name, reason) ->
+          text.append("\naccepted difference: ").append(name).append(": ").append(reason));
       return text.append(
-              "\ncaptures of Docker's engine: %d equal, %d with an accepted difference, %d different, %d apart"
-                  .formatted(equal, accepted.size(), unexpected.size(), apart.size()))
+              ("\nDocker Engine captures: %d matched, %d with an accepted"
+                      + " difference, %d different, %d excluded")
+                  .formatted(matched, accepted.size(), unexpected.size(), excluded.size()))
           .toString();
     }
   }

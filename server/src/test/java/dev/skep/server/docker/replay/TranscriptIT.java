@@ -1,6 +1,6 @@
 package dev.skep.server.docker.replay;
 
-import static dev.skep.server.docker.replay.ReplayBed.page;
+import static dev.skep.server.docker.replay.ReplayTestBed.webImage;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.skep.server.SkepdCommand;
@@ -19,37 +19,38 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Five people's sessions with swarm mode on three hosts, from their first command to their last,
- * with the real command line of Docker. {@code -Dskep.soak=true} adds all but the shortest, which
- * take some minutes.
+ * Replays five users' complete Swarm mode sessions on three hosts with the real docker CLI. Only
+ * the shortest session runs by default. {@code -Dskep.soak=true} adds the others, which take
+ * several minutes.
  */
 class TranscriptIT {
   private static final int HOSTS = 3;
 
-  /** What their services run, besides the images of the replay. */
+  /** The images that the sessions use, in addition to those of {@link ReplayTestBed}. */
   private static final List<Image> IMAGES =
       List.of(
-          page("nginx:1.16"),
-          page("wordpress:latest"),
-          page("dockersamples/examplevotingapp_vote:before"),
-          page("dockersamples/examplevotingapp_result:before"),
-          page("dockersamples/visualizer:stable").env("PORT", "8080"),
-          page("docker-registry.io/test/visualizer:latest").env("PORT", "8080"),
-          page("docker-registry.io/test/nginx:latest"),
+          webImage("nginx:1.16"),
+          webImage("wordpress:latest"),
+          webImage("dockersamples/examplevotingapp_vote:before"),
+          webImage("dockersamples/examplevotingapp_result:before"),
+          webImage("dockersamples/visualizer:stable").env("PORT", "8080"),
+          webImage("docker-registry.io/test/visualizer:latest").env("PORT", "8080"),
+          webImage("docker-registry.io/test/nginx:latest"),
           Image.of("dockersamples/examplevotingapp_worker:latest", "skep-pause"),
           Image.of("mysql:5.7", "skep-pause"),
           Image.of("postgres:9.4", "skep-pause"),
           Image.of("redis:alpine", "skep-pause"));
 
-  @TempDir static Path folder;
+  @TempDir static Path directory;
 
-  private static Optional<ReplayBed> bed = Optional.empty();
+  private static Optional<ReplayTestBed> bed = Optional.empty();
 
   @BeforeAll
   static void start() throws IOException {
-    assumeTrue(Command.find("docker").isPresent(), "no docker command on this machine");
-    assumeTrue(Prerequisites.isRoot(), "a bed of hosts needs root on Linux");
-    bed = Optional.of(ReplayBed.start(folder.resolve("b"), HOSTS, SkepdCommand.words()));
+    assumeTrue(Command.find("docker").isPresent(), "the docker CLI is not installed");
+    assumeTrue(Prerequisites.isRoot(), "a test bed requires root on Linux");
+    bed =
+        Optional.of(ReplayTestBed.start(directory.resolve("b"), HOSTS, SkepdCommand.commandLine()));
     bed.get().load(IMAGES);
   }
 
@@ -62,42 +63,43 @@ class TranscriptIT {
 
   @Test
   @EnabledIfSystemProperty(named = "skep.soak", matches = "true")
-  void aStudentsCoursework() throws Exception {
-    play("000");
+  void replaysStudentCourseworkSession() throws Exception {
+    runTranscript("000");
   }
 
   @Test
   @EnabledIfSystemProperty(named = "skep.soak", matches = "true")
-  void threeManagers() throws Exception {
-    play("001");
+  void replaysThreeManagerFailoverSession() throws Exception {
+    runTranscript("001");
   }
 
   @Test
   @EnabledIfSystemProperty(named = "skep.soak", matches = "true")
-  void aDayOfACourse() throws Exception {
-    play("002");
+  void replaysTrainingCourseSession() throws Exception {
+    runTranscript("002");
   }
 
   @Test
-  void twoManagersThatAreOneTooFew() throws Exception {
-    play("003");
+  void replaysTwoManagerQuorumLossSession() throws Exception {
+    runTranscript("003");
   }
 
   @Test
   @EnabledIfSystemProperty(named = "skep.soak", matches = "true")
-  void whatNodesCanDo() throws Exception {
-    play("004");
+  void replaysNodeOperationsSession() throws Exception {
+    runTranscript("004");
   }
 
-  private static void play(String name) throws IOException, InterruptedException {
-    Path files = Files.createDirectories(folder.resolve("play-" + name));
+  private static void runTranscript(String name) throws IOException, InterruptedException {
+    Path files = Files.createDirectories(directory.resolve("play-" + name));
     for (String stack : List.of("wordpress", "voting")) {
-      Files.writeString(files.resolve(stack + ".yml"), Story.text("plays/" + stack + ".yml"));
+      Files.writeString(
+          files.resolve(stack + ".yml"), ReplaySetup.readResource("transcripts/" + stack + ".yml"));
     }
     Replay replay = new Replay(bed.orElseThrow(), 0, files, List.of());
     for (int host = HOSTS; host > 0; host--) {
       replay.docker(host, List.of("docker", "swarm", "leave", "--force"), "");
     }
-    new Play(bed.orElseThrow(), replay).run(name);
+    new TranscriptRunner(bed.orElseThrow(), replay).run(name);
   }
 }

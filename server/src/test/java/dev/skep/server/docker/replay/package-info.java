@@ -1,8 +1,8 @@
 /**
- * Commands that were once run against a real Docker Engine, run again against skep. {@link
- * dev.skep.server.docker.replay.Capture} is one of them, {@link
- * dev.skep.server.docker.replay.Story} says in which order and on what they run, {@link
- * dev.skep.server.docker.replay.Comparison} what must be the same.
+ * Replays commands that were recorded against a real Docker Engine, and compares skep's behavior
+ * with the recordings. A {@link dev.skep.server.docker.replay.Capture} is one recorded command,
+ * {@link dev.skep.server.docker.replay.ReplaySetup} defines the setup steps between captures, and
+ * {@link dev.skep.server.docker.replay.CaptureComparator} defines which results must match.
  */
 @NullMarked
 package dev.skep.server.docker.replay;

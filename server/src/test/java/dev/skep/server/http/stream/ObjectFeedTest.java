@@ -3,12 +3,12 @@ package dev.skep.server.http.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
-import dev.skep.api.http.ErrorBody;
+import dev.skep.api.http.ErrorResponse;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Revision;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.value.Kind;
-import dev.skep.server.http.OneManager;
+import dev.skep.server.http.InMemoryManager;
 import dev.skep.server.node.InitRequest;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -22,14 +22,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What all who look at the cluster are told, and what becomes of the slow ones. */
+/** Tests the object feed that all watchers share, including its handling of slow subscribers. */
 class ObjectFeedTest {
   private static final RandomGenerator RANDOM = RandomGenerator.getDefault();
-  private static final Duration SOON = Duration.ofMillis(2);
-  private static final int MANY = 2_000;
+  private static final Duration BATCH_INTERVAL = Duration.ofMillis(2);
+  private static final int SUBSCRIBER_COUNT = 2_000;
 
   private final Vertx vertx = Vertx.vertx();
-  private final OneManager manager = new OneManager();
+  private final InMemoryManager manager = new InMemoryManager();
 
   @BeforeEach
   void start() {
@@ -42,14 +42,17 @@ class ObjectFeedTest {
     manager.close();
   }
 
-  /** A reader that takes what it is told, or has no room for more than one message. */
-  private static final class Reader implements EventOutlet {
-    final List<String> told = new CopyOnWriteArrayList<>();
+  /**
+   * A subscriber that records its messages. A slow subscriber reports a full buffer after the first
+   * message, whereas a fast one accepts all messages.
+   */
+  private static final class RecordingSink implements EventSink {
+    final List<String> messages = new CopyOnWriteArrayList<>();
     volatile boolean slow;
     volatile boolean closed;
     volatile Runnable drained = () -> {};
 
-    Reader(boolean slow) {
+    RecordingSink(boolean slow) {
       this.slow = slow;
     }
 
@@ -58,23 +61,23 @@ class ObjectFeedTest {
       drained.run();
     }
 
-    boolean knows(String reason) {
-      return told.stream().anyMatch(text -> text.contains('"' + reason + '"'));
+    boolean hasReceived(String reason) {
+      return messages.stream().anyMatch(text -> text.contains('"' + reason + '"'));
     }
 
     @Override
     public void write(Buffer text) {
-      told.add(text.toString());
+      messages.add(text.toString());
     }
 
     @Override
-    public void write(ToldMoment told) {
-      write(told.text());
+    public void write(EncodedChangeBatch batch) {
+      write(batch.text());
     }
 
     @Override
     public boolean isFull() {
-      return slow && !told.isEmpty();
+      return slow && !messages.isEmpty();
     }
 
     @Override
@@ -88,7 +91,7 @@ class ObjectFeedTest {
     }
 
     @Override
-    public void drop() {
+    public void abort() {
       closed = true;
     }
 
@@ -99,12 +102,12 @@ class ObjectFeedTest {
 
     @Override
     public void onClose(Runnable action) {
-      // It never leaves by itself.
+      // This subscriber never disconnects on its own.
     }
   }
 
-  private void explain(String reason) {
-    Mutation mutation = new Mutation.Explain(Kind.NODE, OneManager.SELF, reason);
+  private void setWaitReason(String reason) {
+    Mutation mutation = new Mutation.SetWaitReason(Kind.NODE, InMemoryManager.SELF, reason);
     manager
         .store()
         .commit(Transaction.of(Id.random(RANDOM), List.of(mutation)))
@@ -112,54 +115,55 @@ class ObjectFeedTest {
         .join();
   }
 
-  private Reader reader(ObjectFeed feed, boolean slow, Revision after) {
-    Reader reader = new Reader(slow);
-    feed.tell(manager.store(), after, reader);
+  private RecordingSink reader(ObjectFeed feed, boolean slow, Revision after) {
+    RecordingSink reader = new RecordingSink(slow);
+    feed.subscribe(manager.store(), after, reader);
     return reader;
   }
 
-  private static void await(String what, Stream<Reader> readers, String reason) {
-    List<Reader> all = readers.toList();
-    Awaitility.await(what)
+  private static void await(String alias, Stream<RecordingSink> readers, String reason) {
+    List<RecordingSink> all = readers.toList();
+    Awaitility.await(alias)
         .atMost(Duration.ofSeconds(60))
-        .until(() -> all.stream().allMatch(reader -> reader.knows(reason)));
+        .until(() -> all.stream().allMatch(reader -> reader.hasReceived(reason)));
   }
 
   @Test
-  void slowViewersSkipWhatHasPassedAndNobodyWaitsForThem() {
-    ObjectFeed feed = new ObjectFeed(vertx, SOON, Duration.ofHours(1));
+  void slowSubscribersSkipIntermediateChangesWithoutBlockingOthers() {
+    ObjectFeed feed = new ObjectFeed(vertx, BATCH_INTERVAL, Duration.ofHours(1));
     Revision now = manager.store().state().revision();
-    List<Reader> slow = Stream.generate(() -> reader(feed, true, now)).limit(MANY).toList();
-    Reader quick = reader(feed, false, now);
-    explain("first");
-    await("everybody", Stream.concat(slow.stream(), Stream.of(quick)), "first");
+    List<RecordingSink> slow =
+        Stream.generate(() -> reader(feed, true, now)).limit(SUBSCRIBER_COUNT).toList();
+    RecordingSink fast = reader(feed, false, now);
+    setWaitReason("first");
+    await("all subscribers", Stream.concat(slow.stream(), Stream.of(fast)), "first");
     for (int i = 0; i < 500; i++) {
-      explain("change " + i);
+      setWaitReason("change " + i);
     }
-    await("who reads", Stream.of(quick), "change 499");
-    assertThat(slow).allSatisfy(reader -> assertThat(reader.told).hasSize(1));
+    await("the fast subscriber", Stream.of(fast), "change 499");
+    assertThat(slow).allSatisfy(reader -> assertThat(reader.messages).hasSize(1));
 
-    slow.forEach(Reader::catchUp);
-    await("those who were slow", slow.stream(), "change 499");
-    assertThat(slow).allSatisfy(reader -> assertThat(reader.told).hasSize(2));
-    assertThat(slow.getFirst().told.getLast()).doesNotContain("change 498");
+    slow.forEach(RecordingSink::catchUp);
+    await("the slow subscribers", slow.stream(), "change 499");
+    assertThat(slow).allSatisfy(reader -> assertThat(reader.messages).hasSize(2));
+    assertThat(slow.getFirst().messages.getLast()).doesNotContain("change 498");
   }
 
   @Test
-  void whoTakesNothingForLongIsCutOff() {
-    ObjectFeed feed = new ObjectFeed(vertx, SOON, Duration.ofMillis(20));
+  void disconnectsStalledSubscriber() {
+    ObjectFeed feed = new ObjectFeed(vertx, BATCH_INTERVAL, Duration.ofMillis(20));
     Revision now = manager.store().state().revision();
-    Reader stuck = reader(feed, true, now);
-    Reader quick = reader(feed, false, now);
-    Awaitility.await("the end").until(() -> stuck.closed);
-    assertThat(quick.closed).isFalse();
+    RecordingSink stuck = reader(feed, true, now);
+    RecordingSink fast = reader(feed, false, now);
+    Awaitility.await("the stream is closed").until(() -> stuck.closed);
+    assertThat(fast.closed).isFalse();
   }
 
   @Test
-  void whoKnowsAnotherHistoryIsToldToBeginAnew() {
-    ObjectFeed feed = new ObjectFeed(vertx, SOON, Duration.ofHours(1));
-    Reader stranger = reader(feed, false, new Revision(1_000_000));
-    Awaitility.await("the end").until(() -> stranger.closed);
-    assertThat(stranger.told).singleElement().asString().contains(ErrorBody.COMPACTED);
+  void subscriberWithUnknownRevisionGetsCompactedError() {
+    ObjectFeed feed = new ObjectFeed(vertx, BATCH_INTERVAL, Duration.ofHours(1));
+    RecordingSink ahead = reader(feed, false, new Revision(1_000_000));
+    Awaitility.await("the stream is closed").until(() -> ahead.closed);
+    assertThat(ahead.messages).singleElement().asString().contains(ErrorResponse.COMPACTED);
   }
 }

@@ -1,4 +1,4 @@
-/** Tests. */
+/** Tests for the event streams of the native API. */
 @NullMarked
 package dev.skep.server.http.stream;
 

@@ -9,13 +9,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LeaveRulesTest {
   @ParameterizedTest
   @CsvSource({"3, 0", "4, 1", "5, 0", "5, 2"})
-  void aManagerThatCanBeSparedMayLeave(int reachable, int unreachable) {
-    assertThat(LeaveRules.refusal(true, reachable, unreachable)).isEmpty();
+  void allowsManagerToLeaveWhenQuorumRemains(int reachable, int unreachable) {
+    assertThat(LeaveRules.check(true, reachable, unreachable)).isEmpty();
   }
 
   @Test
-  void theLastManagerIsTheCluster() {
-    assertThat(LeaveRules.refusal(true, 1, 0))
+  void preventsLastManagerFromLeaving() {
+    assertThat(LeaveRules.check(true, 1, 0))
         .get()
         .extracting(Throwable::getMessage)
         .isEqualTo(
@@ -25,8 +25,8 @@ class LeaveRulesTest {
   }
 
   @Test
-  void aManagerThatTheQuorumNeedsIsTold() {
-    assertThat(LeaveRules.refusal(true, 2, 0))
+  void rejectsLeaveThatWouldBreakQuorum() {
+    assertThat(LeaveRules.check(true, 2, 0))
         .get()
         .extracting(Throwable::getMessage)
         .isEqualTo(
@@ -38,8 +38,8 @@ class LeaveRulesTest {
   }
 
   @Test
-  void withoutAQuorumNobodyCanTell() {
-    assertThat(LeaveRules.refusal(false, 1, 2))
+  void rejectsLeaveWhenQuorumIsAlreadyLost() {
+    assertThat(LeaveRules.check(false, 1, 2))
         .get()
         .extracting(Throwable::getMessage)
         .isEqualTo(

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.skep.admission.Admission;
-import dev.skep.admission.decision.Admitted;
+import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.node.NodeUpdate;
 import dev.skep.api.Id;
 import dev.skep.api.codec.ApiCodec;
@@ -21,18 +21,18 @@ import dev.skep.server.ca.Credentials;
 import dev.skep.server.ca.EcKeys;
 import dev.skep.server.ca.NodeIdentity;
 import dev.skep.server.ca.SigningRequest;
-import dev.skep.server.client.HttpReply;
+import dev.skep.server.client.BufferedResponse;
 import dev.skep.server.node.InitRequest;
 import dev.skep.server.node.JoinRequest;
 import dev.skep.server.node.LifecycleException;
 import dev.skep.server.node.LifecycleException.Reason;
 import dev.skep.server.node.NodeInfo.State;
-import dev.skep.server.node.enrolment.Enrolment;
-import dev.skep.server.node.enrolment.MemberAddresses;
+import dev.skep.server.node.enrollment.EnrollmentProtocol;
+import dev.skep.server.node.enrollment.MemberAddresses;
 import dev.skep.server.session.HostPort;
 import dev.skep.store.atomix.transport.PeerException;
 import dev.skep.store.atomix.transport.PeerTransport;
-import dev.skep.store.atomix.transport.Refusals;
+import dev.skep.store.atomix.transport.RejectionLogger;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientAgent;
@@ -56,7 +56,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes with real stores and real TLS on loopback, in one process; no containers. */
+/**
+ * Tests the node lifecycle with real stores and real TLS over loopback. All nodes run in one
+ * process, without containers.
+ */
 class NodeLifecycleIT {
   private final Vertx vertx = Vertx.vertx();
   private final List<TestNode> nodes = new ArrayList<>();
@@ -73,18 +76,18 @@ class NodeLifecycleIT {
   }
 
   @Test
-  void outsideAClusterEverythingSaysSo() throws IOException {
+  void operationsFailWhenNodeIsNotInCluster() throws IOException {
     TestNode node = node("a");
 
     assertThat(node.info().state()).isEqualTo(State.INACTIVE);
     assertThatThrownBy(node.daemon::cluster)
-        .hasMessageStartingWith("This node is not a swarm manager. Use \"docker swarm init\"");
+        .hasMessageStartingWith("This node is not a swarm manager. Use \"skep swarm init\"");
     assertThatThrownBy(() -> TestNode.await(node.daemon.leave(false)))
         .hasMessage("This node is not part of a swarm");
   }
 
   @Test
-  void aNewClusterHasOneManagerAndIsThereAfterARestart() throws IOException {
+  void newClusterHasOneManagerAndSurvivesRestart() throws IOException {
     TestNode first = node("a");
     Id id = first.init();
     String token = TestNode.await(first.daemon.joinToken(Role.WORKER, false));
@@ -92,24 +95,24 @@ class NodeLifecycleIT {
     assertThat(first.info().controlAvailable()).isTrue();
     assertThat(first.info().error()).isEmpty();
     assertThatThrownBy(first::init).hasMessageStartingWith("This node is already part of a swarm.");
-    TestNode again = restarted(first);
-    assertThat(nodesFirstShown(again)).isEqualTo(1);
-    eventually().until(() -> again.info().leader());
-    assertThat(again.id()).isEqualTo(id);
-    assertThat(TestNode.await(again.daemon.joinToken(Role.WORKER, false))).isEqualTo(token);
+    TestNode restartedNode = restart(first);
+    assertThat(nodeCountAfterLoading(restartedNode)).isEqualTo(1);
+    eventually().until(() -> restartedNode.info().leader());
+    assertThat(restartedNode.id()).isEqualTo(id);
+    assertThat(TestNode.await(restartedNode.daemon.joinToken(Role.WORKER, false))).isEqualTo(token);
 
-    assertThatThrownBy(() -> TestNode.await(again.daemon.leave(false)))
+    assertThatThrownBy(() -> TestNode.await(restartedNode.daemon.leave(false)))
         .hasMessageContaining("Removing the last manager erases all current state");
-    TestNode.await(again.daemon.leave(true));
-    assertThat(again.info().state()).isEqualTo(State.INACTIVE);
+    TestNode.await(restartedNode.daemon.leave(true));
+    assertThat(restartedNode.info().state()).isEqualTo(State.INACTIVE);
     assertThat(files.resolve("a")).isEmptyDirectory();
   }
 
   @Test
-  void aTakenPortIsToldAndLeavesNoCluster() throws IOException {
+  void initFailsCleanlyWhenPortIsInUse() throws IOException {
     TestNode node = node("a");
-    try (ServerSocket taken = new ServerSocket()) {
-      taken.bind(new InetSocketAddress("127.0.0.1", node.listen.port()));
+    try (ServerSocket occupied = new ServerSocket()) {
+      occupied.bind(new InetSocketAddress("127.0.0.1", node.listen.port()));
 
       assertThatThrownBy(node::init)
           .hasMessageContaining("listen tcp " + node.listen)
@@ -121,19 +124,25 @@ class NodeLifecycleIT {
   }
 
   @Test
-  void aTokenDecidesWhoJoins() throws IOException {
+  void joinRequiresValidToken() throws IOException {
     TestNode manager = node("a");
     manager.init();
     TestNode worker = node("b");
     String token = TestNode.await(manager.daemon.joinToken(Role.WORKER, false));
     String rotated = TestNode.await(manager.daemon.joinToken(Role.WORKER, true));
 
-    refused(worker, manager, "foo", Reason.BAD_TOKEN, "invalid join token");
-    refused(worker, manager, "", Reason.TOKEN_REFUSED, "A valid join token is necessary");
-    refused(worker, manager, token, Reason.TOKEN_REFUSED, "A valid join token is necessary");
-    String elsewhere = rotated.replaceFirst("SWMTKN-1-.{4}", "SWMTKN-1-0000");
-    refused(
-        worker, manager, elsewhere, Reason.WRONG_CLUSTER, "remote CA does not match fingerprint");
+    assertJoinRejected(worker, manager, "foo", Reason.BAD_TOKEN, "invalid join token");
+    assertJoinRejected(
+        worker, manager, "", Reason.TOKEN_REJECTED, "a valid join token is required");
+    assertJoinRejected(
+        worker, manager, token, Reason.TOKEN_REJECTED, "a valid join token is required");
+    String foreignToken = rotated.replaceFirst("SWMTKN-1-.{4}", "SWMTKN-1-0000");
+    assertJoinRejected(
+        worker,
+        manager,
+        foreignToken,
+        Reason.WRONG_CLUSTER,
+        "remote CA does not match fingerprint");
     assertThat(worker.info().state()).isEqualTo(State.INACTIVE);
 
     assertThat(worker.join(manager, Role.WORKER)).isEqualTo(Role.WORKER);
@@ -141,14 +150,14 @@ class NodeLifecycleIT {
         .hasMessageContaining("Worker nodes can't be used to view or modify cluster state");
     eventually().until(() -> state(manager, worker) == Node.State.READY);
 
-    TestNode again = restarted(worker);
-    eventually().until(() -> state(manager, again) == Node.State.READY);
-    TestNode.await(again.daemon.leave(false));
-    assertThat(again.info().state()).isEqualTo(State.INACTIVE);
+    TestNode restartedNode = restart(worker);
+    eventually().until(() -> state(manager, restartedNode) == Node.State.READY);
+    TestNode.await(restartedNode.daemon.leave(false));
+    assertThat(restartedNode.info().state()).isEqualTo(State.INACTIVE);
   }
 
   @Test
-  void managersServeOneAnotherAndNobodyElse() throws Exception {
+  void clusterApiAcceptsOnlyManagersAndRejectsRemovedNodes() throws Exception {
     TestNode manager = node("a");
     manager.init();
     TestNode worker = node("b");
@@ -159,11 +168,11 @@ class NodeLifecycleIT {
     Id removed = worker.id();
     worker.close();
     remove(manager, removed);
-    assertThat(renew(manager, credentials("b"))).contains("is no member of this cluster");
+    assertThat(renew(manager, credentials("b"))).contains("is no longer part of this cluster");
   }
 
   @Test
-  void theStoreIsOpenToPresentManagersOnly() throws Exception {
+  void raftPortAcceptsOnlyCurrentManagers() throws Exception {
     TestNode manager = node("a");
     manager.init();
     node("b").join(manager, Role.WORKER);
@@ -172,34 +181,40 @@ class NodeLifecycleIT {
     Credentials former = credentials("c");
     Id id = second.id();
 
-    assertThat(replicatesWith(manager, former)).as("a manager").isTrue();
-    assertThat(replicatesWith(manager, credentials("b"))).as("a worker").isFalse();
-    become(manager, second, Role.WORKER);
+    assertThat(canConnectToRaftPort(manager, former)).as("a manager").isTrue();
+    assertThat(canConnectToRaftPort(manager, credentials("b"))).as("a worker").isFalse();
+    changeRole(manager, second, Role.WORKER);
     eventually().until(() -> managers(manager) == 1);
-    eventually().until(() -> !replicatesWith(manager, former));
+    eventually().until(() -> !canConnectToRaftPort(manager, former));
     second.close();
     remove(manager, id);
-    assertThat(replicatesWith(manager, former)).as("a removed manager").isFalse();
-    assertThat(replicatesWith(manager, credentials("a"))).as("who is left").isTrue();
+    assertThat(canConnectToRaftPort(manager, former)).as("a removed manager").isFalse();
+    assertThat(canConnectToRaftPort(manager, credentials("a")))
+        .as("the remaining manager")
+        .isTrue();
   }
 
-  /** Whether a request comes as far as to be answered, here that nobody knows its kind. */
-  private static boolean replicatesWith(TestNode manager, Credentials as) throws IOException {
+  /**
+   * Returns whether a request with these credentials reaches the manager's request handler, which
+   * then rejects its unknown type.
+   */
+  private static boolean canConnectToRaftPort(TestNode manager, Credentials caller)
+      throws IOException {
     PeerTransport.Settings settings =
         new PeerTransport.Settings(
-            as.identity().node().toString(),
+            caller.identity().node().toString(),
             new InetSocketAddress("127.0.0.1", 0),
             peer -> Optional.of(new InetSocketAddress(manager.raft.host(), manager.raft.port())),
-            () -> new ClusterTls(() -> as).context(),
+            () -> new ClusterTls(() -> caller).context(),
             chain -> NodeIdentity.of(chain.getFirst()).node().toString(),
-            Refusals.logged());
+            RejectionLogger.create());
     try (PeerTransport transport = PeerTransport.open(settings)) {
       PeerException failure =
           transport
               .request(manager.id().toString(), Byte.MAX_VALUE, new byte[0], Duration.ofMinutes(1))
-              .handle((answer, error) -> (PeerException) error)
+              .handle((response, error) -> (PeerException) error)
               .join();
-      return failure.reach() == PeerException.Reach.REFUSED;
+      return failure.deliveryStatus() == PeerException.DeliveryStatus.REJECTED;
     }
   }
 
@@ -207,21 +222,22 @@ class NodeLifecycleIT {
     return Credentials.load(files.resolve(name).resolve("member/node.pem"));
   }
 
-  private String get(TestNode manager, Credentials as) throws Exception {
-    return call(manager, as, HttpMethod.GET, "/skep/v1/nodes");
+  private String get(TestNode manager, Credentials caller) throws Exception {
+    return call(manager, caller, HttpMethod.GET, "/skep/v1/nodes");
   }
 
-  private String renew(TestNode manager, Credentials as) throws Exception {
-    return call(manager, as, HttpMethod.POST, Enrolment.RENEW_PATH);
+  private String renew(TestNode manager, Credentials caller) throws Exception {
+    return call(manager, caller, HttpMethod.POST, EnrollmentProtocol.RENEW_PATH);
   }
 
-  private String call(TestNode manager, Credentials as, HttpMethod method, String path)
+  private String call(TestNode manager, Credentials caller, HttpMethod method, String path)
       throws Exception {
     HttpClientAgent client =
         vertx.createHttpClient(
-            new ClusterTls(() -> as).client(new HttpClientOptions().setVerifyHost(false)));
-    Enrolment.Request body =
-        new Enrolment.Request(
+            new ClusterTls(() -> caller)
+                .configureClient(new HttpClientOptions().setVerifyHost(false)));
+    EnrollmentProtocol.Request body =
+        new EnrollmentProtocol.Request(
             "",
             SigningRequest.pem(EcKeys.generate()),
             "127.0.0.1",
@@ -230,13 +246,13 @@ class NodeLifecycleIT {
             Node.Description.unknown("b"),
             false);
     try {
-      RequestOptions where =
+      RequestOptions options =
           new RequestOptions()
               .setMethod(method)
               .setPort(manager.listen.port())
               .setHost(manager.listen.host())
               .setURI(path);
-      return HttpReply.to(vertx, client, where, Buffer.buffer(ApiCodec.encode(body)))
+      return BufferedResponse.send(vertx, client, options, Buffer.buffer(ApiCodec.encode(body)))
           .map(reply -> reply.status() + " " + reply.body())
           .toCompletionStage()
           .toCompletableFuture()
@@ -254,84 +270,99 @@ class NodeLifecycleIT {
             .submit(
                 "test",
                 (state, request) ->
-                    new Admitted(
+                    new AdmittedRequest(
                         Transaction.of(
                             request.transaction(), List.of(new Mutation.Delete(Kind.NODE, node))),
                         List.of())));
   }
 
   @Test
-  void aWorkerIsPromotedAndDemotedAndPromotedAgain() throws IOException {
+  void workerCanBePromotedDemotedAndPromotedAgain() throws IOException {
     TestNode manager = node("a");
     manager.init();
     TestNode worker = node("b");
     worker.join(manager, Role.WORKER);
 
-    become(manager, worker, Role.MANAGER);
+    changeRole(manager, worker, Role.MANAGER);
     eventually().until(() -> worker.info().controlAvailable());
     eventually().until(() -> worker.daemon.cluster().store().state().node(worker.id()).isPresent());
-    become(manager, worker, Role.WORKER);
+    changeRole(manager, worker, Role.WORKER);
     eventually().until(() -> worker.info().role().orElseThrow() == Role.WORKER);
     assertThat(manager.daemon.cluster().store().state().node(worker.id()).orElseThrow().manager())
         .isNull();
-    // With the certificate of a worker it goes on to give up what it had as a manager.
+    // After it receives a worker certificate, the node deletes its manager files.
     eventually().until(() -> Files.notExists(files.resolve("b/member/cluster.key")));
     assertThat(files.resolve("b/member/store")).doesNotExist();
     assertThat(worker.info().controlAvailable()).isFalse();
-    become(manager, worker, Role.MANAGER);
+    changeRole(manager, worker, Role.MANAGER);
     eventually().until(() -> worker.info().controlAvailable());
   }
 
   @Test
-  void whoWasPromotedAMomentAgoDoesNotLeaveAsAWorker() throws IOException {
+  void newlyPromotedNodeCannotLeaveAsWorker() throws IOException {
     TestNode manager = node("a");
     manager.init();
     TestNode worker = node("b");
     worker.join(manager, Role.WORKER);
 
-    become(manager, worker, Role.MANAGER);
+    changeRole(manager, worker, Role.MANAGER);
 
     assertThatThrownBy(() -> TestNode.await(worker.daemon.leave(false)))
         .hasMessageStartingWith("You are attempting to leave the swarm on a node that is")
         .extracting(failure -> ((LifecycleException) failure).reason())
-        .isEqualTo(Reason.LEAVE_REFUSED);
+        .isEqualTo(Reason.LEAVE_REJECTED);
   }
 
   @Test
-  void aManagerIsRefusedWhereItCannotBeReachedAndJoinsWhereItCan() throws IOException {
+  void managerJoinRequiresReachableAdvertiseAddress() throws IOException {
     TestNode manager = node("a");
     manager.init();
     TestNode second = node("b");
-    HostPort nobody = MemberAddresses.concrete(new HostPort("127.0.0.1", 0));
+    HostPort unreachable = MemberAddresses.withResolvedPort(new HostPort("127.0.0.1", 0));
 
     assertThatThrownBy(() -> joinAt(second, manager, Role.MANAGER, manager.listen))
-        .hasMessageStartingWith(manager.listen + " is the address of manager a (" + manager.id())
+        .hasMessageStartingWith(
+            manager.listen + " is already the address of manager a (" + manager.id())
         .hasMessageContaining("--advertise-addr")
         .extracting(failure -> ((LifecycleException) failure).reason())
         .isEqualTo(Reason.BAD_ADDRESS);
-    assertThatThrownBy(() -> joinAt(second, manager, Role.MANAGER, nobody))
-        .hasMessageContaining("using its advertised address: " + nobody);
+    assertThatThrownBy(() -> joinAt(second, manager, Role.MANAGER, unreachable))
+        .hasMessageContaining("using its advertised address: " + unreachable);
     assertThat(second.info().state()).isEqualTo(State.INACTIVE);
     assertThat(managers(manager)).isEqualTo(1);
 
     second.join(manager, Role.MANAGER);
-    assertThat(reached(manager, second)).as("who waited for the join").isEqualTo(true);
+    assertThat(isReachable(manager, second))
+        .as("reachable as soon as the join returns")
+        .isEqualTo(true);
   }
 
   @Test
-  void aWorkerWhoseAddressLeadsElsewhereIsNotPromoted() throws IOException {
+  void rejectsPromotionOfWorkerWithWrongAdvertiseAddress() throws IOException {
     TestNode manager = node("a");
     manager.init();
-    TestNode twin = node("b");
-    joinAt(twin, manager, Role.WORKER, manager.listen);
-    TestNode hidden = node("c");
-    joinAt(hidden, manager, Role.WORKER, MemberAddresses.concrete(new HostPort("127.0.0.1", 0)));
+    TestNode duplicate = node("b");
+    joinAt(duplicate, manager, Role.WORKER, manager.listen);
+    TestNode unreachableWorker = node("c");
+    joinAt(
+        unreachableWorker,
+        manager,
+        Role.WORKER,
+        MemberAddresses.withResolvedPort(new HostPort("127.0.0.1", 0)));
 
-    assertThatThrownBy(() -> become(manager, twin, Role.MANAGER))
-        .hasMessageStartingWith(manager.listen + " is the address of manager a (");
-    become(manager, hidden, Role.MANAGER);
-    eventually().until(() -> events(manager).anyMatch("PromotionRefused"::equals));
-    assertThat(manager.daemon.cluster().store().state().node(hidden.id()).orElseThrow().role())
+    assertThatThrownBy(() -> changeRole(manager, duplicate, Role.MANAGER))
+        .hasMessageStartingWith(manager.listen + " is already the address of manager a (");
+    changeRole(manager, unreachableWorker, Role.MANAGER);
+    eventually().until(() -> events(manager).anyMatch("PromotionRejected"::equals));
+    assertThat(
+            manager
+                .daemon
+                .cluster()
+                .store()
+                .state()
+                .node(unreachableWorker.id())
+                .orElseThrow()
+                .role())
         .isEqualTo(Role.WORKER);
   }
 
@@ -345,19 +376,19 @@ class NodeLifecycleIT {
     return via.daemon.cluster().store().state().events().map(Event::reason);
   }
 
-  private static @Nullable Boolean reached(TestNode via, TestNode manager) {
+  private static @Nullable Boolean isReachable(TestNode via, TestNode manager) {
     return via.daemon
         .cluster()
         .store()
         .state()
         .node(manager.id())
         .flatMap(node -> Optional.ofNullable(node.manager()))
-        .map(Node.Manager::reached)
+        .map(Node.Manager::reachable)
         .orElse(null);
   }
 
   @Test
-  void threeManagersSurviveTheLeaderAndOneCanBeSpared() throws IOException {
+  void threeManagersSurviveLeaderLossAndAllowOneToLeave() throws IOException {
     TestNode first = node("a");
     first.init();
     TestNode second = node("b");
@@ -366,44 +397,44 @@ class NodeLifecycleIT {
     third.join(first, Role.MANAGER);
     eventually().until(() -> state(first, third) == Node.State.READY);
     eventually().until(() -> third.info().managers().size() == 3);
-    everyManagerReachesEveryNode(List.of(first, second, third));
+    assertManagersCanTunnelToAllNodes(List.of(first, second, third));
 
     first.close();
     eventually().until(() -> second.info().leader() || third.info().leader());
-    become(second, third, Role.MANAGER);
-    eventually().until(() -> Boolean.FALSE.equals(reached(second, first)));
-    TestNode back = restarted(first);
-    assertThat(nodesFirstShown(back)).isEqualTo(3);
-    eventually().until(() -> state(second, back) == Node.State.READY);
-    eventually().until(() -> Boolean.TRUE.equals(reached(second, back)));
+    changeRole(second, third, Role.MANAGER);
+    eventually().until(() -> Boolean.FALSE.equals(isReachable(second, first)));
+    TestNode rejoined = restart(first);
+    assertThat(nodeCountAfterLoading(rejoined)).isEqualTo(3);
+    eventually().until(() -> state(second, rejoined) == Node.State.READY);
+    eventually().until(() -> Boolean.TRUE.equals(isReachable(second, rejoined)));
     eventually().until(() -> allReady(second, 3));
 
-    TestNode leaver = second.info().leader() ? second : third;
-    TestNode other = leaver == second ? third : second;
-    TestNode.await(leaver.daemon.leave(false));
-    assertThat(leaver.info().state()).isEqualTo(State.INACTIVE);
-    eventually().until(() -> other.info().leader() || back.info().leader());
+    TestNode leaving = second.info().leader() ? second : third;
+    TestNode other = leaving == second ? third : second;
+    TestNode.await(leaving.daemon.leave(false));
+    assertThat(leaving.info().state()).isEqualTo(State.INACTIVE);
+    eventually().until(() -> other.info().leader() || rejoined.info().leader());
     eventually().until(() -> managers(other) == 2);
     eventually().until(() -> allReady(other, 2));
     assertThatThrownBy(() -> TestNode.await(other.daemon.leave(false)))
         .hasMessageContaining("Removing this node leaves 1 managers out of 2.");
   }
 
-  private static void everyManagerReachesEveryNode(List<TestNode> managers) {
+  private static void assertManagersCanTunnelToAllNodes(List<TestNode> managers) {
     for (TestNode manager : managers) {
       for (TestNode node : managers) {
         eventually()
             .untilAsserted(() ->
                 assertThatThrownBy(
                         () -> TestNode.await(manager.daemon.tunnels().toEngine(node.id())))
-                    .as("the answer of the node itself")
+                    .as("the error returned by the target node")
                     .hasMessage("nothing runs on " + node.info().host().hostname()));
       }
     }
   }
 
   @Test
-  void oneSurvivorGoesOnWhenItIsForcedTo() throws IOException {
+  void survivingManagerRecoversWithForceNewCluster() throws IOException {
     TestNode first = node("a");
     first.init();
     TestNode second = node("b");
@@ -434,14 +465,14 @@ class NodeLifecycleIT {
     return node;
   }
 
-  private TestNode restarted(TestNode node) throws IOException {
+  private TestNode restart(TestNode node) throws IOException {
     nodes.remove(node);
-    TestNode again = node.restarted();
-    nodes.add(again);
-    return again;
+    TestNode restartedNode = node.restart();
+    nodes.add(restartedNode);
+    return restartedNode;
   }
 
-  private static void refused(
+  private static void assertJoinRejected(
       TestNode node, TestNode manager, String token, Reason reason, String message) {
     JoinRequest request =
         JoinRequest.of(manager.listen.toString(), token)
@@ -452,7 +483,7 @@ class NodeLifecycleIT {
         .isEqualTo(reason);
   }
 
-  private static void become(TestNode via, TestNode node, Role role) {
+  private static void changeRole(TestNode via, TestNode node, Role role) {
     TestNode.await(
         via.daemon
             .cluster()
@@ -477,16 +508,17 @@ class NodeLifecycleIT {
         .orElse(Node.State.UNKNOWN);
   }
 
-  /** What a manager shows when it no longer says that it is loading. */
-  private static int nodesFirstShown(TestNode manager) {
+  /** Returns the number of nodes that a manager reports as soon as it has finished loading. */
+  private static int nodeCountAfterLoading(TestNode manager) {
     return eventually()
         .ignoreExceptionsMatching(NodeLifecycleIT::isNotReady)
-        .until(() -> manager.daemon.cluster().store().state().count(Kind.NODE), shown -> true);
+        .until(() -> manager.daemon.cluster().store().state().count(Kind.NODE), count -> true);
   }
 
-  private static boolean isNotReady(Throwable refusal) {
-    return refusal instanceof StoreException.NoQuorum
-        || (refusal instanceof LifecycleException known && known.reason() == Reason.LOADING);
+  private static boolean isNotReady(Throwable rejection) {
+    return rejection instanceof StoreException.NoQuorum
+        || (rejection instanceof LifecycleException lifecycleError
+            && lifecycleError.reason() == Reason.LOADING);
   }
 
   private static boolean allReady(TestNode via, int managers) {

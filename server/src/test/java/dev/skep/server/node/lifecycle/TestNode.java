@@ -14,10 +14,10 @@ import dev.skep.server.node.LocalHost;
 import dev.skep.server.node.NodeAgent;
 import dev.skep.server.node.NodeEnvironment;
 import dev.skep.server.node.NodeInfo;
-import dev.skep.server.node.enrolment.MemberAddresses;
+import dev.skep.server.node.enrollment.MemberAddresses;
 import dev.skep.server.session.HostPort;
 import dev.skep.server.tunnel.UnreachableException;
-import dev.skep.store.atomix.transport.Refusals;
+import dev.skep.store.atomix.transport.RejectionLogger;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -34,9 +34,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** A host on loopback whose agent runs nothing. */
+/** A node on loopback whose agent runs no tasks. */
 final class TestNode implements AutoCloseable {
-  private static final long PATIENCE_SECONDS = 90;
+  private static final long TIMEOUT_SECONDS = 90;
 
   final NodeDaemon daemon;
   final HostPort listen;
@@ -44,12 +44,13 @@ final class TestNode implements AutoCloseable {
   private final Path data;
   private final Vertx vertx;
 
-  private final Refusals refusals;
+  private final RejectionLogger rejections;
 
-  private TestNode(Vertx vertx, Refusals refusals, Path data, HostPort listen, HostPort raft)
+  private TestNode(
+      Vertx vertx, RejectionLogger rejections, Path data, HostPort listen, HostPort raft)
       throws IOException {
     this.vertx = vertx;
-    this.refusals = refusals;
+    this.rejections = rejections;
     this.data = Files.createDirectories(data);
     this.listen = listen;
     this.raft = raft;
@@ -67,7 +68,7 @@ final class TestNode implements AutoCloseable {
                     CompletableFuture.failedStage(
                         new UnreachableException("nothing runs on " + data.getFileName())),
                 request -> request.response().end("api"),
-                refusals,
+                rejections,
                 new PrometheusRegistry(),
                 InstantSource.system(),
                 new SecureRandom()));
@@ -75,19 +76,23 @@ final class TestNode implements AutoCloseable {
   }
 
   static TestNode start(Vertx vertx, Path data) throws IOException {
-    return start(vertx, Refusals.logged(), data);
+    return start(vertx, RejectionLogger.create(), data);
   }
 
-  static TestNode start(Vertx vertx, Refusals refusals, Path data) throws IOException {
+  static TestNode start(Vertx vertx, RejectionLogger rejections, Path data) throws IOException {
     HostPort any = new HostPort("127.0.0.1", 0);
     return new TestNode(
-        vertx, refusals, data, MemberAddresses.concrete(any), MemberAddresses.concrete(any));
+        vertx,
+        rejections,
+        data,
+        MemberAddresses.withResolvedPort(any),
+        MemberAddresses.withResolvedPort(any));
   }
 
-  /** Ends this one and starts another one on the same files. */
-  TestNode restarted() throws IOException {
+  /** Stops this node and starts a new instance on the same data directory. */
+  TestNode restart() throws IOException {
     close();
-    return new TestNode(vertx, refusals, data, listen, raft);
+    return new TestNode(vertx, rejections, data, listen, raft);
   }
 
   Id init() {
@@ -112,7 +117,7 @@ final class TestNode implements AutoCloseable {
 
   static <T> T await(CompletionStage<T> stage) {
     try {
-      return stage.toCompletableFuture().get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+      return stage.toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       if (e.getCause() instanceof RuntimeException cause) {
         throw cause;
@@ -140,14 +145,14 @@ final class TestNode implements AutoCloseable {
     }
 
     @Override
-    public List<String> neighbours() {
+    public List<String> swarmNodeAddresses() {
       return List.of();
     }
   }
 
   private record IdleAgent(String name) implements NodeAgent {
     @Override
-    public boolean drain(Duration patience) {
+    public boolean drain(Duration timeout) {
       return true;
     }
 
@@ -157,7 +162,7 @@ final class TestNode implements AutoCloseable {
     }
 
     @Override
-    public boolean networks(Networks change) {
+    public boolean applyNetworks(Networks change) {
       return true;
     }
 
@@ -167,18 +172,18 @@ final class TestNode implements AutoCloseable {
     }
 
     @Override
-    public void sessionBegins() {}
+    public void onSessionStart() {}
 
     @Override
-    public void sessionEnds() {}
+    public void onSessionEnd() {}
 
     @Override
-    public List<SessionMessage> questions(boolean due) {
+    public List<SessionMessage> pendingRequests(boolean due) {
       return List.of();
     }
 
     @Override
-    public void answered(SessionMessage answer) {}
+    public void onResponse(SessionMessage response) {}
 
     @Override
     public boolean assign(Assignments assignments) {
@@ -191,11 +196,11 @@ final class TestNode implements AutoCloseable {
     }
 
     @Override
-    public void acknowledged(long number) {}
+    public void onAcknowledged(long number) {}
 
     @Override
     public UsageMeter usage() {
-      throw new UnsupportedOperationException("nobody asks here");
+      throw new UnsupportedOperationException("not used in these tests");
     }
 
     @Override

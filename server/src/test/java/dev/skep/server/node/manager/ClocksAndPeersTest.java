@@ -11,14 +11,14 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** What a manager must not rely on: its host's clock, and a state that may be old. */
+/** Checks that a manager relies neither on its host's clock nor on state that may be stale. */
 class ClocksAndPeersTest {
   private static final Instant START = Instant.parse("2026-01-01T12:00:00Z");
 
   @Test
-  void aClockOfTheHostThatIsSetBackOrAheadChangesNothing() {
+  void clockIgnoresHostClockJumps() {
     AtomicReference<Instant> host = new AtomicReference<>(START);
-    SteadyClock clock = new SteadyClock(host::get);
+    MonotonicClock clock = new MonotonicClock(host::get);
     for (Duration step : new Duration[] {Duration.ofHours(-1), Duration.ofDays(1)}) {
       host.set(START.plus(step));
       assertThat(clock.instant()).isBetween(START, START.plus(Duration.ofMinutes(1)));
@@ -26,14 +26,15 @@ class ClocksAndPeersTest {
   }
 
   @Test
-  void aClockThatIsLateGoesOnFromWhereTheStateIs() {
-    SteadyClock clock = new SteadyClock(() -> START);
+  void clockAdvancesToStateTimestampWhenBehind() {
+    MonotonicClock clock = new MonotonicClock(() -> START);
     Instant ahead = START.plus(Duration.ofHours(1));
-    clock.atLeast(ahead);
+    clock.advanceTo(ahead);
     Instant first = clock.instant();
     assertThat(first).isBetween(ahead, ahead.plus(Duration.ofMinutes(1)));
-    // An earlier commit takes nothing back, and time passes although the state says the same.
-    clock.atLeast(START);
+    // An earlier commit does not move the clock back, and time advances even if the state's
+    // timestamp does not.
+    clock.advanceTo(START);
     while (!clock.instant().isAfter(first)) {
       Thread.onSpinWait();
     }
@@ -41,7 +42,7 @@ class ClocksAndPeersTest {
   }
 
   @Test
-  void aStateOfAnEarlierTermJudgesNobody() {
+  void stateIsUpToDateOnlyIfTermIsCurrentAndLeaderIsKnown() {
     Optional<Id> leader = Optional.of(Samples.id("a"));
     Leadership.View term3 = new Leadership.View(3, leader, false);
     assertThat(ManagerPeers.isUpToDate(term3, 2)).isFalse();

@@ -13,26 +13,25 @@ import org.junit.jupiter.api.Test;
 
 class ReadinessTest {
   @Test
-  void anEmptyStateIsNoClusterHoweverNewItIs() {
+  void emptyStateIsReportedAsLoading() {
     assertThat(Readiness.of(ClusterState.EMPTY)).isEqualTo(Readiness.LOADING);
   }
 
   @Test
-  void withoutTheNewestStateItIsSaidWhetherWaitingHelps() {
-    assertThat(Readiness.without(new CompletionException(new StoreException.NoQuorum())))
-        .isEqualTo(Readiness.WITHOUT_QUORUM);
-    assertThat(Readiness.without(new StoreException.NotLeader("an election")))
+  void distinguishesLostQuorumFromLoading() {
+    assertThat(Readiness.fromFailure(new CompletionException(new StoreException.NoQuorum())))
+        .isEqualTo(Readiness.NO_QUORUM);
+    assertThat(Readiness.fromFailure(new StoreException.NotLeader("an election")))
         .isEqualTo(Readiness.LOADING);
   }
 
   @Test
-  void onlyAManagerThatKnowsTheStateAnswers() {
+  void checkPassesOnlyWhenReady() {
     assertThatThrownBy(() -> Readiness.LOADING.check(StoreException.NoQuorum::new))
         .isInstanceOfSatisfying(
             LifecycleException.class,
-            refusal -> assertThat(refusal.reason()).isEqualTo(Reason.LOADING));
-    assertThatThrownBy(
-            () -> Readiness.WITHOUT_QUORUM.check(() -> new StoreException.NoQuorum("full")))
+            rejection -> assertThat(rejection.reason()).isEqualTo(Reason.LOADING));
+    assertThatThrownBy(() -> Readiness.NO_QUORUM.check(() -> new StoreException.NoQuorum("full")))
         .isInstanceOf(StoreException.NoQuorum.class)
         .hasMessage("full");
     assertThatCode(() -> Readiness.READY.check(StoreException.NoQuorum::new))

@@ -11,12 +11,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class KnownManagersTest {
-  private final List<List<ManagerAddress>> kept = new ArrayList<>();
+  private final List<List<ManagerAddress>> saved = new ArrayList<>();
   private final KnownManagers managers =
-      new KnownManagers(addresses("a", "b", "c"), kept::add, new Random(1));
+      new KnownManagers(addresses("a", "b", "c"), saved::add, new Random(1));
 
   @Test
-  void allAreTriedBeforeOneIsTriedAgain() {
+  void triesAllManagersBeforeRepeating() {
     assertThat(List.of(managers.next(), managers.next(), managers.next()))
         .containsExactlyInAnyOrder("a", "b", "c");
     assertThat(List.of(managers.next(), managers.next(), managers.next()))
@@ -24,15 +24,15 @@ class KnownManagersTest {
   }
 
   @Test
-  void theLeaderThatAnotherNamesIsTriedFirst() {
+  void triesPreferredManagerFirst() {
     managers.prefer("c");
 
     assertThat(managers.next()).isEqualTo("c");
   }
 
   @Test
-  void aManagerThatHasJustFailedIsTriedLastWhateverOthersSay() {
-    managers.failed("b");
+  void triesRecentlyFailedManagerLastEvenIfPreferred() {
+    managers.markFailed("b");
     managers.prefer("b");
 
     assertThat(List.of(managers.next(), managers.next())).containsExactlyInAnyOrder("a", "c");
@@ -40,36 +40,36 @@ class KnownManagersTest {
   }
 
   @Test
-  void aManagerThatServesMayBePreferredAgain() {
-    managers.failed("b");
-    managers.served("b");
+  void failedManagerCanBePreferredAfterSuccessfulConnection() {
+    managers.markFailed("b");
+    managers.markConnected("b");
     managers.prefer("b");
 
     assertThat(managers.next()).isEqualTo("b");
   }
 
   @Test
-  void onlyNewsIsKept() {
+  void savesAddressesOnlyWhenTheyChange() {
     managers.update(List.of());
     managers.update(addresses("a", "b", "c"));
     managers.update(addresses("a", "d"));
 
-    assertThat(kept).containsExactly(addresses("a", "d"));
+    assertThat(saved).containsExactly(addresses("a", "d"));
     assertThat(List.of(managers.next(), managers.next())).containsExactlyInAnyOrder("a", "d");
   }
 
   @Test
-  void backOffGrowsToItsBoundAndBeginsAgain() {
-    ReconnectBackoff backOff =
+  void backoffGrowsToMaximumAndCanBeReset() {
+    ReconnectBackoff backoff =
         new ReconnectBackoff(
             new Random(1), java.time.Duration.ofMillis(100), java.time.Duration.ofSeconds(2));
 
-    assertThat(backOff.next().toMillis()).isEqualTo(100);
-    List<Long> later = IntStream.range(0, 50).mapToObj(i -> backOff.next().toMillis()).toList();
+    assertThat(backoff.next().toMillis()).isEqualTo(100);
+    List<Long> later = IntStream.range(0, 50).mapToObj(i -> backoff.next().toMillis()).toList();
     assertThat(later).allMatch(millis -> millis >= 100 && millis <= 2_000);
     assertThat(later).anyMatch(millis -> millis > 1_000);
-    backOff.reset();
-    assertThat(backOff.next().toMillis()).isEqualTo(100);
+    backoff.reset();
+    assertThat(backoff.next().toMillis()).isEqualTo(100);
   }
 
   private static List<ManagerAddress> addresses(String... all) {

@@ -1,4 +1,4 @@
-"""Swarm's objects by docker-py. $IMAGE serves a page and says so on standard output."""
+"""Manages Swarm objects with docker-py. $IMAGE is a web server image that logs to standard output."""
 import os
 import time
 
@@ -10,7 +10,7 @@ client = docker.from_env()
 
 
 def eventually(what, found):
-    """Waits for something; the test that runs this ends it if it never comes."""
+    """Polls until the condition is true. The calling test enforces the timeout."""
     while not found():
         time.sleep(0.2)
     print(what)
@@ -49,7 +49,7 @@ assert container.exec_run("cat /run/secrets/py-secret /py-config").output == b"h
 service.update(command=["sh", "-c", "echo said by $0; exec sleep 1000", "py"])
 eventually("logs", lambda: b"said by py" in b"".join(service.logs(stdout=True, stderr=True)))
 service.reload()
-assert service.attrs["Spec"]["Labels"] == {"by": "docker-py"}, "an update keeps what it does not name"
+assert service.attrs["Spec"]["Labels"] == {"by": "docker-py"}, "an update must preserve fields that it does not specify"
 service.scale(2)
 eventually("scaled", lambda: len(running(service)) == 2)
 

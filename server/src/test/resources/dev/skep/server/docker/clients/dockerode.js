@@ -1,4 +1,4 @@
-// Swarm's objects by dockerode. $IMAGE serves a page.
+// Manages Swarm objects with dockerode. $IMAGE is a web server image.
 const assert = require('assert');
 const Docker = require('dockerode');
 
@@ -6,7 +6,7 @@ const image = process.env.IMAGE;
 const docker = new Docker({ socketPath: process.env.DOCKER_HOST.replace('unix://', '') });
 const base64 = (text) => Buffer.from(text).toString('base64');
 
-// Waits for something; the test that runs this ends it if it never comes.
+// Polls until the condition is true. The calling test enforces the timeout.
 async function eventually(what, found) {
   while (!(await found())) {
     await new Promise((again) => setTimeout(again, 200));

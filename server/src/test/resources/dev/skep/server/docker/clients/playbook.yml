@@ -1,4 +1,4 @@
-# Swarm's objects by Ansible's community.docker. A second run must change nothing.
+# Manages Swarm objects with Ansible's community.docker collection. A second run must report no changes.
 - hosts: localhost
   connection: local
   gather_facts: false

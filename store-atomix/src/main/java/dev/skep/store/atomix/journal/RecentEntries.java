@@ -7,14 +7,15 @@ import io.atomix.storage.journal.Indexed;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last entries of a segment, as many as readers that keep up may lack. Only entries that nobody
- * changes: Atomix goes on using the members in those that name them.
+ * Caches the most recent entries of a segment for readers that are nearly caught up. Only immutable
+ * entries are cached. Configuration entries are excluded because Atomix continues to use the member
+ * objects that they contain.
  */
 final class RecentEntries {
-  private static final int MOST = 64;
-  private static final int MOST_BYTES = 1 << 20;
+  private static final int MAX_ENTRIES = 64;
+  private static final int MAX_BYTES = 1 << 20;
 
-  /** An index modulo the length is a place. */
+  /** Ring buffer in which each entry is stored at its index modulo the buffer length. */
   private final @Nullable Indexed<RaftLogEntry>[] ring = newRing();
 
   private long oldest = 1;
@@ -23,49 +24,51 @@ final class RecentEntries {
 
   @SuppressWarnings({"unchecked", "rawtypes"})
   private static @Nullable Indexed<RaftLogEntry>[] newRing() {
-    return new Indexed[MOST];
+    return new Indexed[MAX_ENTRIES];
   }
 
-  /** Adds the next entry; one that does not follow the last begins anew. */
+  /**
+   * Adds an entry. If it does not directly follow the previous entry, the cache is cleared first.
+   */
   void add(Indexed<RaftLogEntry> entry) {
     if (entry.index() != newest + 1) {
       clear();
       oldest = entry.index();
     }
     newest = entry.index();
-    if (newest - oldest >= MOST) {
-      forgetOldest();
+    if (newest - oldest >= MAX_ENTRIES) {
+      evictOldest();
     }
     if (entry.entry() instanceof CommandEntry || entry.entry() instanceof KeepAliveEntry) {
-      ring[place(newest)] = entry;
+      ring[slot(newest)] = entry;
       bytes += entry.size();
     }
-    while (bytes > MOST_BYTES) {
-      forgetOldest();
+    while (bytes > MAX_BYTES) {
+      evictOldest();
     }
   }
 
-  /** An entry by its index; null if it is not here, wherever else it may be. */
+  /** Returns the entry with the given index, or null if it is not cached. */
   @Nullable Indexed<RaftLogEntry> get(long index) {
-    return index < oldest || index > newest ? null : ring[place(index)];
+    return index < oldest || index > newest ? null : ring[slot(index)];
   }
 
   void clear() {
     while (oldest <= newest) {
-      forgetOldest();
+      evictOldest();
     }
   }
 
-  private void forgetOldest() {
-    Indexed<RaftLogEntry> gone = ring[place(oldest)];
-    if (gone != null) {
-      bytes -= gone.size();
-      ring[place(oldest)] = null;
+  private void evictOldest() {
+    Indexed<RaftLogEntry> evicted = ring[slot(oldest)];
+    if (evicted != null) {
+      bytes -= evicted.size();
+      ring[slot(oldest)] = null;
     }
     oldest++;
   }
 
-  private static int place(long index) {
-    return (int) (index % MOST);
+  private static int slot(long index) {
+    return (int) (index % MAX_ENTRIES);
   }
 }

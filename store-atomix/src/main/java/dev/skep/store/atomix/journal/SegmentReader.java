@@ -7,31 +7,36 @@ import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a segment that is being written. Atomix's own reader reads half a megabyte of the file to
- * find the next entry, or that there is none; it is asked only for what the writer does not
- * remember.
+ * Reads the Raft log segment that is currently being written. The Atomix reader reads 512 KiB from
+ * the file just to check for the next entry, so it is used only for entries that are not in the
+ * writer's cache.
  */
 final class SegmentReader implements JournalReader<RaftLogEntry> {
-  private final JournalReader<RaftLogEntry> file;
+  private final JournalReader<RaftLogEntry> delegate;
   private final SegmentWriter writer;
   private @Nullable Indexed<RaftLogEntry> current;
   private long next;
 
-  /** Whether the file's reader may have read ahead what was replaced since, or stand elsewhere. */
-  private boolean fileIsBehind;
+  /**
+   * Whether the file reader must be reset before use, because it may be at the wrong position or
+   * may have buffered entries that were since replaced.
+   */
+  private boolean delegateIsStale;
 
   /**
-   * @param file Atomix's own reader; this one goes on where that stands
+   * Wraps an Atomix reader.
+   *
+   * @param delegate the original reader, whose current position this reader starts from
    */
-  SegmentReader(JournalReader<RaftLogEntry> file, SegmentWriter writer) {
-    this.file = file;
+  SegmentReader(JournalReader<RaftLogEntry> delegate, SegmentWriter writer) {
+    this.delegate = delegate;
     this.writer = writer;
-    follow();
+    copyDelegatePosition();
   }
 
-  private void follow() {
-    current = file.getCurrentEntry();
-    next = file.getNextIndex();
+  private void copyDelegatePosition() {
+    current = delegate.getCurrentEntry();
+    next = delegate.getNextIndex();
   }
 
   @Override
@@ -46,13 +51,13 @@ final class SegmentReader implements JournalReader<RaftLogEntry> {
     }
     Indexed<RaftLogEntry> recent = writer.recent(next);
     if (recent == null) {
-      if (fileIsBehind) {
-        file.reset(next);
-        fileIsBehind = false;
+      if (delegateIsStale) {
+        delegate.reset(next);
+        delegateIsStale = false;
       }
-      recent = file.next();
+      recent = delegate.next();
     } else {
-      fileIsBehind = true;
+      delegateIsStale = true;
     }
     current = recent;
     next = recent.index() + 1;
@@ -61,27 +66,27 @@ final class SegmentReader implements JournalReader<RaftLogEntry> {
 
   @Override
   public void reset(long index) {
-    Indexed<RaftLogEntry> before = writer.recent(index - 1);
-    fileIsBehind = before != null;
-    if (before == null) {
-      file.reset(index);
-      follow();
+    Indexed<RaftLogEntry> previous = writer.recent(index - 1);
+    delegateIsStale = previous != null;
+    if (previous == null) {
+      delegate.reset(index);
+      copyDelegatePosition();
     } else {
-      current = before;
+      current = previous;
       next = index;
     }
   }
 
   @Override
   public void reset() {
-    file.reset();
-    fileIsBehind = false;
-    follow();
+    delegate.reset();
+    delegateIsStale = false;
+    copyDelegatePosition();
   }
 
   @Override
   public long getFirstIndex() {
-    return file.getFirstIndex();
+    return delegate.getFirstIndex();
   }
 
   @Override
@@ -101,6 +106,6 @@ final class SegmentReader implements JournalReader<RaftLogEntry> {
 
   @Override
   public void close() {
-    file.close();
+    delegate.close();
   }
 }

@@ -1,6 +1,6 @@
 package dev.skep.store.atomix.journal;
 
-import dev.skep.store.atomix.log.Durable;
+import dev.skep.store.atomix.log.DurableFiles;
 import dev.skep.store.atomix.log.RaftSettings;
 import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
 import io.atomix.storage.StorageException;
@@ -18,86 +18,97 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a segment of the log as Atomix does, in blocks that are there already, and flushes it only
- * if something was written since. Atomix flushes whatever it takes for committed, which is on the
- * disk by then: that would cost a second wait for the disk in each commit. And it makes segments
- * without blocks: a full disk would tear an entry, and to find room for it takes the disk longer.
+ * Writes a Raft log segment in the Atomix format, but preallocates disk blocks and skips redundant
+ * syncs.
  *
- * <p>After a failed flush nobody knows what is on the disk, and the next would seem to succeed. So
- * all that follow fail, too.
+ * <p>Atomix syncs whenever entries are committed, although they are already durable by then, which
+ * would add a second sync to every commit. It also does not preallocate segments, so appends are
+ * slower and a full disk can cause a torn write.
+ *
+ * <p>After a failed sync, the contents of the disk are unknown, even if a later sync appears to
+ * succeed. All later flushes therefore fail as well.
  */
 public final class SegmentWriter implements JournalWriter<RaftLogEntry> {
-  /** Before each entry: its length and its checksum. */
+  /** Size of the header that precedes each entry and holds its length and checksum. */
   private static final int HEADER_BYTES = 2 * Integer.BYTES;
 
-  /** So much is made ready at a time: more would hold up the commit that comes to it. */
-  private static final int AHEAD_BYTES = 1 << 20;
+  /**
+   * Number of bytes to preallocate at a time. A larger value would delay the commit that triggers
+   * the preallocation.
+   */
+  private static final int PREALLOCATION_BYTES = 1 << 20;
 
   private final JournalWriter<RaftLogEntry> writer;
   private final FileChannel file;
   private final long limit;
-  private final Sync sync;
-  private final Consumer<IOException> failed;
+  private final SyncAction sync;
+  private final Consumer<IOException> onFailure;
   private final RecentEntries recent = new RecentEntries();
 
-  /** Up to where blocks are there for certain. */
-  private long ready;
+  /** File offset up to which blocks are known to be allocated. */
+  private long allocatedBytes;
 
-  /** What was written before this writer came may not be on the disk. */
-  private boolean written = true;
+  /**
+   * Whether the file may have unsynced data. Initially true, because data written before this
+   * writer was installed may not be durable.
+   */
+  private boolean dirty = true;
 
   private @Nullable IOException failure;
 
-  /** Waits until the disk has what was written. */
-  interface Sync {
+  /** Blocks until all written data is durable. */
+  interface SyncAction {
     void run() throws IOException;
   }
 
   /**
-   * @param writer Atomix's own
-   * @param file the same segment
-   * @param limit how long the file may become
-   * @param sync of that file's content
-   * @param failed told once that the file cannot be flushed
+   * Wraps an Atomix writer.
+   *
+   * @param writer the original writer
+   * @param file the channel of the same segment
+   * @param limit the maximum file size in bytes
+   * @param sync syncs the file's contents to disk
+   * @param onFailure called once if a sync fails
    */
   SegmentWriter(
       JournalWriter<RaftLogEntry> writer,
       FileChannel file,
       long limit,
-      Sync sync,
-      Consumer<IOException> failed) {
+      SyncAction sync,
+      Consumer<IOException> onFailure) {
     this.writer = writer;
     this.file = file;
     this.limit = limit;
     this.sync = sync;
-    this.failed = failed;
+    this.onFailure = onFailure;
   }
 
   /**
-   * The writer of a segment, which Atomix uses from now on, too.
+   * Returns the writer for a segment, and injects it into Atomix on first use.
    *
-   * @param failed told once that the segment cannot be flushed
-   * @throws ReflectiveOperationException if this is not Atomix 3.1.12
+   * @param onFailure called once if a sync fails
+   * @throws ReflectiveOperationException if the Atomix version is not 3.1.12
    */
   @SuppressWarnings("unchecked")
-  public static SegmentWriter of(JournalSegment<RaftLogEntry> segment, Consumer<IOException> failed)
+  public static SegmentWriter install(
+      JournalSegment<RaftLogEntry> segment, Consumer<IOException> onFailure)
       throws ReflectiveOperationException {
     Object outer = segment.writer();
     Field inner = field(outer, "writer");
-    if (inner.get(outer) instanceof SegmentWriter present) {
-      return present;
+    if (inner.get(outer) instanceof SegmentWriter existing) {
+      return existing;
     }
     FileChannel file = (FileChannel) field(outer, "channel").get(outer);
-    // The content must reach the disk, the file's times need not.
-    SegmentWriter mine =
+    // Sync only the contents. The file's timestamps need not be durable.
+    SegmentWriter created =
         new SegmentWriter(
             (JournalWriter<RaftLogEntry>) inner.get(outer),
             file,
             segment.descriptor().maxSegmentSize(),
             () -> file.force(false),
-            failed);
-    inner.set(outer, mine);
-    return mine;
+            onFailure);
+    inner.set(outer, created);
+    return created;
   }
 
   private static Field field(Object owner, String name) throws NoSuchFieldException {
@@ -107,12 +118,12 @@ public final class SegmentWriter implements JournalWriter<RaftLogEntry> {
   }
 
   /**
-   * Makes those who read this segment ask here first.
+   * Wraps the segment's readers so that they check this writer's cache before reading the file.
    *
-   * @throws ReflectiveOperationException if this is not Atomix 3.1.12
+   * @throws ReflectiveOperationException if the Atomix version is not 3.1.12
    */
   @SuppressWarnings("unchecked")
-  public void serveReaders(JournalSegment<RaftLogEntry> segment)
+  public void wrapReaders(JournalSegment<RaftLogEntry> segment)
       throws ReflectiveOperationException {
     for (Object outer : (Set<?>) field(segment, "readers").get(segment)) {
       Field inner = field(outer, "reader");
@@ -122,70 +133,71 @@ public final class SegmentWriter implements JournalWriter<RaftLogEntry> {
     }
   }
 
-  /** An entry that was written lately; null if it was not, or is long ago. */
+  /** Returns a recently written entry, or null if it is not cached. */
   @Nullable Indexed<RaftLogEntry> recent(long index) {
     return recent.get(index);
   }
 
-  /** Where the next entry will be in the file. */
+  /** Returns the file offset at which the next entry will be written. */
   public long position() throws IOException {
     return file.position();
   }
 
-  /** Makes zeros of what follows the last entry, up to a position. */
-  public void clear(long end) throws IOException {
-    zero(position(), end);
+  /** Fills the file with zeros from the end of the last entry to the given offset. */
+  public void zeroUpTo(long end) throws IOException {
+    writeZeros(position(), end);
   }
 
-  private void zero(long begin, long end) throws IOException {
-    written = true;
-    ByteBuffer zeros = ByteBuffer.allocateDirect(AHEAD_BYTES);
-    for (long at = begin; at < end; at += AHEAD_BYTES) {
-      zeros.clear().limit((int) Math.min(AHEAD_BYTES, end - at));
-      Durable.writeFully(file, zeros, at);
+  private void writeZeros(long begin, long end) throws IOException {
+    dirty = true;
+    ByteBuffer zeros = ByteBuffer.allocateDirect(PREALLOCATION_BYTES);
+    for (long offset = begin; offset < end; offset += PREALLOCATION_BYTES) {
+      zeros.clear().limit((int) Math.min(PREALLOCATION_BYTES, end - offset));
+      DurableFiles.writeFully(file, zeros, offset);
     }
   }
 
   /**
-   * Makes sure that the next entry finds its blocks.
+   * Ensures that disk blocks are allocated for the next entry.
    *
-   * @throws StorageException if the disk has none left; nothing was written of the entry then
+   * @throws StorageException if the disk is full, in which case no part of the entry has been
+   *     written
    */
-  public void makeReady() {
+  public void preallocate() {
     try {
       long needed = Math.min(limit, position() + RaftSettings.MAX_ENTRY_BYTES + HEADER_BYTES);
-      if (needed > ready) {
-        long begin = Math.max(ready, position());
-        long end = Math.min(limit, needed + AHEAD_BYTES);
-        zero(begin, end);
-        ready = end;
+      if (needed > allocatedBytes) {
+        long begin = Math.max(allocatedBytes, position());
+        long end = Math.min(limit, needed + PREALLOCATION_BYTES);
+        writeZeros(begin, end);
+        allocatedBytes = end;
       }
     } catch (IOException e) {
-      throw new StorageException("there is no room for the next entry of the log", e);
+      throw new StorageException("failed to allocate disk space for the next Raft log entry", e);
     }
   }
 
   @Override
   public void flush() {
     if (failure != null) {
-      throw new UncheckedIOException("the log could not be flushed before", failure);
+      throw new UncheckedIOException("an earlier sync of the Raft log failed", failure);
     }
-    if (written && file.isOpen()) {
+    if (dirty && file.isOpen()) {
       try {
         sync.run();
       } catch (IOException e) {
         failure = e;
-        failed.accept(e);
-        throw new UncheckedIOException("the log cannot be flushed", e);
+        onFailure.accept(e);
+        throw new UncheckedIOException("failed to sync the Raft log", e);
       }
-      written = false;
+      dirty = false;
     }
   }
 
   @Override
   public <T extends RaftLogEntry> Indexed<T> append(T entry) {
-    makeReady();
-    written = true;
+    preallocate();
+    dirty = true;
     Indexed<T> appended = writer.append(entry);
     recent.add(appended.cast());
     return appended;
@@ -193,22 +205,22 @@ public final class SegmentWriter implements JournalWriter<RaftLogEntry> {
 
   @Override
   public void append(Indexed<RaftLogEntry> entry) {
-    makeReady();
-    written = true;
+    preallocate();
+    dirty = true;
     writer.append(entry);
     recent.clear();
   }
 
   @Override
   public void reset(long index) {
-    written = true;
+    dirty = true;
     recent.clear();
     writer.reset(index);
   }
 
   @Override
   public void truncate(long index) {
-    written = true;
+    dirty = true;
     recent.clear();
     writer.truncate(index);
   }
@@ -233,7 +245,7 @@ public final class SegmentWriter implements JournalWriter<RaftLogEntry> {
     return writer.getNextIndex();
   }
 
-  /** Atomix flushes here, too. */
+  /** Closes the underlying Atomix writer, which also flushes the segment. */
   @Override
   public void close() {
     writer.close();

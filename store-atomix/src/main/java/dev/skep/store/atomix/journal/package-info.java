@@ -1,9 +1,9 @@
 /**
- * Atomix's journal without its detours: a segment's writer waits for the disk once for each change,
- * and readers get what was just written from memory. Both put themselves into the place of Atomix's
- * own, by reflection on 3.1.12, and use these for the rest.
+ * Optimizations for the Atomix journal. The segment writer syncs to disk only once per change, and
+ * segment readers get recently written entries from memory. Both are injected into Atomix 3.1.12 by
+ * reflection and delegate all other work to the original writer and readers.
  *
- * <p>Everything here belongs to the Raft thread.
+ * <p>All classes in this package are confined to the Raft thread.
  */
 @NullMarked
 package dev.skep.store.atomix.journal;

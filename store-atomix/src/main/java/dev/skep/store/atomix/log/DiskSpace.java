@@ -5,21 +5,24 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Says whether a file system has enough room left to go on writing. Atomix ignores how much of an
- * entry was really written, so on a full disk it would acknowledge torn entries: nothing may be
- * appended unless there is room for far more than one entry.
+ * Checks whether a file system has enough free space for further writes. Atomix ignores short
+ * writes, so on a full disk it would acknowledge partially written entries. Entries are therefore
+ * appended only if there is space for many more of them.
  *
- * @param directory on the file system in question
- * @param reserveBytes what must be free
+ * @param directory a directory on the file system to check
+ * @param reserveBytes the minimum free space in bytes
  */
 public record DiskSpace(Path directory, long reserveBytes) {
-  /** Why nothing may be written now; empty if there is room. */
-  public Optional<String> shortage() {
-    return shortage(0);
+  /** Returns an error message if free space is below the reserve, or empty otherwise. */
+  public Optional<String> checkFreeSpace() {
+    return checkFreeSpace(0);
   }
 
-  /** Why so many bytes may not be written now; empty if there is room. */
-  public Optional<String> shortage(long extraBytes) {
+  /**
+   * Returns an error message if free space is below the reserve plus the given number of bytes, or
+   * empty otherwise.
+   */
+  public Optional<String> checkFreeSpace(long extraBytes) {
     long free = directory.toFile().getUsableSpace();
     long needed = reserveBytes + extraBytes;
     if (free >= needed) {
@@ -28,10 +31,12 @@ public record DiskSpace(Path directory, long reserveBytes) {
     if (!Files.exists(directory)) {
       return Optional.of(
           directory
-              + " is gone; start skepd again, and it fetches what it can from other managers");
+              + " no longer exists; restart skepd to recover the data from other managers, if"
+              + " possible");
     }
     return Optional.of(
-        "only %d MiB are left on the disk of %s, the store needs %d MiB; free some space, at least %d MiB"
+        ("only %d MiB are available on the disk that holds %s, but the store requires %d MiB; free"
+                + " up at least %d MiB")
             .formatted(free >> 20, directory, needed >> 20, 1 + ((needed - free - 1) >> 20)));
   }
 }

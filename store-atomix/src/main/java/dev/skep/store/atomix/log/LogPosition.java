@@ -3,11 +3,11 @@ package dev.skep.store.atomix.log;
 import java.util.Comparator;
 
 /**
- * How far a log goes, in Raft's order: the term of its last entry counts first, then its index. A
- * manager may only vote for one whose log goes at least as far as its own.
+ * The end of a Raft log, ordered by the term of the last entry and then by its index. A manager may
+ * vote only for a candidate whose log is at least as up to date as its own.
  *
- * @param term of the last entry; zero if there is none
- * @param index of the last entry; zero if there is none
+ * @param term the term of the last entry, or zero if the log is empty
+ * @param index the index of the last entry, or zero if the log is empty
  */
 public record LogPosition(long term, long index) implements Comparable<LogPosition> {
   /** The end of an empty log. */
@@ -21,8 +21,11 @@ public record LogPosition(long term, long index) implements Comparable<LogPositi
     return ORDER.compare(this, other);
   }
 
-  /** Whether a log that ends here goes at least as far as one that ends there. */
-  public boolean reaches(LogPosition other) {
+  /**
+   * Returns whether a log that ends at this position is at least as up to date as one that ends at
+   * {@code other}.
+   */
+  public boolean isAtLeast(LogPosition other) {
     return compareTo(other) >= 0;
   }
 }

@@ -5,17 +5,17 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * How a member runs.
+ * Settings for a Raft member.
  *
- * @param nodeId this node's id, as in its certificate
- * @param directory where the member keeps its files; belongs to it alone
- * @param electionTimeout how long a follower hears nothing before it begins an election; the
- *     election itself begins up to twice as late
- * @param heartbeatInterval how often a leader tells its followers that it is there
- * @param commandDeadline after which a proposed command fails, with or without a known outcome; a
- *     large one has its {@link #allowance} in addition
- * @param segmentBytes the log goes on in a new file after so many bytes; state is only ever saved
- *     when there is a whole file to delete, so small ones keep the log short
+ * @param nodeId this node's ID, as it appears in its certificate
+ * @param directory the directory for this member's files, which must not be shared
+ * @param electionTimeout how long a follower waits without contact from the leader before starting
+ *     an election; the actual delay is up to twice this value
+ * @param heartbeatInterval the interval between the leader's heartbeats
+ * @param commandTimeout the timeout for a proposed command, whose outcome may then be unknown; it
+ *     is extended by {@link #extraTimeoutFor} for large commands
+ * @param segmentBytes the maximum size of a log segment; a snapshot is taken only when a whole
+ *     segment can be deleted, so smaller segments keep the log short
  */
 @Withers
 public record RaftSettings(
@@ -23,49 +23,56 @@ public record RaftSettings(
     Path directory,
     Duration electionTimeout,
     Duration heartbeatInterval,
-    Duration commandDeadline,
+    Duration commandTimeout,
     int segmentBytes)
     implements RaftSettingsBuilder.With {
   /**
-   * The largest entry of the log. Atomix reads twice this size from the file for every few entries
-   * that it follows, so small entries are what makes it fast; larger commands travel in parts. It
-   * must never be lowered: existing logs could not be read.
+   * Maximum size of a Raft log entry. Atomix reads twice this many bytes from the file every few
+   * entries, so a small limit improves performance. Larger commands are split into fragments. Never
+   * lower this value, because existing logs would become unreadable.
    */
   public static final int MAX_ENTRY_BYTES = 256 << 10;
 
-  /** The largest command: a transaction of the store and its envelope, with room to grow. */
+  /**
+   * Maximum size of a command. It covers the largest store transaction and its envelope, with some
+   * headroom.
+   */
   public static final int MAX_COMMAND_BYTES = 52 << 20;
 
   /**
-   * A round trip and a flush of a slow disk, for a part of a large command and what goes between.
+   * Time allowed for each fragment of a large command. It covers a round trip and a sync on a slow
+   * disk, both for the fragment and for the entry interleaved with it.
    */
-  private static final Duration TIME_PER_PART = Duration.ofMillis(60);
+  private static final Duration TIMEOUT_PER_FRAGMENT = Duration.ofMillis(60);
 
   /**
-   * A writer that Atomix lets run out of disk tears entries, so it stops this much earlier. It is
-   * asked before each part of a large command: the next segment and a snapshot must fit, which
-   * carries the newest entries.
+   * Free disk space to reserve, in segments. Atomix writes torn entries when the disk fills up, so
+   * writes stop before that happens. The reserve is checked before each fragment of a large
+   * command. It must hold the next segment and a snapshot, which includes the most recent entries.
    */
   private static final int RESERVED_SEGMENTS = 5;
 
-  /** Measured: new leader after 1.3 s in the median, 1.8 s at worst, and none without cause. */
+  /**
+   * Default election timeout. In measurements with this value, a new leader was elected after 1.3
+   * seconds (median) and at most 1.8 seconds, with no spurious elections.
+   */
   public static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
-  /** The usual interval. */
+  /** Default heartbeat interval. */
   public static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(250);
 
-  /** The usual timing. */
+  /** Returns settings with the default timeouts and segment size. */
   public static RaftSettings defaults(String nodeId, Path directory) {
     return new RaftSettings(
         nodeId, directory, ELECTION_TIMEOUT, HEARTBEAT_INTERVAL, Duration.ofSeconds(5), 8 << 20);
   }
 
-  /** How much longer than a small one a command of so many bytes may take. */
-  public static Duration allowance(int bytes) {
-    return TIME_PER_PART.multipliedBy(bytes / MAX_ENTRY_BYTES);
+  /** Returns the additional time allowed for a command of the given size in bytes. */
+  public static Duration extraTimeoutFor(int bytes) {
+    return TIMEOUT_PER_FRAGMENT.multipliedBy(bytes / MAX_ENTRY_BYTES);
   }
 
-  /** What must stay free on the disk. */
+  /** Returns the minimum free disk space in bytes. */
   public long reserveBytes() {
     return (long) RESERVED_SEGMENTS * segmentBytes;
   }

@@ -1,28 +1,32 @@
 package dev.skep.store.atomix.log;
 
 /**
- * What a leader does for a member that has lost its files. What that member had acknowledged counts
- * no more once the others have agreed without it that it is no member; then it may join like a new
- * one.
+ * The leader's decision on readmitting a member that has lost its files. The remaining members must
+ * first commit a configuration without that member, so that its earlier acknowledgments no longer
+ * count. It can then join as a new member.
  */
 public enum Readmission {
-  /** The list of members in force may still be replaced by one in which this member counts. */
-  LATER,
-  /** The others must agree first that it is no member. */
+  /**
+   * The current configuration is not committed and could still be replaced by one in which the
+   * member is a voter.
+   */
+  RETRY_LATER,
+  /** The member must first be removed from the configuration. */
   AFTER_REMOVAL,
-  /** Nobody counts on the member, so it may join. */
-  NOW;
+  /** The cluster does not rely on the member's data, so the member can join immediately. */
+  IMMEDIATE;
 
   /**
-   * The answer of a leader that has just committed something, so that there is no later one.
+   * Returns the leader's decision. The leader must have just committed an entry, which proves that
+   * no newer leader exists.
    *
-   * @param committed whether the list of members in force is committed
-   * @param votes whether the one who asks has a vote in it
+   * @param committed whether the current configuration is committed
+   * @param isVoter whether the requesting member is a voter in that configuration
    */
-  public static Readmission of(boolean committed, boolean votes) {
+  public static Readmission of(boolean committed, boolean isVoter) {
     if (!committed) {
-      return LATER;
+      return RETRY_LATER;
     }
-    return votes ? AFTER_REMOVAL : NOW;
+    return isVoter ? AFTER_REMOVAL : IMMEDIATE;
   }
 }

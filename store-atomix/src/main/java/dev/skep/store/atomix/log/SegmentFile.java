@@ -11,22 +11,23 @@ import java.util.Optional;
 import java.util.zip.CRC32;
 
 /**
- * What is in one segment of an Atomix journal (format of 3.1.12): a header of 64 bytes, then
- * entries, each a 4-byte length, a 4-byte CRC-32 and the content, up to a zero length.
+ * Describes the contents of an Atomix 3.1.12 journal segment. A segment has a 64-byte header
+ * followed by entries. Each entry consists of a 4-byte length, a 4-byte CRC-32 and the payload. A
+ * zero length marks the end.
  *
- * @param path the file
- * @param fileId the number in its name
- * @param firstIndex the index of its first entry as the header says; empty if there is no header
- * @param entries how many readable entries it has, from the first one on
- * @param lastEntry the content of the last of them; empty if there is none
- * @param end the position after it
+ * @param path the segment file
+ * @param fileId the number in the file name
+ * @param firstIndex the first log index according to the header, or empty if the header is missing
+ * @param entries the number of consecutive readable entries from the start of the segment
+ * @param lastEntry the payload of the last readable entry, or an empty array if there is none
+ * @param end the file offset after the last readable entry
  */
 record SegmentFile(
     Path path, long fileId, Optional<Long> firstIndex, long entries, byte[] lastEntry, long end) {
   static final int HEADER_BYTES = 64;
   private static final int VERSION = 1;
 
-  /** As many as Atomix allows by itself. */
+  /** Maximum number of entries per segment, which matches the Atomix default. */
   private static final int MAX_ENTRIES = 1 << 20;
 
   private static final int INDEX_POSITION = 12;
@@ -44,7 +45,7 @@ record SegmentFile(
     }
   }
 
-  /** Makes a segment without entries. */
+  /** Creates an empty segment. */
   static void create(Path path, long fileId, long firstIndex, int maxBytes) throws IOException {
     ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
     JournalSegmentDescriptor.builder(header)
@@ -55,16 +56,19 @@ record SegmentFile(
         .build();
     try (FileChannel channel =
         FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-      Durable.writeFully(channel, header.clear(), 0);
+      DurableFiles.writeFully(channel, header.clear(), 0);
       channel.force(true);
     }
   }
 
-  /** What the header says; empty if there is none, or none that can be true. */
+  /**
+   * Returns the first log index from the segment header, or empty if the header is missing or
+   * invalid.
+   */
   static Optional<Long> firstIndex(Path path) throws IOException {
     try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
       ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
-      Durable.readFully(channel, header, 0);
+      DurableFiles.readFully(channel, header, 0);
       long first = header.getLong(INDEX_POSITION);
       return header.hasRemaining() || header.getInt(0) != VERSION || first < 1
           ? Optional.empty()
@@ -75,9 +79,9 @@ record SegmentFile(
   private static SegmentFile readEntries(
       Path path, long fileId, long first, FileChannel channel, int maxEntryBytes)
       throws IOException {
-    // Large enough for any entry, so that each is whole in the buffer after at most one refill.
+    // The buffer is large enough that any entry fits completely after at most one refill.
     ByteBuffer buffer = ByteBuffer.allocate(4 * (maxEntryBytes + ENTRY_HEADER_BYTES));
-    long fileAt = HEADER_BYTES;
+    long fileOffset = HEADER_BYTES;
     buffer.limit(0);
     long count = 0;
     long end = HEADER_BYTES;
@@ -85,9 +89,9 @@ record SegmentFile(
     while (true) {
       if (buffer.remaining() < maxEntryBytes + ENTRY_HEADER_BYTES) {
         buffer.compact();
-        int kept = buffer.position();
-        Durable.readFully(channel, buffer, fileAt);
-        fileAt += buffer.position() - kept;
+        int buffered = buffer.position();
+        DurableFiles.readFully(channel, buffer, fileOffset);
+        fileOffset += buffer.position() - buffered;
         buffer.flip();
       }
       int length = buffer.remaining() < ENTRY_HEADER_BYTES ? 0 : buffer.getInt(buffer.position());
@@ -113,18 +117,18 @@ record SegmentFile(
 
   private static byte[] content(FileChannel channel, long position, int length) throws IOException {
     ByteBuffer content = ByteBuffer.allocate(length);
-    Durable.readFully(channel, content, position);
+    DurableFiles.readFully(channel, content, position);
     return content.array();
   }
 
-  /** Whether anything but zeros follows the last readable entry. */
-  boolean hasRemains() throws IOException {
+  /** Returns whether any nonzero bytes follow the last readable entry. */
+  boolean hasTrailingData() throws IOException {
     try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-      ByteBuffer rest = ByteBuffer.allocate(BLOCK_BYTES);
-      for (long at = end; at < channel.size(); at += BLOCK_BYTES) {
-        Durable.readFully(channel, rest.clear(), at);
-        int length = rest.position();
-        if (Arrays.mismatch(rest.array(), 0, length, ZEROS, 0, length) >= 0) {
+      ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES);
+      for (long offset = end; offset < channel.size(); offset += BLOCK_BYTES) {
+        DurableFiles.readFully(channel, block.clear(), offset);
+        int length = block.position();
+        if (Arrays.mismatch(block.array(), 0, length, ZEROS, 0, length) >= 0) {
           return true;
         }
       }
@@ -133,20 +137,21 @@ record SegmentFile(
   }
 
   /**
-   * Makes zeros of what follows the last readable entry. Atomix writes over it entry by entry, and
-   * an old one that begins where a new one ends would count as the next.
+   * Fills the segment with zeros after the last readable entry. Atomix overwrites this area one
+   * entry at a time, so a stale entry that starts exactly where a new one ends would be read as the
+   * next entry.
    */
-  void clearRemains() throws IOException {
+  void zeroTrailingData() throws IOException {
     try (FileChannel channel = FileChannel.open(path, StandardOpenOption.WRITE)) {
-      for (long at = end; at < channel.size(); at += BLOCK_BYTES) {
-        int length = (int) Math.min(BLOCK_BYTES, channel.size() - at);
-        Durable.writeFully(channel, ByteBuffer.wrap(ZEROS, 0, length), at);
+      for (long offset = end; offset < channel.size(); offset += BLOCK_BYTES) {
+        int length = (int) Math.min(BLOCK_BYTES, channel.size() - offset);
+        DurableFiles.writeFully(channel, ByteBuffer.wrap(ZEROS, 0, length), offset);
       }
       channel.force(false);
     }
   }
 
-  boolean broken() {
+  boolean isHeaderInvalid() {
     return firstIndex.isEmpty();
   }
 
@@ -154,8 +159,8 @@ record SegmentFile(
     return firstIndex.orElseThrow();
   }
 
-  /** The index after its last entry. */
-  long next() {
+  /** Returns the log index that follows the segment's last entry. */
+  long nextIndex() {
     return first() + entries;
   }
 }

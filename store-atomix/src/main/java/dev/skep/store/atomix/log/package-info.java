@@ -1,10 +1,11 @@
 /**
- * Files that must survive a crash, and the check of Raft's own files before they are opened.
+ * Provides crash-safe files and validates the Raft log before it is opened.
  *
- * <p>What always holds: a record is either the old or the new one after a crash, at any instant;
- * what is written is on the disk when a method returns; nothing that may have been acknowledged is
- * ever deleted here, a start is refused instead, with the way out in the message. Classes here are
- * not safe for use by several threads.
+ * <p>Record updates are atomic: after a crash, a record has either its old or its new value.
+ * Written data is durable when a method returns. Data that may have been acknowledged is never
+ * deleted. Instead, startup fails with a message that explains how to recover.
+ *
+ * <p>The classes in this package are not thread-safe.
  */
 @org.jspecify.annotations.NullMarked
 package dev.skep.store.atomix.log;

@@ -3,16 +3,17 @@ package dev.skep.store.atomix.proposal;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A proposal that somebody waits for.
+ * A proposal that has not completed yet.
  *
- * @param deadlineNanos when it fails, on the proposer's clock
+ * @param deadlineNanos the time at which the proposal expires, according to the proposer's clock
  */
-record PendingProposal(Proposal proposal, CompletableFuture<Proposed> result, long deadlineNanos) {
+record PendingProposal(
+    Proposal proposal, CompletableFuture<ProposalResult> result, long deadlineNanos) {
   int bytes() {
     return proposal instanceof Proposal.Command command ? command.bytes().length : 0;
   }
 
-  boolean expired(long nowNanos) {
+  boolean isExpired(long nowNanos) {
     return nowNanos - deadlineNanos >= 0;
   }
 

@@ -2,22 +2,22 @@ package dev.skep.store.atomix.proposal;
 
 import dev.skep.store.atomix.log.RaftSettings;
 
-/** What is to be proposed. */
+/** An operation to be replicated through the Raft log. */
 public sealed interface Proposal {
   /**
-   * A command, of at most {@link RaftSettings#MAX_COMMAND_BYTES}.
+   * A state machine command of at most {@link RaftSettings#MAX_COMMAND_BYTES} bytes.
    *
-   * @param packed whether the bytes are {@link Packing}'s
+   * @param compressed whether the bytes were compressed by {@link Compression}
    */
-  record Command(byte[] bytes, boolean packed) implements Proposal {
+  record Command(byte[] bytes, boolean compressed) implements Proposal {
     public Command(byte[] bytes) {
       this(bytes, false);
     }
   }
 
-  /** A barrier: it changes nothing, and completes when everything before it has been applied. */
+  /** A no-op that completes when all earlier proposals have been applied. */
   record Barrier() implements Proposal {}
 
-  /** An entry of its own. */
-  record Special(RaftCommand entry) implements Proposal {}
+  /** A control command, such as a membership change, that gets its own log entry. */
+  record Control(RaftCommand entry) implements Proposal {}
 }

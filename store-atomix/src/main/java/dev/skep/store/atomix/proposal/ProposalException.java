@@ -3,54 +3,59 @@ package dev.skep.store.atomix.proposal;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 
-/** A command was not, or perhaps not, replicated. */
+/** Indicates that a command was not replicated, or that its outcome is unknown. */
 public abstract sealed class ProposalException extends RuntimeException {
   private ProposalException(String message) {
     super(message, null, false, false);
   }
 
-  /** What a stage failed with, without the wrapping of the stages after it. */
-  public static Throwable cause(Throwable error) {
+  /**
+   * Returns the cause of a {@link CompletionException}, or the error itself if it is not wrapped.
+   */
+  public static Throwable unwrap(Throwable error) {
     return error instanceof CompletionException wrapped && wrapped.getCause() != null
         ? wrapped.getCause()
         : error;
   }
 
-  /** This member does not lead; the command was not proposed. */
+  /** The command was not proposed because this member is not the leader. */
   public static final class NotLeader extends ProposalException {
     private final transient Optional<String> leader;
 
     public NotLeader(Optional<String> leader) {
       super(
           leader
-              .map(id -> "manager " + id + " leads, not this one")
-              .orElse("no manager leads at present"));
+              .map(id -> "this manager is not the leader; the current leader is " + id)
+              .orElse("the cluster has no leader"));
       this.leader = leader;
     }
 
-    /** The leader, if it is known. */
+    /** Returns the leader's node ID, if known. */
     public Optional<String> leader() {
       return leader;
     }
   }
 
-  /** The deadline came before the command could be proposed; it will not be applied. */
+  /** The command timed out before it could be proposed and will not be applied. */
   public static final class NoQuorum extends ProposalException {
     NoQuorum(String message) {
       super(message);
     }
   }
 
-  /** The command was proposed, and may or may not be applied, even later. */
+  /** The command was proposed, but its outcome is unknown. It may still be applied later. */
   public static final class OutcomeUnknown extends ProposalException {
     OutcomeUnknown(String message) {
       super(message);
     }
   }
 
-  /** This member cannot take more at present; the command was not proposed. */
-  public static final class Refused extends ProposalException {
-    Refused(String message) {
+  /**
+   * The command was not proposed because it is too large or this member currently lacks the
+   * capacity to accept it.
+   */
+  public static final class Rejected extends ProposalException {
+    Rejected(String message) {
       super(message);
     }
   }

@@ -1,7 +1,7 @@
 package dev.skep.store.atomix.proposal;
 
 import dev.skep.store.atomix.log.RaftSettings;
-import dev.skep.store.atomix.proposal.LeaderPort.NotAppended;
+import dev.skep.store.atomix.proposal.LeaderOperations.NotAppendedException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,28 +17,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proposes what waits, all of it in one log entry, and one entry at a time: Atomix loses track of a
- * session with many commands in flight, and entries that carry many commands are faster anyway.
+ * Batches queued proposals into log entries and replicates one entry at a time. Atomix does not
+ * reliably handle a session with many commands in flight, and batching is faster in any case.
  *
- * <p>A large command travels in parts, and between two of its parts goes one entry of what else
- * waits. So others wait for one part at most, and a large command takes twice its time at most.
- * Followers put the parts together; all of them travel in one session, or it is given up.
+ * <p>A large command is split into fragments, which alternate with batches of other proposals.
+ * Other proposals therefore wait for at most one fragment, and a large command takes at most twice
+ * as long. Followers reassemble the fragments. If the session ends before all fragments are sent,
+ * the command is abandoned.
  *
- * <p>All state belongs to one thread, the executor's; results are completed there, too.
+ * <p>All state is confined to the executor's thread, which also completes the results.
  */
 public final class Proposer {
   private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
 
-  /** Each one is an entry of the log; Atomix keeps the results of commands until the next. */
-  private static final Duration KEEP_ALIVE = Duration.ofSeconds(5);
+  /**
+   * Interval between session keep-alives. Each keep-alive is a log entry, and Atomix retains
+   * command results until the next one.
+   */
+  private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(5);
 
-  private static final Duration SESSION_RETRY = Duration.ofMillis(20);
+  private static final Duration SESSION_RETRY_DELAY = Duration.ofMillis(20);
 
   private static final class Session {
     final long id;
     final long term;
     long sequence;
-    long answered;
+    long completedSequence;
 
     Session(long id, long term) {
       this.id = id;
@@ -46,52 +50,55 @@ public final class Proposer {
     }
   }
 
-  private final LeaderPort leader;
+  private final LeaderOperations leader;
   private final Executor executor;
   private final LongSupplier nanoTime;
-  private final Duration deadline;
-  private final LongConsumer ready;
-  private final WaitingLine line = new WaitingLine();
-  private long leadingTerm;
+  private final Duration timeout;
+  private final LongConsumer onReady;
+  private final ProposalQueue queue = new ProposalQueue();
+  private long leaderTerm;
   private @Nullable Session session;
   private boolean opening;
   private long openNotBefore;
-  private @Nullable Flight flight;
-  private long flightSince;
+  private @Nullable InFlightBatch inFlight;
+  private long inFlightSinceNanos;
 
-  /** Whether there is a session and no flight, as it was after the last step. */
-  private volatile boolean settled;
+  /** Whether a session is open and no entry is in flight, as of the last state change. */
+  private volatile boolean drained;
 
-  /** Who waits for the end of the flight. */
-  private final List<CompletableFuture<Void>> settling = new ArrayList<>();
+  /** Futures to complete when the in-flight entry finishes. */
+  private final List<CompletableFuture<Void>> drainWaiters = new ArrayList<>();
 
-  private @Nullable Flight large;
-  private boolean largeIsNext;
+  private @Nullable InFlightBatch largeCommand;
+  private boolean fragmentIsNext;
   private long keepAliveDue;
-  private volatile String obstacle = "the leader has just been elected";
+  private volatile String lastError = "the leader was only just elected";
   private Optional<String> otherLeader = Optional.empty();
 
   /**
-   * @param executor a single thread
-   * @param deadline of every proposal
-   * @param ready told the term once commands can be proposed in it, perhaps more than once
+   * Creates a proposer.
+   *
+   * @param executor a single-threaded executor
+   * @param timeout the timeout for each proposal
+   * @param onReady called with the term once commands can be proposed in it; may be called more
+   *     than once per term
    */
   public Proposer(
-      LeaderPort leader,
+      LeaderOperations leader,
       Executor executor,
       LongSupplier nanoTime,
-      Duration deadline,
-      LongConsumer ready) {
+      Duration timeout,
+      LongConsumer onReady) {
     this.leader = leader;
     this.executor = executor;
     this.nanoTime = nanoTime;
-    this.deadline = deadline;
-    this.ready = ready;
+    this.timeout = timeout;
+    this.onReady = onReady;
   }
 
-  /** Proposes; may be called by any thread. */
-  public CompletableFuture<Proposed> propose(Proposal proposal) {
-    CompletableFuture<Proposed> result = new CompletableFuture<>();
+  /** Submits a proposal. May be called from any thread. */
+  public CompletableFuture<ProposalResult> propose(Proposal proposal) {
+    CompletableFuture<ProposalResult> result = new CompletableFuture<>();
     try {
       executor.execute(() -> enqueue(proposal, result));
     } catch (RejectedExecutionException e) {
@@ -101,69 +108,77 @@ public final class Proposer {
   }
 
   /**
-   * Completes when this leader has applied what is on its way at present: followers may know it
-   * sooner. Then it has all that was acknowledged before the call, if its term lasts; nothing is
-   * appended that would show that.
+   * Waits for this leader to apply the in-flight entry, which followers may already have applied.
+   * The local state then includes everything that was acknowledged before the call, provided that
+   * this member is still the leader. No entry is appended to confirm leadership.
    *
-   * @return fails with {@link ProposalException} if this member does not lead, or if nobody knows
-   *     what became of an entry; after the deadline at the latest
+   * @return a future that completes within the proposal timeout; it fails with {@link
+   *     ProposalException} if this member is not the leader or if the outcome of an entry is
+   *     unknown
    */
-  public CompletableFuture<Void> settled() {
-    CompletableFuture<Void> settled = new CompletableFuture<>();
+  public CompletableFuture<Void> drained() {
+    CompletableFuture<Void> drained = new CompletableFuture<>();
     try {
       executor.execute(() -> {
-        settling.add(settled);
-        if (session == null || flight == null) {
-          settle();
+        drainWaiters.add(drained);
+        if (session == null || inFlight == null) {
+          completeDrainWaiters();
         }
       });
     } catch (RejectedExecutionException e) {
-      settled.completeExceptionally(new ProposalException.NotLeader(Optional.empty()));
+      drained.completeExceptionally(new ProposalException.NotLeader(Optional.empty()));
     }
-    return settled;
+    return drained;
   }
 
-  /** Whether {@link #settled} would complete at once and well; for any thread. */
-  public boolean isSettled() {
-    return settled;
+  /**
+   * Returns whether {@link #drained} would immediately complete successfully. May be called from
+   * any thread.
+   */
+  public boolean isDrained() {
+    return drained;
   }
 
-  /** The first entry of a session comes after all that was sent before; without one, who knows. */
-  private void settle() {
-    settled = session != null && flight == null;
-    List<CompletableFuture<Void>> all = List.copyOf(settling);
-    settling.clear();
-    for (CompletableFuture<Void> one : all) {
+  /**
+   * Completes the futures that are waiting for the in-flight entry. They fail if there is no
+   * session, because only the first entry of a session is guaranteed to follow all previously sent
+   * entries.
+   */
+  private void completeDrainWaiters() {
+    drained = session != null && inFlight == null;
+    List<CompletableFuture<Void>> waiters = List.copyOf(drainWaiters);
+    drainWaiters.clear();
+    for (CompletableFuture<Void> waiter : waiters) {
       if (session == null) {
-        one.completeExceptionally(new ProposalException.NotLeader(otherLeader));
+        waiter.completeExceptionally(new ProposalException.NotLeader(otherLeader));
       } else {
-        one.complete(null);
+        waiter.complete(null);
       }
     }
   }
 
-  private void enqueue(Proposal proposal, CompletableFuture<Proposed> result) {
+  private void enqueue(Proposal proposal, CompletableFuture<ProposalResult> result) {
     PendingProposal next = new PendingProposal(proposal, result, deadlineOf(proposal));
-    if (leadingTerm == 0) {
+    if (leaderTerm == 0) {
       next.fail(new ProposalException.NotLeader(otherLeader));
       return;
     }
-    line.add(next).ifPresent(reason -> next.fail(new ProposalException.Refused(reason)));
-    proceed();
+    queue.add(next).ifPresent(reason -> next.fail(new ProposalException.Rejected(reason)));
+    sendNextIfIdle();
   }
 
   private long deadlineOf(Proposal proposal) {
-    Duration all =
+    Duration totalTimeout =
         proposal instanceof Proposal.Command command
-            ? deadline.plus(RaftSettings.allowance(command.bytes().length))
-            : deadline;
-    return nanoTime.getAsLong() + all.toNanos();
+            ? timeout.plus(RaftSettings.extraTimeoutFor(command.bytes().length))
+            : timeout;
+    return nanoTime.getAsLong() + totalTimeout.toNanos();
   }
 
-  /** This member leads in a term now. Telling it twice is harmless. */
-  public void leading(long term) {
-    if (term > leadingTerm) {
-      leadingTerm = term;
+  /** Called when this member becomes the leader. Repeated calls for the same term are ignored. */
+  public void becomeLeader(long term) {
+    if (term > leaderTerm) {
+      leaderTerm = term;
       endSession();
       otherLeader = Optional.empty();
       openNotBefore = nanoTime.getAsLong();
@@ -171,213 +186,230 @@ public final class Proposer {
     }
   }
 
-  /** This member does not lead. */
-  public void following(Optional<String> newLeader) {
+  /** Called when this member is not the leader. Fails all queued proposals. */
+  public void becomeFollower(Optional<String> newLeader) {
     otherLeader = newLeader;
-    if (leadingTerm != 0) {
-      leadingTerm = 0;
+    if (leaderTerm != 0) {
+      leaderTerm = 0;
       endSession();
-      line.takeAll().forEach(w -> w.fail(new ProposalException.NotLeader(newLeader)));
+      queue.takeAll().forEach(pending -> pending.fail(new ProposalException.NotLeader(newLeader)));
     }
   }
 
-  /** The parts of a large command that are left would come too late. */
+  /**
+   * Ends the session and fails any partially sent large command, because its remaining fragments
+   * can no longer be sent.
+   */
   private void endSession() {
-    settled = false;
+    drained = false;
     session = null;
-    Flight broken = large;
-    large = null;
-    if (broken != null && broken != flight) {
-      broken.fail(incomplete());
+    InFlightBatch partial = largeCommand;
+    largeCommand = null;
+    if (partial != null && partial != inFlight) {
+      partial.fail(incompleteCommandError());
     }
   }
 
-  private ProposalException incomplete() {
-    // Without its last part a command will never be applied.
-    return leadingTerm == 0
+  private ProposalException incompleteCommandError() {
+    // A command is never applied without its last fragment.
+    return leaderTerm == 0
         ? new ProposalException.NotLeader(otherLeader)
-        : new ProposalException.NoQuorum("a part of a large command was lost: " + obstacle);
+        : new ProposalException.NoQuorum("a fragment of a large command was lost: " + lastError);
   }
 
   private void openSession() {
-    long term = leadingTerm;
+    long term = leaderTerm;
     if (opening || term == 0 || session != null || nanoTime.getAsLong() < openNotBefore) {
       return;
     }
     opening = true;
     leader
         .openSession(term)
-        .orTimeout(deadline.toMillis(), TimeUnit.MILLISECONDS)
-        .whenCompleteAsync((id, error) -> opened(term, id, error), executor);
+        .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+        .whenCompleteAsync((id, error) -> onSessionOpened(term, id, error), executor);
   }
 
-  private void opened(long term, @Nullable Long id, @Nullable Throwable error) {
+  private void onSessionOpened(long term, @Nullable Long id, @Nullable Throwable error) {
     opening = false;
-    if (id != null && term == leadingTerm) {
+    if (id != null && term == leaderTerm) {
       session = new Session(id, term);
-      keepAliveDue = nanoTime.getAsLong() + KEEP_ALIVE.toNanos();
-      settled = flight == null;
-      ready.accept(term);
-      proceed();
+      keepAliveDue = nanoTime.getAsLong() + KEEP_ALIVE_INTERVAL.toNanos();
+      drained = inFlight == null;
+      onReady.accept(term);
+      sendNextIfIdle();
       return;
     }
     if (error != null) {
-      noteObstacle(ProposalException.cause(error));
+      recordError(ProposalException.unwrap(error));
     }
-    openNotBefore = nanoTime.getAsLong() + SESSION_RETRY.toNanos();
+    openNotBefore = nanoTime.getAsLong() + SESSION_RETRY_DELAY.toNanos();
   }
 
-  private void noteObstacle(Throwable error) {
-    if (error instanceof NotAppended known) {
-      obstacle = String.valueOf(known.getMessage());
+  private void recordError(Throwable error) {
+    if (error instanceof NotAppendedException notAppended) {
+      lastError = String.valueOf(notAppended.getMessage());
     }
   }
 
-  private void proceed() {
+  private void sendNextIfIdle() {
     Session current = session;
-    if (current != null && flight == null && !(line.isEmpty() && large == null)) {
-      Flight next = next();
-      flight = next;
+    if (current != null && inFlight == null && !(queue.isEmpty() && largeCommand == null)) {
+      InFlightBatch next = next();
+      inFlight = next;
       send(current, next);
     }
   }
 
-  /** The parts of a large command and all else take turns. */
-  private Flight next() {
-    if (large == null && line.hasLarge()) {
-      large = line.boardLarge();
+  /**
+   * Selects the next batch, alternating between the fragments of a large command and other
+   * proposals.
+   */
+  private InFlightBatch next() {
+    if (largeCommand == null && queue.hasLarge()) {
+      largeCommand = queue.takeLarge();
     }
-    Flight parts = large;
-    if (parts == null || (line.hasSmall() && !largeIsNext)) {
-      largeIsNext = true;
-      return line.board(parts != null);
+    InFlightBatch fragmented = largeCommand;
+    if (fragmented == null || (queue.hasSmall() && !fragmentIsNext)) {
+      fragmentIsNext = true;
+      return queue.takeSmall(fragmented != null);
     }
-    largeIsNext = false;
-    return parts;
+    fragmentIsNext = false;
+    return fragmented;
   }
 
-  private void send(Session current, Flight sent) {
-    settled = false;
-    byte[] entry = sent.entries().remove();
+  private void send(Session current, InFlightBatch batch) {
+    drained = false;
+    byte[] entry = batch.entries().remove();
     long sequence = ++current.sequence;
-    flightSince = nanoTime.getAsLong();
+    inFlightSinceNanos = nanoTime.getAsLong();
     leader
         .append(current.id, current.term, sequence, entry)
         .whenCompleteAsync(
             (proposed, error) -> {
-              current.answered = Math.max(current.answered, sequence);
-              if (flight == sent) {
-                landed(current, sent, proposed, error);
+              current.completedSequence = Math.max(current.completedSequence, sequence);
+              if (inFlight == batch) {
+                onAppendCompleted(current, batch, proposed, error);
               }
             },
             executor);
   }
 
-  private void landed(
-      Session current, Flight sent, @Nullable Proposed proposed, @Nullable Throwable error) {
-    boolean more = !sent.entries().isEmpty();
-    boolean goesOn = proposed != null && more && session == current;
-    flight = null;
-    if (sent == large && !goesOn) {
-      large = null;
+  private void onAppendCompleted(
+      Session current,
+      InFlightBatch batch,
+      @Nullable ProposalResult proposed,
+      @Nullable Throwable error) {
+    boolean hasMoreFragments = !batch.entries().isEmpty();
+    boolean continues = proposed != null && hasMoreFragments && session == current;
+    inFlight = null;
+    if (batch == largeCommand && !continues) {
+      largeCommand = null;
     }
-    if (proposed != null && more && !goesOn) {
-      sent.fail(incomplete());
-    } else if (proposed != null && !more) {
-      sent.complete(proposed);
+    if (proposed != null && hasMoreFragments && !continues) {
+      batch.fail(incompleteCommandError());
+    } else if (proposed != null && !hasMoreFragments) {
+      batch.complete(proposed);
     } else if (error != null) {
-      failed(current, sent, ProposalException.cause(error), more);
+      onAppendFailed(current, batch, ProposalException.unwrap(error), hasMoreFragments);
     }
-    settle();
-    proceed();
+    completeDrainWaiters();
+    sendNextIfIdle();
   }
 
-  private void failed(Session current, Flight sent, Throwable error, boolean more) {
-    noteObstacle(error);
+  private void onAppendFailed(
+      Session current, InFlightBatch batch, Throwable error, boolean hasMoreFragments) {
+    recordError(error);
     boolean sessionUsable = false;
-    if (error instanceof NotAppended known) {
-      sent.fail(notProposed(known));
-      sessionUsable = known.obstacle() != LeaderPort.Obstacle.NO_SESSION;
-      // Atomix has not seen the number, and expects it next.
+    if (error instanceof NotAppendedException notAppended) {
+      batch.fail(notProposed(notAppended));
+      sessionUsable = notAppended.reason() != LeaderOperations.FailureReason.NO_SESSION;
+      // Atomix never saw this sequence number and still expects it next.
       current.sequence--;
-    } else if (more) {
-      sent.fail(new ProposalException.NoQuorum(String.valueOf(error.getMessage())));
+    } else if (hasMoreFragments) {
+      batch.fail(new ProposalException.NoQuorum(String.valueOf(error.getMessage())));
     } else {
-      sent.fail(unknown());
+      batch.fail(outcomeUnknown());
     }
     if (session == current && !sessionUsable) {
-      // Atomix numbers a session's commands; after a gap only a new session is safe.
+      // Atomix requires consecutive sequence numbers within a session, so a possible gap requires a
+      // new session.
       endSession();
       openSession();
     }
   }
 
-  private ProposalException notProposed(NotAppended reason) {
-    return switch (reason.obstacle()) {
-      case NOT_LEADING -> new ProposalException.NotLeader(otherLeader);
-      // A leader without room hands over, so asking again helps.
+  private ProposalException notProposed(NotAppendedException reason) {
+    return switch (reason.reason()) {
+      case NOT_LEADER -> new ProposalException.NotLeader(otherLeader);
+      // A leader that is out of disk space transfers leadership, so a retry can succeed.
       case NO_SPACE, NO_SESSION ->
           new ProposalException.NoQuorum(String.valueOf(reason.getMessage()));
     };
   }
 
-  private ProposalException unknown() {
-    String reasons = leader.complaints();
+  private ProposalException outcomeUnknown() {
+    String reasons = leader.followerErrors();
     return new ProposalException.OutcomeUnknown(
-        "the managers did not confirm in time; it may still be applied"
+        "the managers did not confirm the change in time; it may still be applied"
             + (reasons.isEmpty() ? "" : ": " + reasons));
   }
 
-  /** Whether nothing waits here, neither a proposal nor a leader for its session. */
+  /** Returns whether no entry is in flight and no session needs to be opened. */
   public boolean isIdle() {
-    return flight == null && (leadingTerm == 0 || session != null);
+    return inFlight == null && (leaderTerm == 0 || session != null);
   }
 
-  /** Looks at the clock; to be called often unless {@link #isIdle}, and every second even then. */
+  /**
+   * Processes timeouts and keep-alives. Must be called frequently while the proposer is busy, and
+   * at least once per second while it is {@link #isIdle idle}.
+   */
   public void tick() {
     long now = nanoTime.getAsLong();
     openSession();
-    Flight current = flight;
+    InFlightBatch current = inFlight;
     if (current != null) {
-      current.failExpired(now, unknown());
-      if (now - flightSince > deadline.toNanos()) {
+      current.failExpired(now, outcomeUnknown());
+      if (now - inFlightSinceNanos > timeout.toNanos()) {
         abandon(current);
       }
     }
-    Flight parts = large;
-    if (parts != null) {
-      parts.failExpired(now, unknown());
+    InFlightBatch fragmented = largeCommand;
+    if (fragmented != null) {
+      fragmented.failExpired(now, outcomeUnknown());
     }
-    line.takeExpired(now).forEach(expired -> expired.fail(noQuorum()));
-    Session alive = session;
-    if (alive != null && now - keepAliveDue >= 0) {
-      keepAliveDue = now + KEEP_ALIVE.toNanos();
-      keepAlive(alive);
+    queue.takeExpired(now).forEach(expired -> expired.fail(noQuorum()));
+    Session activeSession = session;
+    if (activeSession != null && now - keepAliveDue >= 0) {
+      keepAliveDue = now + KEEP_ALIVE_INTERVAL.toNanos();
+      keepAlive(activeSession);
     }
   }
 
   private ProposalException noQuorum() {
     return new ProposalException.NoQuorum(
-        "the managers did not agree within " + deadline.toMillis() + " ms: " + obstacle);
+        "the managers did not reach consensus within " + timeout.toMillis() + " ms: " + lastError);
   }
 
-  /** Nothing was heard of the entry in flight: it may still be committed, nobody waits longer. */
-  private void abandon(Flight current) {
-    LOG.warn("A log entry was not committed within {} ms", deadline.toMillis());
-    obstacle = leader.complaints().isEmpty() ? "too few managers answer" : leader.complaints();
-    current.fail(unknown());
-    flight = null;
+  /** Gives up on an in-flight entry that has timed out. The entry may still be committed later. */
+  private void abandon(InFlightBatch current) {
+    LOG.warn("a Raft log entry was not committed within {} ms", timeout.toMillis());
+    lastError =
+        leader.followerErrors().isEmpty()
+            ? "too few managers are responding"
+            : leader.followerErrors();
+    current.fail(outcomeUnknown());
+    inFlight = null;
     endSession();
-    settle();
+    completeDrainWaiters();
     openSession();
   }
 
-  private void keepAlive(Session alive) {
+  private void keepAlive(Session activeSession) {
     leader
-        .keepAlive(alive.id, alive.term, alive.answered)
+        .keepAlive(activeSession.id, activeSession.term, activeSession.completedSequence)
         .whenCompleteAsync(
             (exists, error) -> {
-              if (error == null && !exists && session == alive) {
+              if (error == null && !exists && session == activeSession) {
                 endSession();
                 openSession();
               }
@@ -385,33 +417,35 @@ public final class Proposer {
             executor);
   }
 
-  /** Why the last attempt failed; may be asked by any thread. */
-  public String obstacle() {
-    return obstacle;
+  /** Returns the reason why the last attempt failed. May be called from any thread. */
+  public String lastError() {
+    return lastError;
   }
 
   @Override
   public String toString() {
     return "term "
-        + leadingTerm
+        + leaderTerm
         + (session == null ? " without session" : " session " + session.id)
         + (opening ? " opening" : "")
-        + (flight == null ? "" : " in flight " + flight.passengers().size())
-        + (large == null ? "" : " with a large one of " + large.entries().size() + " more parts")
-        + " waiting "
-        + line.size()
-        + " last obstacle "
-        + obstacle;
+        + (inFlight == null ? "" : " in flight " + inFlight.proposals().size())
+        + (largeCommand == null
+            ? ""
+            : " with a large command (" + largeCommand.entries().size() + " fragments remaining)")
+        + " queued "
+        + queue.size()
+        + " last error: "
+        + lastError;
   }
 
-  /** Fails everything that waits or is in flight. */
+  /** Fails all queued and in-flight proposals. */
   public void close() {
-    following(Optional.empty());
-    Flight current = flight;
+    becomeFollower(Optional.empty());
+    InFlightBatch current = inFlight;
     if (current != null) {
-      current.fail(unknown());
-      flight = null;
+      current.fail(outcomeUnknown());
+      inFlight = null;
     }
-    settle();
+    completeDrainWaiters();
   }
 }

@@ -8,38 +8,39 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** What one Raft command carries. The encoded form is part of the log's format. */
+/** The payload of a Raft log entry. Its encoding is part of the on-disk log format. */
 public sealed interface RaftCommand {
-  /** The largest encoded entry; see {@link RaftSettings#MAX_ENTRY_BYTES}. */
+  /** Maximum size of an encoded entry. See {@link RaftSettings#MAX_ENTRY_BYTES}. */
   int MAX_BYTES = RaftSettings.MAX_ENTRY_BYTES - 1024;
 
-  /** What a command costs in a batch beside its bytes. */
+  /** Encoding overhead in bytes for each command in a batch. */
   int COMMAND_OVERHEAD = Integer.BYTES;
 
-  /** What an entry costs beside its commands. */
+  /** Encoding overhead in bytes for each entry. */
   int OVERHEAD = 1 + 2 * Integer.BYTES;
 
   /**
-   * Commands to be applied in order; none is a barrier.
+   * Commands to apply in order. An empty batch acts as a barrier.
    *
-   * @param between whether more parts of a large command may follow; otherwise the parts so far are
-   *     of one that was given up
+   * @param interleaved whether this batch is interleaved with the fragments of a large command; if
+   *     false, any fragments received so far belong to an abandoned command
    */
-  record Batch(List<byte[]> commands, boolean between) implements RaftCommand {}
+  record Batch(List<byte[]> commands, boolean interleaved) implements RaftCommand {}
 
   /**
-   * A part of a command that is too large for one entry; applied with the last part.
+   * A fragment of a command that is too large for one entry. The command is applied with its last
+   * fragment.
    *
-   * @param packed whether the parts together are what {@link Packing} made of it
+   * @param compressed whether the reassembled command is compressed by {@link Compression}
    */
-  record Fragment(int part, int parts, byte[] bytes, boolean packed) implements RaftCommand {}
+  record Fragment(int part, int parts, byte[] bytes, boolean compressed) implements RaftCommand {}
 
   /**
-   * Says who shall be a member.
+   * Sets the desired members of the cluster.
    *
-   * @param onlyFirst whether this is ignored when members are known already
+   * @param onlyIfUnset whether to ignore this command if the members have already been set
    */
-  record Members(Set<String> ids, boolean onlyFirst) implements RaftCommand {}
+  record Members(Set<String> ids, boolean onlyIfUnset) implements RaftCommand {}
 
   /** Adds or removes a member. */
   record MemberChange(String id, boolean add) implements RaftCommand {}
@@ -48,8 +49,8 @@ public sealed interface RaftCommand {
   byte FRAGMENT = 2;
   byte MEMBERS = 3;
   byte MEMBER_CHANGE = 4;
-  byte BATCH_BETWEEN = 5;
-  byte PACKED_FRAGMENT = 6;
+  byte INTERLEAVED_BATCH = 5;
+  byte COMPRESSED_FRAGMENT = 6;
 
   static byte[] encode(RaftCommand entry) {
     return switch (entry) {
@@ -59,28 +60,28 @@ public sealed interface RaftCommand {
           size += COMMAND_OVERHEAD + command.length;
         }
         ByteBuffer out = ByteBuffer.allocate(size);
-        out.put(batch.between ? BATCH_BETWEEN : BATCH).putInt(batch.commands.size());
+        out.put(batch.interleaved ? INTERLEAVED_BATCH : BATCH).putInt(batch.commands.size());
         batch.commands.forEach(command -> out.putInt(command.length).put(command));
-        yield trimmed(out);
+        yield toByteArray(out);
       }
       case Fragment fragment ->
-          trimmed(
+          toByteArray(
               ByteBuffer.allocate(OVERHEAD + fragment.bytes.length)
-                  .put(fragment.packed ? PACKED_FRAGMENT : FRAGMENT)
+                  .put(fragment.compressed ? COMPRESSED_FRAGMENT : FRAGMENT)
                   .putInt(fragment.part)
                   .putInt(fragment.parts)
                   .put(fragment.bytes));
       case Members members -> {
         byte[] ids = String.join("\n", new TreeSet<>(members.ids)).getBytes(StandardCharsets.UTF_8);
-        yield trimmed(
+        yield toByteArray(
             ByteBuffer.allocate(2 + ids.length)
                 .put(MEMBERS)
-                .put((byte) (members.onlyFirst ? 1 : 0))
+                .put((byte) (members.onlyIfUnset ? 1 : 0))
                 .put(ids));
       }
       case MemberChange change -> {
         byte[] id = change.id.getBytes(StandardCharsets.UTF_8);
-        yield trimmed(
+        yield toByteArray(
             ByteBuffer.allocate(2 + id.length)
                 .put(MEMBER_CHANGE)
                 .put((byte) (change.add ? 1 : 0))
@@ -89,22 +90,22 @@ public sealed interface RaftCommand {
     };
   }
 
-  private static byte[] trimmed(ByteBuffer out) {
+  private static byte[] toByteArray(ByteBuffer out) {
     byte[] bytes = new byte[out.flip().remaining()];
     out.get(bytes);
     return bytes;
   }
 
   /**
-   * Reads an entry.
+   * Decodes an entry.
    *
-   * @throws IllegalArgumentException if another build wrote something that this one does not know
+   * @throws IllegalArgumentException if the entry has a type that this version does not support
    */
   static RaftCommand decode(byte[] bytes) {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     byte kind = in.get();
     return switch (kind) {
-      case BATCH, BATCH_BETWEEN -> {
+      case BATCH, INTERLEAVED_BATCH -> {
         int count = in.getInt();
         List<byte[]> commands = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
@@ -112,26 +113,26 @@ public sealed interface RaftCommand {
           in.get(command);
           commands.add(command);
         }
-        yield new Batch(commands, kind == BATCH_BETWEEN);
+        yield new Batch(commands, kind == INTERLEAVED_BATCH);
       }
-      case FRAGMENT, PACKED_FRAGMENT ->
-          new Fragment(in.getInt(), in.getInt(), rest(in), kind == PACKED_FRAGMENT);
+      case FRAGMENT, COMPRESSED_FRAGMENT ->
+          new Fragment(in.getInt(), in.getInt(), readRemaining(in), kind == COMPRESSED_FRAGMENT);
       case MEMBERS -> {
-        boolean onlyFirst = in.get() == 1;
-        String ids = new String(rest(in), StandardCharsets.UTF_8);
-        yield new Members(Set.of(ids.split("\n")), onlyFirst);
+        boolean onlyIfUnset = in.get() == 1;
+        String ids = new String(readRemaining(in), StandardCharsets.UTF_8);
+        yield new Members(Set.of(ids.split("\n")), onlyIfUnset);
       }
       case MEMBER_CHANGE -> {
         boolean add = in.get() == 1;
-        yield new MemberChange(new String(rest(in), StandardCharsets.UTF_8), add);
+        yield new MemberChange(new String(readRemaining(in), StandardCharsets.UTF_8), add);
       }
       default ->
           throw new IllegalArgumentException(
-              "a log entry of kind " + kind + " is unknown to this build");
+              "this version of skep does not support Raft log entry type " + kind);
     };
   }
 
-  private static byte[] rest(ByteBuffer in) {
+  private static byte[] readRemaining(ByteBuffer in) {
     byte[] bytes = new byte[in.remaining()];
     in.get(bytes);
     return bytes;

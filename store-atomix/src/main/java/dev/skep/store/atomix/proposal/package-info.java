@@ -1,11 +1,11 @@
 /**
- * What a leader proposes to the others: commands, packed into entries of the log of a bounded size,
- * in one order, each with a deadline. {@link dev.skep.store.atomix.proposal.Proposer} is the way
- * in.
+ * The leader's proposal pipeline. It orders commands, batches or splits them into log entries of
+ * bounded size, and enforces a deadline for each command. {@link
+ * dev.skep.store.atomix.proposal.Proposer} is the entry point.
  *
- * <p>What always holds: at most one entry is on its way, and a proposal ends with its result, with
- * a refusal that changed nothing, or with the word that its outcome is not known. Nothing here
- * knows Atomix.
+ * <p>At most one entry is in flight at a time. Every proposal ends with a result, with a rejection
+ * that had no effect, or with an error stating that the outcome is unknown. This package does not
+ * depend on Atomix.
  */
 @NullMarked
 package dev.skep.store.atomix.proposal;

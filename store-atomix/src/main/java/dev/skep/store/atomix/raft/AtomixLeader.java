@@ -1,8 +1,8 @@
 package dev.skep.store.atomix.raft;
 
 import dev.skep.store.atomix.log.DiskSpace;
-import dev.skep.store.atomix.proposal.LeaderPort;
-import dev.skep.store.atomix.proposal.Proposed;
+import dev.skep.store.atomix.proposal.LeaderOperations;
+import dev.skep.store.atomix.proposal.ProposalResult;
 import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.RaftError;
 import io.atomix.protocols.raft.RaftServer;
@@ -17,49 +17,52 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Calls Atomix's leader role directly. It is always on the Raft thread and of the right term when
- * it does: a role that has just become a follower would hand the command on to the next leader.
+ * Implements {@link LeaderOperations} by calling the Atomix leader role directly. Each call runs on
+ * the Raft thread and checks the term first, because a member that has just become a follower would
+ * forward the command to the next leader.
  */
 record AtomixLeader(
     RaftContext raft,
     RaftThread thread,
-    PeerGuard guard,
+    PeerRequestFilter requestFilter,
     DiskSpace disk,
     ReplicatedService.Type type,
-    Supplier<String> reasons)
-    implements LeaderPort {
-  static final String SERVICE = "store";
+    Supplier<String> followerErrorSupplier)
+    implements LeaderOperations {
+  static final String SERVICE_NAME = "store";
 
-  /** Atomix forgets a session that it has not heard of for so long. */
-  private static final long SESSION_MILLIS = 30_000;
+  /** Idle time in milliseconds after which Atomix expires a session. */
+  private static final long SESSION_TIMEOUT_MILLIS = 30_000;
 
   @Override
-  public String complaints() {
-    return reasons.get();
+  public String followerErrors() {
+    return followerErrorSupplier.get();
   }
 
-  private void mustLead(long term) {
+  private void requireLeader(long term) {
     if (raft.getRole() != RaftServer.Role.LEADER || raft.getTerm() != term) {
-      throw new NotAppended(Obstacle.NOT_LEADING, "term " + term + " of this leader is over");
+      throw new NotAppendedException(
+          FailureReason.NOT_LEADER, "this manager is no longer the leader for term " + term);
     }
     if (raft.getState() != RaftContext.State.READY) {
-      String because = complaints().isEmpty() ? "" : ": " + complaints();
-      throw new NotAppended(
-          Obstacle.NOT_LEADING, "this leader has not applied its log yet" + because);
+      String details = followerErrors().isEmpty() ? "" : ": " + followerErrors();
+      throw new NotAppendedException(
+          FailureReason.NOT_LEADER, "the leader has not applied its Raft log yet" + details);
     }
   }
 
-  private <T> CompletableFuture<T> asLeader(long term, Supplier<CompletableFuture<T>> step) {
+  private <T> CompletableFuture<T> asLeader(long term, Supplier<CompletableFuture<T>> operation) {
     return thread.compose(() -> {
-      mustLead(term);
-      disk.shortage()
-          .ifPresent(shortage -> {
-            throw new NotAppended(Obstacle.NO_SPACE, shortage);
+      requireLeader(term);
+      disk.checkFreeSpace()
+          .ifPresent(diskError -> {
+            throw new NotAppendedException(FailureReason.NO_SPACE, diskError);
           });
-      CompletableFuture<T> result = step.get();
-      // Atomix sends the entry to the followers in the next step of its thread; the flush comes
-      // after that, while they write theirs. Alone, it flushes by itself, as it commits.
-      thread.execute(guard::flush);
+      CompletableFuture<T> result = operation.get();
+      // Atomix sends the entry to the followers in its next task on this thread. Queue the flush
+      // after that task, so that the leader and the followers write in parallel. In a single-member
+      // cluster, Atomix flushes as part of the commit.
+      thread.execute(requestFilter::flush);
       return result;
     });
   }
@@ -70,24 +73,26 @@ record AtomixLeader(
     OpenSessionRequest request =
         OpenSessionRequest.builder()
             .withMemberId(self)
-            .withServiceName(SERVICE)
+            .withServiceName(SERVICE_NAME)
             .withServiceType(type)
             .withServiceConfig(ReplicatedService.Type.encodedConfig())
             .withReadConsistency(ReadConsistency.LINEARIZABLE)
-            .withMinTimeout(SESSION_MILLIS)
-            .withMaxTimeout(SESSION_MILLIS)
+            .withMinTimeout(SESSION_TIMEOUT_MILLIS)
+            .withMaxTimeout(SESSION_TIMEOUT_MILLIS)
             .build();
     return asLeader(term, () -> raft.getRaftRole().onOpenSession(request))
         .thenApply(response -> {
           if (response.status() != Status.OK) {
-            throw new NotAppended(Obstacle.NO_SESSION, "no session: " + response.error());
+            throw new NotAppendedException(
+                FailureReason.NO_SESSION, "failed to open a Raft session: " + response.error());
           }
           return response.session();
         });
   }
 
   @Override
-  public CompletableFuture<Proposed> append(long session, long term, long sequence, byte[] entry) {
+  public CompletableFuture<ProposalResult> append(
+      long session, long term, long sequence, byte[] entry) {
     CommandRequest request =
         CommandRequest.builder()
             .withSession(session)
@@ -95,36 +100,39 @@ record AtomixLeader(
             .withOperation(ReplicatedService.operation(entry))
             .build();
     return asLeader(term, () -> raft.getRaftRole().onCommand(request))
-        .thenApply(AtomixLeader::proposed);
+        .thenApply(AtomixLeader::toProposalResult);
   }
 
-  private static Proposed proposed(CommandResponse response) {
+  private static ProposalResult toProposalResult(CommandResponse response) {
     if (response.status() == Status.OK) {
-      return new Proposed(response.index(), response.result());
+      return new ProposalResult(response.index(), response.result());
     }
     RaftError error = response.error();
     throw switch (error.type()) {
-      // Said before it is appended, or when it is applied: nothing happens in either case.
-      case UNKNOWN_SESSION -> new NotAppended(Obstacle.NO_SESSION, "the session has expired");
+      // Atomix reports this error either before appending the entry or when applying it. In both
+      // cases the command has no effect.
+      case UNKNOWN_SESSION ->
+          new NotAppendedException(FailureReason.NO_SESSION, "the Raft session has expired");
       case ILLEGAL_MEMBER_STATE ->
-          new NotAppended(Obstacle.NOT_LEADING, "the leader hands over to another");
-      default -> new IllegalStateException("Raft answered " + error);
+          new NotAppendedException(
+              FailureReason.NOT_LEADER, "a leadership transfer is in progress");
+      default -> new IllegalStateException("Raft request failed: " + error);
     };
   }
 
   @Override
-  public CompletableFuture<Boolean> keepAlive(long session, long term, long answered) {
+  public CompletableFuture<Boolean> keepAlive(long session, long term, long completedSequence) {
     KeepAliveRequest request =
         KeepAliveRequest.builder()
             .withSessionIds(new long[] {session})
-            .withCommandSequences(new long[] {answered})
-            // No events are ever published; anything large says that all have been seen.
+            .withCommandSequences(new long[] {completedSequence})
+            // No events are ever published, so any large index acknowledges all of them.
             .withEventIndexes(new long[] {Long.MAX_VALUE / 2})
             .build();
     return asLeader(term, () -> raft.getRaftRole().onKeepAlive(request))
         .thenApply(response -> {
           if (response.status() != Status.OK) {
-            throw new IllegalStateException("Raft answered " + response.error());
+            throw new IllegalStateException("Raft keep-alive failed: " + response.error());
           }
           return response.sessionIds().length > 0;
         });

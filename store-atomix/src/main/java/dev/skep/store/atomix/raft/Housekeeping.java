@@ -12,102 +12,118 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a member looks after twice a second; on the Raft thread. */
+/** Performs a member's periodic maintenance. Runs twice per second on the Raft thread. */
 final class Housekeeping {
   private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);
 
-  /** After so many rounds it is written down on the disk up to where the log goes: in 5 s. */
-  private static final int ROUNDS_UNSETTLED = 10;
+  /**
+   * Maximum number of rounds between syncs of the last acknowledged log position, equivalent to 5
+   * seconds.
+   */
+  private static final int MAX_ROUNDS_BETWEEN_SYNCS = 10;
 
-  private static final long HAND_OVER_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long TRANSFER_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final RaftContext raft;
   private final RaftFiles files;
   private final StrictLog log;
-  private final MembershipKeeper keeper;
-  private final Consumer<Throwable> failed;
-  private final SnapshotWatch snapshots = new SnapshotWatch();
+  private final RaftMembershipManager membership;
+  private final Consumer<Throwable> onFatalError;
+  private final StuckSnapshotDetector stuckSnapshotDetector = new StuckSnapshotDetector();
   private LogPosition lastEnd = LogPosition.NONE;
   private int rounds;
 
-  private long handedOverAt = System.nanoTime() - HAND_OVER_NANOS;
+  private long lastTransferNanos = System.nanoTime() - TRANSFER_INTERVAL_NANOS;
 
   /**
-   * @param failed told of a fault after which this member must not go on
+   * Creates the maintenance task.
+   *
+   * @param onFatalError called on a fatal error, after which this member must stop
    */
   Housekeeping(
       RaftContext raft,
       RaftFiles files,
       StrictLog log,
-      MembershipKeeper keeper,
-      Consumer<Throwable> failed) {
+      RaftMembershipManager membership,
+      Consumer<Throwable> onFatalError) {
     this.raft = raft;
     this.files = files;
     this.log = log;
-    this.keeper = keeper;
-    this.failed = failed;
+    this.membership = membership;
+    this.onFatalError = onFatalError;
   }
 
   /**
-   * Looks once.
+   * Runs one round of maintenance.
    *
-   * @param wanted who shall be a member
-   * @param ready whether this member leads and takes commands
+   * @param desired the desired members
+   * @param ready whether this member is the leader and accepts commands
    */
-  void look(Set<String> wanted, boolean ready) {
-    keeper.tendReaders();
-    keeper.wake();
+  void runOnce(Set<String> desired, boolean ready) {
+    membership.maintainLogReaders();
+    membership.resetStalledFollowers();
     if (ready) {
-      keeper.look(wanted);
+      membership.reconcile(desired);
     }
     if (raft.getRole() == RaftServer.Role.LEADER) {
-      // One that was elected with a full disk will never be ready.
-      handOverIfDiskIsFull(wanted);
+      // Do not wait for readiness here, because a leader that was elected with a full disk never
+      // becomes ready.
+      transferLeadershipIfDiskIsFull(desired);
     }
-    copyConfiguration();
-    settlePromises();
-    lookAtSnapshot();
+    backUpConfiguration();
+    syncHardState();
+    abandonStuckSnapshot();
   }
 
-  /** In a quiet moment: under load it would make everybody wait for the disk once more. */
-  private void settlePromises() {
+  /**
+   * Syncs the hard state, preferably while the log is idle. Under load, the extra sync would delay
+   * commits.
+   */
+  private void syncHardState() {
     LogPosition end = log.end();
     rounds++;
-    if (end.equals(lastEnd) || rounds >= ROUNDS_UNSETTLED) {
+    if (end.equals(lastEnd) || rounds >= MAX_ROUNDS_BETWEEN_SYNCS) {
       rounds = 0;
       try {
-        files.promises().settle();
+        files.hardStateStore().sync();
       } catch (IOException e) {
-        // A second try may succeed though what the first one should have written is gone.
-        failed.accept(new UncheckedIOException("it cannot be written up to where the log goes", e));
+        // Do not retry, because a second sync can succeed even though the data from the first one
+        // was lost.
+        onFatalError.accept(
+            new UncheckedIOException(
+                "failed to persist the last acknowledged Raft log position", e));
       }
     }
     lastEnd = end;
   }
 
-  /** Another member may have room, and then commands are accepted again. */
-  private void handOverIfDiskIsFull(Set<String> wanted) {
+  /**
+   * Transfers leadership if the disk is nearly full. Another member may have enough free space to
+   * accept commands.
+   */
+  private void transferLeadershipIfDiskIsFull(Set<String> desired) {
     long now = System.nanoTime();
-    if (files.disk().shortage().isPresent() && now - handedOverAt > HAND_OVER_NANOS) {
-      handedOverAt = now;
-      keeper.handOver(wanted);
+    if (files.disk().checkFreeSpace().isPresent()
+        && now - lastTransferNanos > TRANSFER_INTERVAL_NANOS) {
+      lastTransferNanos = now;
+      membership.transferLeadership(desired);
     }
   }
 
-  private void copyConfiguration() {
+  private void backUpConfiguration() {
     try {
-      Configuration present = raft.getCluster().getConfiguration();
-      if (present != null && present.index() <= raft.getCommitIndex()) {
-        files.configuration().save(present);
+      Configuration current = raft.getCluster().getConfiguration();
+      if (current != null && current.index() <= raft.getCommitIndex()) {
+        files.configuration().save(current);
       }
     } catch (IOException e) {
-      LOG.error("The copy of the list of members could not be written", e);
+      LOG.error("failed to write the backup of the Raft configuration", e);
     }
   }
 
-  private void lookAtSnapshot() {
-    if (snapshots.isStuck(log.compaction(), System.nanoTime())) {
-      LOG.error("A snapshot did not come into force; making another one");
+  private void abandonStuckSnapshot() {
+    if (stuckSnapshotDetector.isStuck(log.compaction(), System.nanoTime())) {
+      LOG.error("snapshot is stuck; taking a new one");
       log.abandonCompaction();
     }
   }

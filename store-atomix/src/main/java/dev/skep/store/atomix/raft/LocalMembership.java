@@ -8,15 +8,16 @@ import io.atomix.utils.net.Address;
 import java.util.Set;
 
 /**
- * Tells Atomix who this member is. Atomix would also take hints about failures from here; there are
- * none, its own heartbeats decide. Addresses are not used: the transport has an address book.
+ * A minimal membership service that provides the local member's identity to Atomix. It publishes no
+ * failure events, so Atomix relies on its own heartbeats. The addresses are placeholders, because
+ * the transport has its own address book.
  */
 final class LocalMembership implements ClusterMembershipService {
-  private static final Address UNUSED = Address.from("localhost", 1);
+  private static final Address PLACEHOLDER_ADDRESS = Address.from("localhost", 1);
   private final Member self;
 
   LocalMembership(String nodeId) {
-    this.self = Member.member(MemberId.from(nodeId), UNUSED);
+    this.self = Member.member(MemberId.from(nodeId), PLACEHOLDER_ADDRESS);
   }
 
   @Override
@@ -31,7 +32,7 @@ final class LocalMembership implements ClusterMembershipService {
 
   @Override
   public Member getMember(MemberId id) {
-    return Member.member(id, UNUSED);
+    return Member.member(id, PLACEHOLDER_ADDRESS);
   }
 
   @Override

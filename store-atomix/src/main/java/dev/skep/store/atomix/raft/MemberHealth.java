@@ -1,6 +1,6 @@
 package dev.skep.store.atomix.raft;
 
-import dev.skep.store.atomix.log.DamagedLogException;
+import dev.skep.store.atomix.log.CorruptLogException;
 import dev.skep.store.atomix.log.LogPosition;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -9,91 +9,102 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a member can do its part, and if not, what to do about it: its disk may have lost
- * something, or may be full.
+ * Detects conditions that prevent a member from working, such as data loss or a full disk, and
+ * describes how to fix them.
  */
 final class MemberHealth {
   private final RaftFiles files;
-  private final PeerGuard guard;
-  private final Duration patience;
-  private volatile long ledAtNanos = System.nanoTime();
-  private volatile @Nullable String refusal;
+  private final PeerRequestFilter requestFilter;
+  private final Duration timeout;
+  private volatile long leaderSeenAtNanos = System.nanoTime();
+  private volatile @Nullable String startupError;
 
   /**
-   * @param patience for so long without a leader it is no trouble that something is missing here:
-   *     the others give it back
+   * Creates a health checker.
+   *
+   * @param timeout how long the cluster must be without a leader before missing data raises an
+   *     alarm; with a leader, the data is replicated again automatically
    */
-  MemberHealth(RaftFiles files, PeerGuard guard, Duration patience) {
+  MemberHealth(RaftFiles files, PeerRequestFilter requestFilter, Duration timeout) {
     this.files = files;
-    this.guard = guard;
-    this.patience = patience;
+    this.requestFilter = requestFilter;
+    this.timeout = timeout;
   }
 
   /**
-   * Looks, before the member starts, whether the disk has lost something. Among others the member
-   * gets it back, and has no say before; one that is alone must not go on as if nothing had
-   * happened.
+   * Checks for data loss before the member starts. In a multi-member cluster, the member recovers
+   * the lost data from its peers before it participates fully. In a single-member cluster, data
+   * loss is reported as an error.
    *
-   * @param alone whether it knows of nobody else with a vote
-   * @throws DamagedLogException if the lost part cannot be had from anybody
+   * @param onlyVoter whether this member is the only known voter
+   * @throws CorruptLogException if no other member can provide the lost data
    */
-  void check(Start how, boolean alone) throws IOException {
-    switch (files.remains().conclusion(how instanceof Start.Founding, alone)) {
-      case BEGINS -> files.promises().begin(0);
-      case TAKES_PART -> {}
-      case MUST_BE_ADMITTED -> guard.mustBeAdmitted();
-      case REFUSES -> {
-        DamagedLogException damage = files.irreplaceable();
-        refusal = damage.getMessage();
-        throw damage;
+  void checkAtStartup(StartMode mode, boolean onlyVoter) throws IOException {
+    switch (files.recoveredState().startupAction(mode instanceof StartMode.Bootstrap, onlyVoter)) {
+      case BOOTSTRAP -> files.hardStateStore().initialize(0);
+      case RESUME -> {}
+      case AWAIT_READMISSION -> requestFilter.requireAdmission();
+      case FAIL -> {
+        CorruptLogException corruption = files.unrecoverableLossError();
+        startupError = corruption.getMessage();
+        throw corruption;
       }
     }
   }
 
-  /** Names the place and the way out, if a fault after which a member stops is one of its disk. */
-  static Throwable explained(Throwable fault, Path directory) {
-    for (Throwable cause = fault; cause != null; cause = cause.getCause()) {
+  /**
+   * Adds the directory and recovery instructions to a fatal error that was caused by an I/O
+   * failure. Returns other errors unchanged.
+   */
+  static Throwable withRecoveryHint(Throwable error, Path directory) {
+    for (Throwable cause = error; cause != null; cause = cause.getCause()) {
       if (cause instanceof IOException) {
         return new IOException(
-            "%s: %s: %s; look after the disk, then start skepd again"
-                .formatted(directory, fault.getMessage(), cause.getMessage()),
-            fault);
+            "%s: %s: %s; check the disk, then restart skepd"
+                .formatted(directory, error.getMessage(), cause.getMessage()),
+            error);
       }
     }
-    return fault;
+    return error;
   }
 
-  /** Takes note that there is a leader. */
-  void led() {
-    ledAtNanos = System.nanoTime();
+  /** Records that the cluster currently has a leader. */
+  void recordLeaderSeen() {
+    leaderSeenAtNanos = System.nanoTime();
   }
 
   /**
-   * What keeps the member from its work until somebody does something about it; a text for users
-   * that says where and names the way out. Cheap, and for any thread.
+   * Returns a user-facing description of the problem that requires operator action, including its
+   * location and fix, or empty if the member is healthy. This method is fast and may be called from
+   * any thread.
    */
-  Optional<String> trouble() {
-    return Optional.ofNullable(refusal).or(files.disk()::shortage).or(this::loss);
+  Optional<String> alarmMessage() {
+    return Optional.ofNullable(startupError)
+        .or(files.disk()::checkFreeSpace)
+        .or(this::dataLossMessage);
   }
 
-  /** What the disk has lost, while there is no manager to get it from. */
-  private Optional<String> loss() {
-    LogPosition lost = files.promises().pledge().lost();
-    if (System.nanoTime() - ledAtNanos < patience.toNanos()
-        || (guard.isAdmitted() && lost.equals(LogPosition.NONE))) {
+  /**
+   * Returns a description of the lost data if it currently cannot be recovered from another
+   * manager.
+   */
+  private Optional<String> dataLossMessage() {
+    LogPosition lost = files.hardStateStore().hardState().lost();
+    if (System.nanoTime() - leaderSeenAtNanos < timeout.toNanos()
+        || (requestFilter.isAdmitted() && lost.equals(LogPosition.NONE))) {
       return Optional.empty();
     }
     return Optional.of(
         files.directory()
-            + (guard.isAdmitted()
-                ? ": the disk has lost confirmed changes, up to entry "
+            + (requestFilter.isAdmitted()
+                ? ": committed changes up to Raft log entry "
                     + lost.index()
-                    + " of the log; this manager gets them back from the others when those that have"
-                    + " them are there. Start them. If they are gone for good, run 'skep swarm init"
-                    + " --force-new-cluster' on the manager that has most, and what only they had is"
-                    + " lost"
-                : " is empty, as with a new manager or after a loss of the disk; this one waits until"
-                    + " it is let in, for which more than half of all managers must be there without"
-                    + " it, and reachable from here"));
+                    + " are missing from the disk. Start the other managers so that this manager"
+                    + " can recover the changes from them. If those managers are permanently lost,"
+                    + " run 'skep swarm init --force-new-cluster' on the most up-to-date remaining"
+                    + " manager; changes that only the lost managers had will be discarded"
+                : " is empty because this manager is new or has lost its disk. It is waiting to be"
+                    + " admitted to the cluster, which requires a majority of all managers, not"
+                    + " counting this one, to be online and reachable from this node"));
   }
 }

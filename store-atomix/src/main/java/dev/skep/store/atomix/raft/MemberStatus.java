@@ -1,11 +1,14 @@
 package dev.skep.store.atomix.raft;
 
 /**
- * One member of the cluster.
+ * The status of a Raft member.
  *
- * @param id its node id
- * @param voter whether it counts for the quorum; a new member does not until it has caught up
- * @param leader whether it leads
- * @param contact whether the log reaches it, as far as this member can tell
+ * @param id the member's node ID
+ * @param voter whether the member counts toward the quorum; false for a new member until it has
+ *     caught up
+ * @param leader whether the member is the leader
+ * @param reachability whether the leader can replicate to the member, as observed by the local
+ *     member
  */
-public record MemberStatus(String id, boolean voter, boolean leader, Contact contact) {}
+public record MemberStatus(
+    String id, boolean voter, boolean leader, PeerReachability reachability) {}

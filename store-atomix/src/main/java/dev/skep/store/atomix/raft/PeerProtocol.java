@@ -17,12 +17,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries Atomix's Raft messages between members. Only what members say to each other is carried:
- * commands, queries and sessions exist on the leader alone, where {@link AtomixLeader} calls them
- * directly.
+ * Sends and receives Atomix Raft messages over the peer transport. Only member-to-member messages
+ * are supported. Commands, queries and sessions stay local to the leader, where {@link
+ * AtomixLeader} invokes them directly.
  */
 final class PeerProtocol {
-  /** Atomix's own namespace lacks the two messages that hand over leadership. */
+  /**
+   * The serialization namespace. It adds the two leadership transfer messages, which are missing
+   * from the Atomix namespace.
+   */
   static final Namespace MESSAGES =
       Namespace.builder()
           .register(RaftNamespaces.RAFT_PROTOCOL)
@@ -33,82 +36,87 @@ final class PeerProtocol {
 
   private final PeerTransport transport;
   private final Duration timeout;
-  private final Consumer<JoinResponse> joined;
+  private final Consumer<JoinResponse> onJoinResponse;
   private final Serializer serializer = Serializer.using(MESSAGES);
-  private final Complaints complaints;
-  private final Acknowledgements acknowledgements;
-  private final MemberTraffic traffic;
-  private final Supplier<Heartbeats> heartbeats;
-  private volatile @Nullable PeerGuard guard;
+  private final AppendRejections rejections;
+  private final FollowerAcks followerAcks;
+  private final InFlightRequestTracker requestTracker;
+  private final Supplier<HeartbeatSender> heartbeats;
+  private volatile @Nullable PeerRequestFilter requestFilter;
   private volatile @Nullable RaftThread raftThread;
 
   /**
-   * @param timeout of every request
-   * @param complaints told how followers answer
-   * @param acknowledgements told that they do
-   * @param traffic told what a leader sends
-   * @param heartbeats told what followers hear of commits; they are made after this
-   * @param joined told how the leader answered when this member asked to join
+   * Creates the protocol adapter.
+   *
+   * @param timeout the timeout for each request
+   * @param rejections records the followers' rejections
+   * @param followerAcks records the followers' acknowledgments
+   * @param requestTracker tracks the leader's in-flight requests
+   * @param heartbeats supplies the heartbeat sender, which is created later and tracks the commit
+   *     index sent to each follower
+   * @param onJoinResponse receives the leader's response to this member's join request
    */
   PeerProtocol(
       PeerTransport transport,
       Duration timeout,
-      Complaints complaints,
-      Acknowledgements acknowledgements,
-      MemberTraffic traffic,
-      Supplier<Heartbeats> heartbeats,
-      Consumer<JoinResponse> joined) {
+      AppendRejections rejections,
+      FollowerAcks followerAcks,
+      InFlightRequestTracker requestTracker,
+      Supplier<HeartbeatSender> heartbeats,
+      Consumer<JoinResponse> onJoinResponse) {
     this.transport = transport;
     this.timeout = timeout;
-    this.complaints = complaints;
-    this.acknowledgements = acknowledgements;
-    this.traffic = traffic;
+    this.rejections = rejections;
+    this.followerAcks = followerAcks;
+    this.requestTracker = requestTracker;
     this.heartbeats = heartbeats;
-    this.joined = joined;
+    this.onJoinResponse = onJoinResponse;
   }
 
   /**
-   * Begins to answer peers.
+   * Registers the handlers for requests from peers.
    *
-   * @param barrier completes when this member has committed something, and so leads
+   * @param barrier commits a barrier entry to confirm that this member is the leader
    */
-  void serve(PeerGuard peerGuard, RaftThread thread, Supplier<CompletableFuture<Long>> barrier) {
-    guard = peerGuard;
+  void registerHandlers(
+      PeerRequestFilter filter, RaftThread thread, Supplier<CompletableFuture<Long>> barrier) {
+    requestFilter = filter;
     raftThread = thread;
-    transport.handle(
-        RaftMessage.BEGIN_ANEW.kind(),
+    transport.registerHandler(
+        RaftMessage.READMIT.kind(),
         (peer, body) ->
             barrier
                 .get()
-                .thenCompose(index -> thread.compose(() -> peerGuard.beginAnew(peer)))
+                .thenCompose(index -> thread.compose(() -> filter.handleReadmission(peer)))
                 .thenApply(term -> ByteBuffer.allocate(Long.BYTES).putLong(0, term).array()));
-    serve(thread, RaftMessage.POLL, peerGuard::poll);
-    serve(thread, RaftMessage.VOTE, peerGuard::vote);
-    serve(thread, RaftMessage.APPEND, peerGuard::append);
-    serve(thread, RaftMessage.INSTALL, peerGuard::install);
-    serve(thread, RaftMessage.CONFIGURE, peerGuard::configure);
-    serve(thread, RaftMessage.TRANSFER, peerGuard::transfer);
-    serve(thread, RaftMessage.JOIN, (peer, request) -> peerGuard.join((JoinRequest) request));
-    serve(
+    registerHandlers(thread, RaftMessage.POLL, filter::poll);
+    registerHandlers(thread, RaftMessage.VOTE, filter::vote);
+    registerHandlers(thread, RaftMessage.APPEND, filter::append);
+    registerHandlers(thread, RaftMessage.INSTALL, filter::install);
+    registerHandlers(thread, RaftMessage.CONFIGURE, filter::configure);
+    registerHandlers(thread, RaftMessage.TRANSFER, filter::transfer);
+    registerHandlers(
+        thread, RaftMessage.JOIN, (peer, request) -> filter.join((JoinRequest) request));
+    registerHandlers(
         thread,
         RaftMessage.RECONFIGURE,
-        (peer, request) -> peerGuard.reconfigure((ReconfigureRequest) request));
+        (peer, request) -> filter.reconfigure((ReconfigureRequest) request));
   }
 
-  private <Q, R> void serve(
-      RaftThread thread, RaftMessage message, BiFunction<String, Q, CompletableFuture<R>> answer) {
-    transport.handle(
+  private <Q, R> void registerHandlers(
+      RaftThread thread, RaftMessage message, BiFunction<String, Q, CompletableFuture<R>> handler) {
+    transport.registerHandler(
         message.kind(),
         (peer, body) -> {
           Q request = serializer.decode(body);
-          return thread.compose(() -> answer.apply(peer, request)).thenApply(serializer::encode);
+          return thread.compose(() -> handler.apply(peer, request)).thenApply(serializer::encode);
         });
   }
 
-  /** Stops to answer peers. */
+  /** Unregisters the request handlers. */
   void stop() {
     for (RaftMessage message : RaftMessage.values()) {
-      transport.unhandle(message.kind());
+      transport.unregisterHandler(message.kind());
     }
   }
 
@@ -119,10 +127,11 @@ final class PeerProtocol {
   }
 
   /**
-   * What Atomix is given to reach the others. It also registers its own handlers there; they are
-   * not used, since everything passes the {@link PeerGuard}.
+   * Returns the protocol implementation that Atomix uses to reach other members. The handlers that
+   * Atomix registers on it are ignored, because all incoming requests go through {@link
+   * PeerRequestFilter}.
    */
-  RaftServerProtocol forAtomix() {
+  RaftServerProtocol asRaftServerProtocol() {
     return (RaftServerProtocol)
         Proxy.newProxyInstance(
             RaftServerProtocol.class.getClassLoader(),
@@ -138,36 +147,38 @@ final class PeerProtocol {
       case PollRequest request -> poll(member, request);
       case VoteRequest request -> vote(member, request);
       case AppendRequest request -> {
-        heartbeats.get().sent(member, request.commitIndex());
-        yield traffic.sent(member, append(member, request), () -> heartbeats.get().ended(member));
+        heartbeats.get().onRequestSent(member, request.commitIndex());
+        yield requestTracker.track(
+            member, append(member, request), () -> heartbeats.get().onRequestCompleted(member));
       }
-      case InstallRequest request -> traffic.sent(member, install(member, request));
+      case InstallRequest request -> requestTracker.track(member, install(member, request));
       case JoinRequest request -> join(member, request);
       case ConfigureRequest request ->
-          traffic.sent(member, send(member, RaftMessage.CONFIGURE, request));
+          requestTracker.track(member, send(member, RaftMessage.CONFIGURE, request));
       case ReconfigureRequest request -> send(member, RaftMessage.RECONFIGURE, request);
       case TransferRequest request -> send(member, RaftMessage.TRANSFER, request);
       default ->
           CompletableFuture.failedFuture(
-              new UnsupportedOperationException("commands and sessions do not leave their leader"));
+              new UnsupportedOperationException(
+                  "commands and sessions cannot be forwarded to another member"));
     };
   }
 
   private CompletableFuture<PollResponse> poll(MemberId member, PollRequest request) {
-    PeerGuard present = guard;
-    if (present == null || !present.mayLead()) {
-      return PeerGuard.noPoll(request.term());
+    PeerRequestFilter filter = requestFilter;
+    if (filter == null || !filter.canBecomeLeader()) {
+      return PeerRequestFilter.rejectPoll(request.term());
     }
     return send(member, RaftMessage.POLL, request);
   }
 
   private CompletableFuture<VoteResponse> vote(MemberId member, VoteRequest request) {
-    PeerGuard present = guard;
-    if (present == null || !present.mayLead()) {
-      return PeerGuard.noVote(request.term());
+    PeerRequestFilter filter = requestFilter;
+    if (filter == null || !filter.canBecomeLeader()) {
+      return PeerRequestFilter.rejectVote(request.term());
     }
     try {
-      present.ownVote(request.term());
+      filter.recordOwnVote(request.term());
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -175,64 +186,68 @@ final class PeerProtocol {
   }
 
   private CompletableFuture<AppendResponse> append(MemberId member, AppendRequest request) {
-    PeerGuard present = guard;
-    if (present != null && !present.isSound()) {
+    PeerRequestFilter filter = requestFilter;
+    if (filter != null && !filter.isLogWritable()) {
       return CompletableFuture.failedFuture(
-          new IllegalStateException("this manager cannot write its log"));
+          new IllegalStateException("this manager cannot write to its Raft log"));
     }
-    CompletableFuture<AppendResponse> response = send(member, RaftMessage.APPEND, request);
-    return response.thenApply(answer -> {
-      complaints.note(member.id(), request, answer);
-      if (answer.error() != null && answer.error().type() == PeerGuard.LACKS_SNAPSHOT) {
+    CompletableFuture<AppendResponse> future = send(member, RaftMessage.APPEND, request);
+    return future.thenApply(response -> {
+      rejections.recordResponse(member.id(), request, response);
+      if (response.error() != null
+          && response.error().type() == PeerRequestFilter.SNAPSHOT_REQUIRED) {
         resendSnapshot(member);
       }
-      if (answer.status() == RaftResponse.Status.OK && answer.succeeded()) {
-        acknowledgements.heard(member.id(), request.term());
+      if (response.status() == RaftResponse.Status.OK && response.succeeded()) {
+        followerAcks.recordAck(member.id(), request.term());
       }
-      return answer;
+      return response;
     });
   }
 
   private void resendSnapshot(MemberId follower) {
-    PeerGuard present = guard;
+    PeerRequestFilter filter = requestFilter;
     RaftThread thread = raftThread;
-    if (present != null && thread != null) {
-      thread.execute(() -> present.resendSnapshot(follower));
+    if (filter != null && thread != null) {
+      thread.execute(() -> filter.resendSnapshot(follower));
     }
   }
 
   private CompletableFuture<InstallResponse> install(MemberId member, InstallRequest request) {
-    CompletableFuture<InstallResponse> response = send(member, RaftMessage.INSTALL, request);
-    return response.thenApply(answer -> {
-      if (answer.status() == RaftResponse.Status.OK) {
-        acknowledgements.heard(member.id(), request.term());
+    CompletableFuture<InstallResponse> future = send(member, RaftMessage.INSTALL, request);
+    return future.thenApply(response -> {
+      if (response.status() == RaftResponse.Status.OK) {
+        followerAcks.recordAck(member.id(), request.term());
       }
-      return answer;
+      return response;
     });
   }
 
   private CompletableFuture<JoinResponse> join(MemberId member, JoinRequest request) {
-    return admission(member)
+    return requestAdmission(member)
         .thenCompose(
             done -> this.<JoinRequest, JoinResponse>send(member, RaftMessage.JOIN, request))
-        .thenApply(answer -> {
-          joined.accept(answer);
-          return answer;
+        .thenApply(response -> {
+          onJoinResponse.accept(response);
+          return response;
         });
   }
 
-  /** Completes when nobody counts on what this member may have lost; at once if it is sound. */
-  private CompletableFuture<Boolean> admission(MemberId member) {
-    PeerGuard present = guard;
+  /**
+   * Completes when the cluster no longer relies on data that this member may have lost. Completes
+   * immediately if the member is already admitted.
+   */
+  private CompletableFuture<Boolean> requestAdmission(MemberId member) {
+    PeerRequestFilter filter = requestFilter;
     RaftThread thread = raftThread;
-    if (present == null || thread == null || present.isAdmitted()) {
+    if (filter == null || thread == null || filter.isAdmitted()) {
       return CompletableFuture.completedFuture(true);
     }
     return transport
-        .request(member.id(), RaftMessage.BEGIN_ANEW.kind(), new byte[0], timeout)
-        .thenCompose(answer ->
+        .request(member.id(), RaftMessage.READMIT.kind(), new byte[0], timeout)
+        .thenCompose(response ->
             thread.call(() -> {
-              present.admitted(ByteBuffer.wrap(answer).getLong());
+              filter.onAdmitted(ByteBuffer.wrap(response).getLong());
               return true;
             }));
   }

@@ -1,17 +1,17 @@
 package dev.skep.store.atomix.raft;
 
-import dev.skep.store.atomix.image.StateFile;
-import dev.skep.store.atomix.image.StateFiles;
-import dev.skep.store.atomix.log.DamagedLogException;
+import dev.skep.store.atomix.log.CorruptLogException;
 import dev.skep.store.atomix.log.DiskSpace;
-import dev.skep.store.atomix.log.Durable;
-import dev.skep.store.atomix.log.LogCheck;
+import dev.skep.store.atomix.log.DurableFiles;
+import dev.skep.store.atomix.log.HardState;
+import dev.skep.store.atomix.log.HardStateStore;
 import dev.skep.store.atomix.log.LogPosition;
-import dev.skep.store.atomix.log.Pledge;
-import dev.skep.store.atomix.log.Promises;
+import dev.skep.store.atomix.log.LogValidator;
 import dev.skep.store.atomix.log.RaftSettings;
-import dev.skep.store.atomix.log.Remains;
-import dev.skep.store.atomix.snapshot.OlderSnapshot;
+import dev.skep.store.atomix.log.RecoveredState;
+import dev.skep.store.atomix.snapshot.SnapshotRetention;
+import dev.skep.store.atomix.snapshot.files.StateFile;
+import dev.skep.store.atomix.snapshot.files.StateFiles;
 import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.cluster.impl.DefaultRaftMember;
@@ -38,48 +38,49 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member's files: Atomix's own in {@code raft/}, and beside it what makes up for their faults.
- * Opening them repairs what a crash may have left, or says why that is impossible. The directory is
- * locked for this process.
+ * A member's on-disk state: the Atomix files in {@code raft/}, and additional files that make them
+ * crash-safe. Opening the files repairs any damage left by a crash, or reports why it cannot be
+ * repaired. The directory is locked for exclusive use by this process.
  */
 final class RaftFiles implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RaftFiles.class);
   private static final String PREFIX = "store";
 
   private final Path directory;
-  private final Path forced;
+  private final Path forceNewClusterMarker;
   private final FileChannel lock;
   private final RaftStorage storage;
-  private final Promises promises;
-  private final ConfigurationCopy configuration;
+  private final HardStateStore hardStateStore;
+  private final ConfigurationBackup configuration;
   private final StateFiles stateFiles;
-  private final OlderSnapshot older;
-  private final LogCheck log;
-  private final long snapshot;
-  private final LogPosition end;
+  private final SnapshotRetention snapshotRetention;
+  private final LogValidator logValidator;
+  private final long snapshotIndex;
+  private final LogPosition logEnd;
   private final DiskSpace disk;
 
   private RaftFiles(RaftSettings settings, FileChannel lock) throws IOException {
     this.directory = settings.directory();
     Path raft = directory.resolve("raft");
-    this.forced = directory.resolve("forced-new-cluster");
+    this.forceNewClusterMarker = directory.resolve("forced-new-cluster");
     this.lock = lock;
     this.disk = new DiskSpace(directory, settings.reserveBytes());
-    this.promises = Promises.open(directory.resolve("votes"), settings.nodeId());
-    this.configuration = ConfigurationCopy.open(directory.resolve("members"));
+    this.hardStateStore = HardStateStore.open(directory.resolve("hard-state"), settings.nodeId());
+    this.configuration = ConfigurationBackup.open(directory.resolve("members"));
     this.stateFiles = new StateFiles(directory.resolve("state"));
-    this.older = new OlderSnapshot(raft, directory.resolve("kept"), stateFiles);
-    this.log =
-        new LogCheck(
+    this.snapshotRetention = new SnapshotRetention(raft, directory.resolve("retained"), stateFiles);
+    this.logValidator =
+        new LogValidator(
             raft,
             PREFIX,
             directory.resolve("damaged"),
             RaftSettings.MAX_ENTRY_BYTES,
             RaftFiles::term);
-    // Atomix's own lock is a file that a crash may leave empty, and then it does not open again.
+    // A crash can leave the Atomix lock file empty, which would prevent Atomix from opening the
+    // log.
     Files.deleteIfExists(raft.resolve("." + PREFIX + ".lock"));
-    this.snapshot = older.restore();
-    this.end = repairLog();
+    this.snapshotIndex = snapshotRetention.restore();
+    this.logEnd = repairLog();
     this.storage =
         RaftStorage.builder()
             .withPrefix(PREFIX)
@@ -102,38 +103,42 @@ final class RaftFiles implements AutoCloseable {
   }
 
   private LogPosition repairLog() throws IOException {
-    Pledge pledge = promises.pledge();
-    if (pledge.misses(log.readable(snapshot))) {
-      older.restoreLog();
+    HardState hardState = hardStateStore.hardState();
+    if (hardState.isMissingEntries(logValidator.lastReadablePosition(snapshotIndex))) {
+      snapshotRetention.restoreLog();
     }
-    LogPosition readable = log.repair(snapshot, pledge.held());
-    if (pledge.misses(readable)) {
-      promises.lose(readable);
+    LogPosition readable = logValidator.repair(snapshotIndex, hardState.acknowledged());
+    if (hardState.isMissingEntries(readable)) {
+      hardStateStore.recordDataLoss(readable);
       LOG.error(
-          "The log in {} can be read up to entry {}, but was acknowledged up to entry {}: the disk"
-              + " has lost something. What was cut off is in the folder \"damaged\"",
+          "data loss detected: the Raft log in {} is readable up to entry {}, but entries up to {}"
+              + " were acknowledged. The truncated data was saved in the \"damaged\" directory",
           directory,
           readable.index(),
-          pledge.held().index());
+          hardState.acknowledged().index());
     }
     return readable;
   }
 
-  /** What the member found on its disk, repaired as far as possible. */
-  Remains remains() {
-    return new Remains(!promises.foundBlank(), promises.pledge(), end, snapshot);
+  /** Returns the state recovered from disk, after all possible repairs. */
+  RecoveredState recoveredState() {
+    return new RecoveredState(
+        !hardStateStore.wasMissingAtStartup(), hardStateStore.hardState(), logEnd, snapshotIndex);
   }
 
   static RaftFiles open(RaftSettings settings) throws IOException {
     return open(settings, false);
   }
 
-  /** Opens all that is left, for a member that goes on without the others. */
-  static RaftFiles openAlone(RaftSettings settings) throws IOException {
+  /**
+   * Opens all remaining data, including any quarantined log, so that the member can recover without
+   * its peers.
+   */
+  static RaftFiles openForRecovery(RaftSettings settings) throws IOException {
     return open(settings, true);
   }
 
-  private static RaftFiles open(RaftSettings settings, boolean alone) throws IOException {
+  private static RaftFiles open(RaftSettings settings, boolean forRecovery) throws IOException {
     Files.createDirectories(settings.directory());
     FileChannel channel =
         FileChannel.open(
@@ -141,33 +146,34 @@ final class RaftFiles implements AutoCloseable {
             StandardOpenOption.CREATE,
             StandardOpenOption.WRITE);
     try {
-      FileLock held = channel.tryLock();
-      if (held == null) {
-        throw new IOException("another process uses " + settings.directory());
+      FileLock fileLock = channel.tryLock();
+      if (fileLock == null) {
+        throw new IOException("another process is using " + settings.directory());
       }
       RaftFiles files = new RaftFiles(settings, channel);
-      SetAside aside = new SetAside(settings.directory());
-      if (files.remains().recorded()) {
-        aside.letGo();
+      LogQuarantine quarantine = new LogQuarantine(settings.directory());
+      if (files.recoveredState().hasHardState()) {
+        quarantine.discard();
         return files;
       }
-      if (alone) {
-        files.closeRecords();
-        aside.takeBack();
+      if (forRecovery) {
+        files.closeMetadataFiles();
+        quarantine.restore();
         return new RaftFiles(settings, channel);
       }
-      if (!files.hasForgottenAmongOthers(settings.nodeId())) {
+      if (!files.requiresQuarantine(settings.nodeId())) {
         return files;
       }
       LOG.error(
-          "The record in {} of what this manager has promised is gone; it joins the others anew",
+          "the Raft hard state in {} is missing; this manager will rejoin the cluster as a new"
+              + " member",
           settings.directory());
-      files.closeRecords();
-      aside.put();
+      files.closeMetadataFiles();
+      quarantine.quarantine();
       return new RaftFiles(settings, channel);
     } catch (java.nio.channels.OverlappingFileLockException e) {
       channel.close();
-      throw new IOException("this process uses " + settings.directory() + " already", e);
+      throw new IOException("this process is already using " + settings.directory(), e);
     } catch (IOException | RuntimeException e) {
       channel.close();
       throw e;
@@ -175,119 +181,130 @@ final class RaftFiles implements AutoCloseable {
   }
 
   /**
-   * Brings term, vote and members of Atomix in line with this member's own records, which have
-   * checksums. A term in which nothing was promised may be forgotten.
+   * Restores the term, vote and configuration in the Atomix metadata from this member's checksummed
+   * copies. A term in which the member neither voted nor acknowledged entries can safely be
+   * discarded.
    */
   private void repairMeta() throws IOException {
     try (MetaStore meta = storage.openMetaStore()) {
       configuration.repair(meta);
-      Pledge pledge = promises.pledge();
-      long term = remains().term();
+      HardState hardState = hardStateStore.hardState();
+      long term = recoveredState().term();
       meta.storeTerm(term);
-      meta.storeVote(term == pledge.term() ? pledge.vote().map(MemberId::from).orElse(null) : null);
+      meta.storeVote(
+          term == hardState.term() ? hardState.votedFor().map(MemberId::from).orElse(null) : null);
     }
   }
 
   /**
-   * Whether a log or a list of members is here that nobody can vouch for. By such a list alone a
-   * member would take itself for one that has a vote. One that only asks to join is not in its own.
+   * Returns whether this member belongs to a multi-member cluster and has a log or configuration
+   * but no hard state to validate it. With such a configuration, the member would consider itself a
+   * voter. A member that has only requested to join is not a voter in its own configuration.
    */
-  private boolean hasForgottenAmongOthers(String nodeId) {
-    if (remains().recorded()) {
+  private boolean requiresQuarantine(String nodeId) {
+    if (recoveredState().hasHardState()) {
       return false;
     }
     try (MetaStore meta = storage.openMetaStore()) {
-      Configuration known = meta.loadConfiguration();
-      if (known == null) {
+      Configuration stored = meta.loadConfiguration();
+      if (stored == null) {
         return false;
       }
       Set<String> voters =
-          known.members().stream()
+          stored.members().stream()
               .filter(member -> member.getType() == RaftMember.Type.ACTIVE)
               .map(member -> member.memberId().id())
               .collect(Collectors.toSet());
-      boolean votes = voters.remove(nodeId);
-      return !voters.isEmpty() && (remains().hasForgotten() || votes);
+      boolean isVoter = voters.remove(nodeId);
+      return !voters.isEmpty() && (recoveredState().hasLostHardState() || isVoter);
     }
   }
 
-  /** Says what a member has lost that is alone, so that nobody can replace it. */
-  DamagedLogException irreplaceable() throws IOException {
-    return DamagedLogException.alone(directory.toString(), missing(), !remains().isNew());
+  /** Creates the exception that reports data loss in a single-member cluster. */
+  CorruptLogException unrecoverableLossError() throws IOException {
+    return CorruptLogException.forSingleManager(
+        directory.toString(), describeDataLoss(), !recoveredState().isNew());
   }
 
-  private String missing() throws IOException {
-    LogPosition lost = promises.pledge().lost();
+  private String describeDataLoss() throws IOException {
+    LogPosition lost = hardStateStore.hardState().lost();
     if (!lost.equals(LogPosition.NONE)) {
       String since =
-          log.lastEntry(snapshot)
+          logValidator
+              .lastEntry(snapshotIndex)
               .map(RaftFiles::decode)
               .map(last ->
-                  last instanceof TimestampedEntry dated
-                      ? " since " + Instant.ofEpochMilli(dated.timestamp())
+                  last instanceof TimestampedEntry timestamped
+                      ? " since " + Instant.ofEpochMilli(timestamped.timestamp())
                       : "")
               .orElse("");
-      return "the disk has lost the confirmed changes%s (entries %d to %d of the log)"
-          .formatted(since, end.index() + 1, lost.index());
+      return "committed changes%s are missing from the disk (Raft log entries %d to %d)"
+          .formatted(since, logEnd.index() + 1, lost.index());
     }
-    return remains().isEmpty()
-        ? "the disk has lost all of it"
-        : "the disk has lost the record of what was confirmed, so the log may be too short";
+    return recoveredState().isEmpty()
+        ? "all Raft data is missing from the disk"
+        : "the Raft hard state is missing from the disk, so the Raft log may be incomplete";
   }
 
   /**
-   * Makes the member the only one, for when the majority of the others is lost for good, or for one
-   * that was alone and has lost something itself. Only a member that had a vote may go on alone:
-   * another one may lack the last commits.
+   * Makes this member the only member of its cluster. This recovers a cluster that has permanently
+   * lost its quorum, or whose only member has lost data. The member must have been a voter, because
+   * a non-voter may be missing recent commits.
    */
   void forceNewCluster(String nodeId) throws IOException {
-    Optional<String> shortage = disk.shortage();
-    if (shortage.isPresent()) {
-      throw new IOException(shortage.get());
+    Optional<String> diskError = disk.checkFreeSpace();
+    if (diskError.isPresent()) {
+      throw new IOException(diskError.get());
     }
-    boolean damaged = remains().isDamaged();
-    long last = Math.max(end.index(), snapshot);
+    boolean damaged = recoveredState().isDamaged();
+    long last = Math.max(logEnd.index(), snapshotIndex);
     if (!damaged && stateFiles.list().stream().anyMatch(file -> file.index() > last)) {
-      throw new DamagedLogException(
-          directory.toString(), "its log ends before its state; force another manager");
+      throw new CorruptLogException(
+          directory.toString(),
+          "the Raft log ends before the state files; run --force-new-cluster on another manager");
     }
     try (MetaStore meta = storage.openMetaStore()) {
       Configuration old = meta.loadConfiguration();
       boolean voter =
           old != null
               && old.members().stream()
-                  .anyMatch(m ->
-                      m.memberId().id().equals(nodeId) && m.getType() == RaftMember.Type.ACTIVE);
+                  .anyMatch(member ->
+                      member.memberId().id().equals(nodeId)
+                          && member.getType() == RaftMember.Type.ACTIVE);
       if (old == null || !voter) {
-        throw new DamagedLogException(
-            directory.toString(), "this manager had no vote and may lack commits");
+        throw new CorruptLogException(
+            directory.toString(),
+            "this manager was not a voter and may be missing committed changes");
       }
       if (damaged) {
-        writeOff(last);
+        acceptDataLoss(last);
       }
       RaftMember self =
           new DefaultRaftMember(MemberId.from(nodeId), RaftMember.Type.ACTIVE, Instant.now());
-      Configuration alone =
+      Configuration singleMember =
           new Configuration(
               Math.max(old.index(), last),
               meta.loadTerm(),
               System.currentTimeMillis(),
               new ArrayList<>(Set.of(self)));
-      Files.write(forced, new byte[0]);
-      Durable.syncDirectoryOf(forced);
-      meta.storeConfiguration(alone);
+      Files.write(forceNewClusterMarker, new byte[0]);
+      DurableFiles.syncDirectoryOf(forceNewClusterMarker);
+      meta.storeConfiguration(singleMember);
       meta.storeVote(null);
-      configuration.save(alone);
+      configuration.save(singleMember);
     }
   }
 
-  /** Goes on without what was lost; nothing of the history that is given up may come back. */
-  private void writeOff(long last) throws IOException {
-    older.giveUpLog(end.index());
-    if (end.index() < snapshot) {
-      log.beginAfter(snapshot, storage.maxLogSegmentSize());
+  /**
+   * Accepts the data loss, and deletes all files from the discarded history so that it cannot
+   * reappear.
+   */
+  private void acceptDataLoss(long last) throws IOException {
+    snapshotRetention.discardSegmentsAfter(logEnd.index());
+    if (logEnd.index() < snapshotIndex) {
+      logValidator.resetAfter(snapshotIndex, storage.maxLogSegmentSize());
     }
-    long needed = older.stateNeeded(snapshot);
+    long needed = snapshotRetention.requiredStateIndex(snapshotIndex);
     if (needed == 0 || stateFiles.chain(needed, last).isPresent()) {
       for (StateFile file : stateFiles.list()) {
         if (file.index() > last) {
@@ -295,23 +312,21 @@ final class RaftFiles implements AutoCloseable {
         }
       }
     }
-    promises.writeOff(end.index() < snapshot ? LogPosition.NONE : end);
+    hardStateStore.acceptDataLoss(logEnd.index() < snapshotIndex ? LogPosition.NONE : logEnd);
   }
 
-  /**
-   * Whether the others were given up, and the list of who shall be a member does not say so yet.
-   */
-  boolean forcedNewCluster() {
-    return Files.exists(forced);
+  /** Returns whether a new cluster was forced and the desired members have not been updated yet. */
+  boolean isForceNewClusterPending() {
+    return Files.exists(forceNewClusterMarker);
   }
 
-  void forcedNewClusterDone() {
+  void completeForceNewCluster() {
     try {
-      if (Files.deleteIfExists(forced)) {
-        Durable.syncDirectoryOf(forced);
+      if (Files.deleteIfExists(forceNewClusterMarker)) {
+        DurableFiles.syncDirectoryOf(forceNewClusterMarker);
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("the mark of a forced new cluster cannot be removed", e);
+      throw new UncheckedIOException("failed to delete the forced-new-cluster marker file", e);
     }
   }
 
@@ -323,15 +338,15 @@ final class RaftFiles implements AutoCloseable {
     return storage;
   }
 
-  OlderSnapshot older() {
-    return older;
+  SnapshotRetention snapshotRetention() {
+    return snapshotRetention;
   }
 
-  Promises promises() {
-    return promises;
+  HardStateStore hardStateStore() {
+    return hardStateStore;
   }
 
-  ConfigurationCopy configuration() {
+  ConfigurationBackup configuration() {
     return configuration;
   }
 
@@ -343,14 +358,14 @@ final class RaftFiles implements AutoCloseable {
     return disk;
   }
 
-  private void closeRecords() throws IOException {
-    promises.close();
+  private void closeMetadataFiles() throws IOException {
+    hardStateStore.close();
     configuration.close();
   }
 
   @Override
   public void close() throws IOException {
-    closeRecords();
+    closeMetadataFiles();
     lock.close();
   }
 }

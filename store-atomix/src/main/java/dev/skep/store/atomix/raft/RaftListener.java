@@ -1,16 +1,25 @@
 package dev.skep.store.atomix.raft;
 
-/** Told what happens to a member. Calls come one at a time, and must not block. */
+/**
+ * Receives a Raft member's lifecycle events. Its methods are called one at a time and must not
+ * block.
+ */
 public interface RaftListener {
-  /** The view changed; a term in which this member leads is reported as ready once. */
-  void leaderChanged(LeaderView view);
-
-  /** This member was removed from the cluster: it should be closed and its files deleted. */
-  void removed();
+  /**
+   * Called when this member's view of the leader changes. If this member is the leader, it is
+   * reported as ready only once per term.
+   */
+  void onLeaderChanged(LeaderView view);
 
   /**
-   * This member cannot go on, for example because it does not understand a command or its disk
-   * failed. It has stopped.
+   * Called when this member has been removed from the cluster. The listener should close the member
+   * and delete its files.
    */
-  void failed(Throwable cause);
+  void onRemoved();
+
+  /**
+   * Called after this member has stopped because of a fatal error, such as an unsupported command
+   * or a disk failure.
+   */
+  void onFailed(Throwable cause);
 }

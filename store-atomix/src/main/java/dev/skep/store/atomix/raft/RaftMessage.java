@@ -1,6 +1,6 @@
 package dev.skep.store.atomix.raft;
 
-/** What members ask of each other; the number is part of the wire format. */
+/** The request types that Raft members exchange. The numeric codes are part of the wire format. */
 enum RaftMessage {
   POLL(1),
   VOTE(2),
@@ -10,16 +10,19 @@ enum RaftMessage {
   JOIN(6),
   RECONFIGURE(7),
   TRANSFER(8),
-  /** From the leader: this member was removed. */
+  /** Sent by the leader to notify a member that it has been removed. */
   REMOVED(16),
-  /** From the leader: this member should lead instead. */
+  /** Sent by the leader to ask a member to take over leadership. */
   TAKE_OVER(17),
-  /** Which files with the state are there. */
-  CHAIN_OFFER(18),
-  /** A part of such a file. */
+  /** Requests the list of a member's state files. */
+  LIST_STATE_FILES(18),
+  /** Requests a chunk of a state file. */
   FILE_CHUNK(19),
-  /** To the leader: this member's files are gone, it is to be none until it has joined anew. */
-  BEGIN_ANEW(20);
+  /**
+   * Sent to the leader by a member that has lost its files and must be removed before it can
+   * rejoin.
+   */
+  READMIT(20);
 
   private final byte kind;
 

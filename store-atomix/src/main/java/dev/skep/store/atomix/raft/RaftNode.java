@@ -1,16 +1,16 @@
 package dev.skep.store.atomix.raft;
 
-import dev.skep.store.atomix.image.FileExchange;
 import dev.skep.store.atomix.log.RaftSettings;
-import dev.skep.store.atomix.proposal.Packer;
+import dev.skep.store.atomix.proposal.CommandCompressor;
 import dev.skep.store.atomix.proposal.Proposal;
 import dev.skep.store.atomix.proposal.ProposalException;
-import dev.skep.store.atomix.proposal.Proposed;
+import dev.skep.store.atomix.proposal.ProposalResult;
 import dev.skep.store.atomix.proposal.Proposer;
 import dev.skep.store.atomix.proposal.RaftCommand;
 import dev.skep.store.atomix.snapshot.AppliedState;
 import dev.skep.store.atomix.snapshot.ReplicatedStateMachine;
-import dev.skep.store.atomix.snapshot.Snapshots;
+import dev.skep.store.atomix.snapshot.SnapshotManager;
+import dev.skep.store.atomix.snapshot.files.SnapshotTransfer;
 import dev.skep.store.atomix.transport.PeerTransport;
 import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.RaftServer;
@@ -36,40 +36,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One member of a Raft cluster. Open it, start it, propose on the leader; the listener tells who
- * leads. Safe for use by many threads.
+ * A member of a Raft cluster. Callers open and start the member, and then submit proposals on the
+ * leader. A {@link RaftListener} is notified of leader changes. This class is thread-safe.
  */
 public final class RaftNode implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
 
-  /** How often the clock is looked at once a round has found that something waits. */
-  private static final Duration TICK = Duration.ofMillis(50);
+  /** Interval between timeout checks while a proposal or an election is pending. */
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(50);
 
-  /** How often members and files are looked after. */
-  private static final Duration ROUND = Duration.ofMillis(500);
+  /** Interval between membership and storage maintenance rounds. */
+  private static final Duration MAINTENANCE_INTERVAL = Duration.ofMillis(500);
 
-  /** Every so many rounds it is looked what must be kept of the files. */
-  private static final int ROUNDS_PER_CHECK = 4;
+  /** Number of maintenance rounds between snapshot retention checks. */
+  private static final int ROUNDS_PER_RETENTION_CHECK = 4;
 
   /**
-   * Followers at which nobody waits hear of a commit this much later: mostly the next entry tells
-   * them before, which would have had to wait for the announcement.
+   * Delay before a new commit index is sent to followers that have no waiting callers. The next
+   * entry usually carries the commit index sooner, and an immediate announcement would delay that
+   * entry.
    */
   private static final Duration ANNOUNCEMENT_DELAY = Duration.ofMillis(10);
 
   /**
-   * So many election timeouts without an acknowledgement make a follower lost. One that is only
-   * slow would call an election after one or two.
+   * Number of election timeouts without an acknowledgment after which a follower is considered
+   * unreachable. A follower that is merely slow would start an election after one or two timeouts.
    */
-  private static final int LOST_AFTER = 3;
+  private static final int UNREACHABLE_AFTER_ELECTION_TIMEOUTS = 3;
 
   /**
-   * What Atomix takes for the interval of heartbeats. It leaves a member that keeps failing alone
-   * for 32 of these, and only then notices that it has lost its majority.
+   * The heartbeat interval configured in Atomix, which only controls its backoff. Atomix backs off
+   * from a failing member for up to 32 of these intervals, and detects a loss of quorum only after
+   * that.
    */
-  private static final Duration BACK_OFF_UNIT = Duration.ofMillis(150);
+  private static final Duration BACKOFF_UNIT = Duration.ofMillis(150);
 
-  private static final long CLOSE_SECONDS = 5;
+  private static final long CLOSE_TIMEOUT_SECONDS = 5;
   private static final int ATOMIX_THREADS = 2;
 
   private final RaftSettings settings;
@@ -79,25 +81,26 @@ public final class RaftNode implements AutoCloseable {
   private final AppliedState state;
   private final RaftContext raft;
   private final RaftThread thread;
-  private final Heartbeats heartbeats;
+  private final HeartbeatSender heartbeats;
   private final StrictLog log;
-  private final PeerGuard guard;
+  private final PeerRequestFilter requestFilter;
   private final MemberHealth health;
-  private final Complaints complaints = new Complaints();
-  private final Acknowledgements acknowledgements;
+  private final AppendRejections rejections = new AppendRejections();
+  private final FollowerAcks followerAcks;
   private final PeerProtocol protocol;
-  private final MembershipKeeper keeper;
+  private final RaftMembershipManager membership;
   private final Housekeeping housekeeping;
-  private final LeaderWatch watch;
-  private final MemberReport report;
+  private final LeaderTracker leaderTracker;
+  private final MemberStatusReporter statusReporter;
   private final Proposer proposer;
   private final ScheduledExecutorService executor;
   private final ExecutorService background;
-  private final Packer packer = new Packer(this::propose, Thread::startVirtualThread);
+  private final CommandCompressor compressor =
+      new CommandCompressor(this::propose, Thread::startVirtualThread);
   private final AtomicBoolean stopping = new AtomicBoolean();
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
-  private final AtomicBoolean announcementIsDue = new AtomicBoolean();
-  private boolean tickIsDue;
+  private final AtomicBoolean announcementScheduled = new AtomicBoolean();
+  private boolean tickScheduled;
   private int rounds;
 
   private RaftNode(
@@ -117,75 +120,87 @@ public final class RaftNode implements AutoCloseable {
         Executors.newSingleThreadExecutor(
             Thread.ofPlatform().daemon().name("raft-state-files").factory());
     this.state = new AppliedState(machine);
-    FileExchange exchange =
-        new FileExchange(
+    SnapshotTransfer transfer =
+        new SnapshotTransfer(
             transport,
-            RaftMessage.CHAIN_OFFER.kind(),
+            RaftMessage.LIST_STATE_FILES.kind(),
             RaftMessage.FILE_CHUNK.kind(),
             files.stateFiles());
-    Snapshots snapshots =
-        new Snapshots(
+    SnapshotManager snapshots =
+        new SnapshotManager(
             state,
             machine,
             files.stateFiles(),
-            exchange::fetch,
-            this::others,
+            transfer::fetch,
+            this::peerIds,
             files.disk(),
-            Snapshots.TAIL_BYTES,
+            SnapshotManager.MAX_TAIL_BYTES,
             background);
     ReplicatedService.Type type =
         new ReplicatedService.Type(new ReplicatedService(snapshots, this::fail));
-    this.acknowledgements =
-        new Acknowledgements(System::nanoTime, settings.electionTimeout().multipliedBy(LOST_AFTER));
-    MemberTraffic traffic = new MemberTraffic(this::onRaftThread, System::nanoTime);
+    this.followerAcks =
+        new FollowerAcks(
+            System::nanoTime,
+            settings.electionTimeout().multipliedBy(UNREACHABLE_AFTER_ELECTION_TIMEOUTS));
+    InFlightRequestTracker requestTracker =
+        new InFlightRequestTracker(this::onRaftThread, System::nanoTime);
     this.protocol =
         new PeerProtocol(
             transport,
             settings.electionTimeout(),
-            complaints,
-            acknowledgements,
-            traffic,
+            rejections,
+            followerAcks,
+            requestTracker,
             this::heartbeats,
-            this::joinAnswered);
+            this::onJoinResponse);
     this.raft =
         new RaftContext(
             "store",
             MemberId.from(settings.nodeId()),
             new LocalMembership(settings.nodeId()),
-            protocol.forAtomix(),
+            protocol.asRaftServerProtocol(),
             files.storage(),
             type,
             ThreadModel.SHARED_THREAD_POOL.factory("raft-%d", ATOMIX_THREADS, LOG),
             true);
     raft.setElectionTimeout(settings.electionTimeout());
-    raft.setHeartbeatInterval(BACK_OFF_UNIT);
+    raft.setHeartbeatInterval(BACKOFF_UNIT);
     this.thread = new RaftThread(raft);
-    this.heartbeats = new Heartbeats(raft, settings.heartbeatInterval());
-    this.log = new StrictLog(raft, files.older(), this::fail);
-    this.guard =
-        new PeerGuard(
-            raft, files.promises(), log, files.disk(), state::members, this::isReady, this::fail);
+    this.heartbeats = new HeartbeatSender(raft, settings.heartbeatInterval());
+    this.log = new StrictLog(raft, files.snapshotRetention(), this::fail);
+    this.requestFilter =
+        new PeerRequestFilter(
+            raft,
+            files.hardStateStore(),
+            log,
+            files.disk(),
+            state::members,
+            this::isReady,
+            this::fail);
     this.health =
-        new MemberHealth(files, guard, settings.electionTimeout().multipliedBy(LOST_AFTER));
-    this.keeper = new MembershipKeeper(raft, guard, traffic, transport);
-    this.housekeeping = new Housekeeping(raft, files, log, keeper, this::fail);
-    this.watch = new LeaderWatch(raft, files, state, listener, executor);
-    this.report = new MemberReport(raft, watch, acknowledgements, complaints);
+        new MemberHealth(
+            files,
+            requestFilter,
+            settings.electionTimeout().multipliedBy(UNREACHABLE_AFTER_ELECTION_TIMEOUTS));
+    this.membership = new RaftMembershipManager(raft, requestFilter, requestTracker, transport);
+    this.housekeeping = new Housekeeping(raft, files, log, membership, this::fail);
+    this.leaderTracker = new LeaderTracker(raft, files, state, listener, executor);
+    this.statusReporter = new MemberStatusReporter(raft, leaderTracker, followerAcks, rejections);
     this.proposer =
         new Proposer(
-            new AtomixLeader(raft, thread, guard, files.disk(), type, complaints::text),
+            new AtomixLeader(raft, thread, requestFilter, files.disk(), type, rejections::summary),
             executor,
             System::nanoTime,
-            settings.commandDeadline(),
-            this::proposing);
-    exchange.serve(snapshots::chain, background);
+            settings.commandTimeout(),
+            this::onProposerReady);
+    transfer.registerHandlers(snapshots::chain, background);
   }
 
   /**
-   * Opens a member's files. It does nothing for the cluster before it is started.
+   * Opens a member's files. The member does not participate in the cluster until it is started.
    *
-   * @throws IOException if the files cannot be used
-   * @throws dev.skep.store.atomix.log.DamagedLogException if they cannot be trusted
+   * @throws IOException if the files cannot be accessed
+   * @throws dev.skep.store.atomix.log.CorruptLogException if the files are corrupt
    */
   public static RaftNode open(
       RaftSettings settings,
@@ -203,72 +218,80 @@ public final class RaftNode implements AutoCloseable {
   }
 
   /**
-   * Makes a member that is not open the only one of its cluster, for when most of the others are
-   * lost for good. Keep a copy of its directory. Members that were given up must not be started
-   * again with their old files.
+   * Makes this member the only member of its cluster, to recover from a permanent loss of quorum.
+   * The member must be closed, and its directory should be backed up first. The removed members
+   * must not be restarted with their old files.
    *
-   * @throws dev.skep.store.atomix.log.DamagedLogException if it may lack commits
+   * @throws dev.skep.store.atomix.log.CorruptLogException if the member may be missing committed
+   *     entries
    */
   public static void forceNewCluster(RaftSettings settings) throws IOException {
-    try (RaftFiles files = RaftFiles.openAlone(settings)) {
+    try (RaftFiles files = RaftFiles.openForRecovery(settings)) {
       files.forceNewCluster(settings.nodeId());
     }
   }
 
   /**
-   * Starts.
+   * Starts the member.
    *
-   * @return completes when this member is in its cluster, knows the leader and applies what was
-   *     committed; one that leads may have applied no more than the first entry
+   * @return a future that completes when this member has joined the cluster, has discovered the
+   *     leader and is applying committed entries; if this member is the leader, it may have applied
+   *     only the first entry at that point
    */
-  public CompletableFuture<Void> start(Start how) {
+  public CompletableFuture<Void> start(StartMode mode) {
     raft.addRoleChangeListener(role -> {
       long term = raft.getTerm();
-      complaints.roleChanged(term);
-      acknowledgements.roleChanged(term);
-      thread.execute(heartbeats::roleChanged);
+      rejections.onRoleChanged(term);
+      followerAcks.onRoleChanged(term);
+      thread.execute(heartbeats::onRoleChanged);
       execute(() -> {
-        watch.roleChanged(role, term, proposer);
-        tickSoon();
+        leaderTracker.onRoleChanged(role, term, proposer);
+        scheduleTick();
       });
     });
-    raft.addLeaderElectionListener(leader -> execute(() -> watch.look(proposer)));
-    protocol.serve(guard, thread, this::barrier);
-    transport.handle(RaftMessage.TAKE_OVER.kind(), this::takeOver);
-    transport.handle(RaftMessage.REMOVED.kind(), this::toldRemoved);
-    CompletableFuture<Void> here = new CompletableFuture<>();
+    raft.addLeaderElectionListener(leader -> execute(() -> leaderTracker.refresh(proposer)));
+    protocol.registerHandlers(requestFilter, thread, this::barrier);
+    transport.registerHandler(RaftMessage.TAKE_OVER.kind(), this::handleTakeover);
+    transport.registerHandler(RaftMessage.REMOVED.kind(), this::handleRemoved);
+    CompletableFuture<Void> started = new CompletableFuture<>();
     thread.execute(() -> {
       try {
-        health.check(how, isAlone(how));
+        health.checkAtStartup(mode, isOnlyVoter(mode));
         log.prepareSegment();
-        enter(how)
+        bootstrapOrJoin(mode)
             .whenComplete((v, error) -> {
               if (error == null) {
-                raft.awaitState(RaftContext.State.READY, s -> here.complete(null));
+                raft.awaitState(RaftContext.State.READY, s -> started.complete(null));
               } else {
-                here.completeExceptionally(error);
+                started.completeExceptionally(error);
               }
             });
       } catch (IOException | RuntimeException e) {
-        here.completeExceptionally(e);
+        started.completeExceptionally(e);
       }
     });
     executor.scheduleWithFixedDelay(
-        this::round, TICK.toMillis(), ROUND.toMillis(), TimeUnit.MILLISECONDS);
-    return here;
+        this::runMaintenance,
+        TICK_INTERVAL.toMillis(),
+        MAINTENANCE_INTERVAL.toMillis(),
+        TimeUnit.MILLISECONDS);
+    return started;
   }
 
-  /** Whether nobody else has a vote: then this member will lead, whatever it lacks. */
-  private boolean isAlone(Start how) {
+  /**
+   * Returns whether there are no other voters. In that case this member becomes the leader even if
+   * it is missing entries.
+   */
+  private boolean isOnlyVoter(StartMode mode) {
     return raft.getCluster().getConfiguration() == null
-        ? how.others(settings.nodeId()).isEmpty()
+        ? mode.peersOf(settings.nodeId()).isEmpty()
         : raft.getCluster().getActiveMemberStates().isEmpty();
   }
 
-  private CompletableFuture<Void> enter(Start how) {
-    return switch (how) {
-      case Start.Founding founding -> raft.getCluster().bootstrap(ids(founding.members()));
-      case Start.Joining joining -> raft.getCluster().join(ids(joining.via()));
+  private CompletableFuture<Void> bootstrapOrJoin(StartMode mode) {
+    return switch (mode) {
+      case StartMode.Bootstrap bootstrap -> raft.getCluster().bootstrap(ids(bootstrap.members()));
+      case StartMode.Join join -> raft.getCluster().join(ids(join.seeds()));
     };
   }
 
@@ -276,180 +299,198 @@ public final class RaftNode implements AutoCloseable {
     return names.stream().map(MemberId::from).toList();
   }
 
-  private Heartbeats heartbeats() {
+  private HeartbeatSender heartbeats() {
     return heartbeats;
   }
 
-  private void onRaftThread(Runnable step) {
-    thread.execute(step);
+  private void onRaftThread(Runnable task) {
+    thread.execute(task);
   }
 
-  private void execute(Runnable step) {
-    later(Duration.ZERO, step);
+  private void execute(Runnable task) {
+    schedule(Duration.ZERO, task);
   }
 
-  private void later(Duration delay, Runnable step) {
+  private void schedule(Duration delay, Runnable task) {
     try {
-      executor.schedule(step, delay.toNanos(), TimeUnit.NANOSECONDS);
+      executor.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException e) {
-      LOG.debug("Not told: the member has been closed");
+      LOG.debug("dropping a task because the Raft member is closed");
     }
   }
 
   /**
-   * Replicates a command; on the leader only.
+   * Replicates a command. Must be called on the leader.
    *
-   * @return completes when it is committed and applied here; fails with {@link ProposalException}
+   * @return a future that completes when the command has been committed and applied locally, or
+   *     fails with {@link ProposalException}
    */
-  public CompletableFuture<Proposed> propose(byte[] command) {
-    return packer.propose(command);
+  public CompletableFuture<ProposalResult> propose(byte[] command) {
+    return compressor.propose(command);
   }
 
   /**
-   * Establishes that this member leads and has applied everything that was acknowledged anywhere
+   * Confirms that this member is the leader and has applied everything that any member acknowledged
    * before the call.
    *
-   * @return the index up to which another member must have applied to know the same; fails with
-   *     {@link ProposalException}
+   * @return the index that another member must apply to get the same guarantee; fails with {@link
+   *     ProposalException}
    */
   public CompletableFuture<Long> barrier() {
-    return propose(new Proposal.Barrier()).thenApply(Proposed::index);
+    return propose(new Proposal.Barrier()).thenApply(ProposalResult::index);
   }
 
   /**
-   * Whether {@link #settled} would complete at once and well: this member leads, as far as it
-   * knows, and nothing that it has sent waits for the others. Cheap, and for any thread.
+   * Returns whether {@link #awaitDrained} would immediately complete successfully, which means that
+   * this member considers itself the leader and has no entry in flight. This method is fast and may
+   * be called from any thread.
    */
-  public boolean isSettled() {
-    return !stopping.get() && proposer.isSettled();
+  public boolean isDrained() {
+    return !stopping.get() && proposer.isDrained();
   }
 
-  /** The same on a leader for as long as its term lasts, without asking the others. */
-  public CompletableFuture<Void> settled() {
+  /**
+   * Completes when the leader has applied its in-flight entry. Unlike {@link #barrier}, this method
+   * does not contact the followers, so the state is current only if this member is still the
+   * leader.
+   */
+  public CompletableFuture<Void> awaitDrained() {
     return stopping.get()
         ? CompletableFuture.failedFuture(new ProposalException.NotLeader(Optional.empty()))
-        : proposer.settled();
+        : proposer.drained();
   }
 
-  private CompletableFuture<Proposed> propose(Proposal proposal) {
+  private CompletableFuture<ProposalResult> propose(Proposal proposal) {
     if (stopping.get()) {
       return CompletableFuture.failedFuture(new ProposalException.NotLeader(Optional.empty()));
     }
-    CompletableFuture<Proposed> result = proposer.propose(proposal);
+    CompletableFuture<ProposalResult> result = proposer.propose(proposal);
     if (!(proposal instanceof Proposal.Barrier)) {
-      result.thenRun(this::announceSoon);
+      result.thenRun(this::scheduleAnnouncement);
     }
     return result;
   }
 
-  /** Completes when a log entry has been applied here, on the thread that applied it. */
-  public CompletableFuture<Void> applied(long index) {
-    return state.reached(index);
+  /**
+   * Completes when the entry at the given index has been applied locally. Callbacks run on the
+   * state machine thread.
+   */
+  public CompletableFuture<Void> awaitApplied(long index) {
+    return state.awaitApplied(index);
   }
 
-  /** Why a leader that is not ready does not take commands. */
-  public String obstacle() {
-    return proposer.obstacle();
+  /** Returns the reason why an elected leader is not accepting commands yet. */
+  public String notReadyReason() {
+    return proposer.lastError();
   }
 
   /**
-   * What keeps this member from its work until somebody does something about it; a text for users
-   * that says where and names the way out. Cheap, and for any thread.
+   * Returns a user-facing description of the problem that requires operator action, including its
+   * location and fix, or empty if the member is healthy. This method is fast and may be called from
+   * any thread.
    */
-  public Optional<String> trouble() {
-    return health.trouble();
+  public Optional<String> alarmMessage() {
+    return health.alarmMessage();
   }
 
   /**
-   * Tells the followers at once how far the log is committed, because somebody waits at one of
-   * them.
+   * Sends the commit index to the followers immediately. Used when a caller on a follower is
+   * waiting for a commit.
    */
-  public void announce() {
+  public void announceCommitIndex() {
     execute(() -> {
-      // Otherwise the entry that is on its way tells.
-      if (proposer.isSettled()) {
-        thread.execute(heartbeats::announce);
+      // If an entry is in flight, it already carries the commit index.
+      if (proposer.isDrained()) {
+        thread.execute(heartbeats::announceCommitIndex);
       }
     });
   }
 
-  private void announceSoon() {
-    if (!announcementIsDue.getAndSet(true)) {
-      later(
+  private void scheduleAnnouncement() {
+    if (!announcementScheduled.getAndSet(true)) {
+      schedule(
           ANNOUNCEMENT_DELAY,
           () -> {
-            announcementIsDue.set(false);
-            announce();
+            announcementScheduled.set(false);
+            announceCommitIndex();
           });
     }
   }
 
-  /** Whether this member leads and has applied all that was committed before; any thread. */
+  /**
+   * Returns whether this member is the leader and has applied all previously committed entries. May
+   * be called from any thread.
+   */
   private boolean isReady() {
-    LeaderView view = watch.view();
+    LeaderView view = leaderTracker.view();
     return view.ready() && view.term() == raft.getTerm();
   }
 
-  /** The present leader and term, as this member sees them. */
+  /** Returns this member's view of the current leader and term. */
   public LeaderView leader() {
-    return watch.view();
+    return leaderTracker.view();
   }
 
   /**
-   * Allows a node to join; on the leader only. It becomes a member when it starts, and votes when
-   * it has caught up.
+   * Allows a node to join. Must be called on the leader. The node becomes a member when it starts,
+   * and a voter once it has caught up.
    */
   public CompletableFuture<Void> addMember(String id) {
-    return change(new RaftCommand.MemberChange(id, true));
+    return changeMembership(new RaftCommand.MemberChange(id, true));
   }
 
   /**
-   * Removes a member, dead or alive; on the leader only. Completes when that is decided; it is done
-   * soon after. A leader that is to go first hands over. The last member cannot be removed.
+   * Removes a member, whether or not it is reachable. Must be called on the leader. The future
+   * completes when the decision is committed, and the Raft configuration changes shortly afterward.
+   * A leader that removes itself transfers leadership first. The last member cannot be removed.
    */
   public CompletableFuture<Void> removeMember(String id) {
-    return change(new RaftCommand.MemberChange(id, false));
+    return changeMembership(new RaftCommand.MemberChange(id, false));
   }
 
-  private void proposing(long term) {
-    watch.proposing(term, proposer, this::decide);
+  private void onProposerReady(long term) {
+    leaderTracker.onProposerReady(term, proposer, this::replicate);
   }
 
-  private CompletableFuture<Void> change(RaftCommand entry) {
-    if (!watch.view().ready()) {
-      return CompletableFuture.failedFuture(new ProposalException.NotLeader(watch.view().leader()));
+  private CompletableFuture<Void> changeMembership(RaftCommand entry) {
+    if (!leaderTracker.view().ready()) {
+      return CompletableFuture.failedFuture(
+          new ProposalException.NotLeader(leaderTracker.view().leader()));
     }
-    return decide(entry);
+    return replicate(entry);
   }
 
-  private CompletableFuture<Void> decide(RaftCommand entry) {
-    return propose(new Proposal.Special(entry)).thenApply(proposed -> null);
+  private CompletableFuture<Void> replicate(RaftCommand entry) {
+    return propose(new Proposal.Control(entry)).thenApply(proposed -> null);
   }
 
-  /** Who shall be a member; empty before the first leader. */
-  public Set<String> wantedMembers() {
+  /** Returns the desired members, or an empty set before the first leader has been elected. */
+  public Set<String> desiredMembers() {
     return state.members();
   }
 
-  /** The members as Raft has them at present. */
+  /** Returns the members in the current Raft configuration. */
   public List<MemberStatus> members() {
-    return report.members();
+    return statusReporter.members();
   }
 
-  /** How many entries of the log each other member lacks, by its id; on the leader only. */
+  /**
+   * Returns the number of log entries by which each follower lags, keyed by node ID. Must be called
+   * on the leader.
+   */
   public CompletableFuture<Map<String, Long>> logLag() {
-    return thread.call(report::lag);
+    return thread.call(statusReporter::lag);
   }
 
-  /** A text for people who look for the reason of a fault. */
+  /** Returns a diagnostic summary of this member for troubleshooting. */
   public CompletableFuture<String> describe() {
     return thread
-        .call(report::progress)
+        .call(statusReporter::progress)
         .thenApplyAsync(progress -> progress + ", proposer: " + proposer, executor);
   }
 
-  private List<String> others() {
-    return report.others();
+  private List<String> peerIds() {
+    return statusReporter.peerIds();
   }
 
   private void tick() {
@@ -458,106 +499,112 @@ public final class RaftNode implements AutoCloseable {
     }
     try {
       proposer.tick();
-      watch.look(proposer);
-      if (watch.view().leader().isPresent()) {
-        health.led();
+      leaderTracker.refresh(proposer);
+      if (leaderTracker.view().leader().isPresent()) {
+        health.recordLeaderSeen();
       }
-      if (watch.view().leader().isEmpty() || !proposer.isIdle()) {
-        tickSoon();
+      if (leaderTracker.view().leader().isEmpty() || !proposer.isIdle()) {
+        scheduleTick();
       }
     } catch (RuntimeException e) {
-      LOG.error("A fault in the care of proposals", e);
+      LOG.error("unexpected error while checking pending proposals", e);
     }
   }
 
-  private void tickSoon() {
-    if (!tickIsDue) {
-      tickIsDue = true;
-      later(
-          TICK,
+  private void scheduleTick() {
+    if (!tickScheduled) {
+      tickScheduled = true;
+      schedule(
+          TICK_INTERVAL,
           () -> {
-            tickIsDue = false;
+            tickScheduled = false;
             tick();
           });
     }
   }
 
-  private void round() {
+  private void runMaintenance() {
     tick();
     try {
-      List<String> others = others();
-      complaints.keepOnly(others);
-      acknowledgements.keepOnly(others);
-      Set<String> wanted = state.members();
-      boolean ready = watch.view().ready();
-      thread.execute(() -> housekeeping.look(wanted, ready));
-      if (++rounds % ROUNDS_PER_CHECK == 0) {
-        background.execute(files.older()::look);
+      List<String> peerIds = peerIds();
+      rejections.retainOnly(peerIds);
+      followerAcks.retainOnly(peerIds);
+      Set<String> desired = state.members();
+      boolean ready = leaderTracker.view().ready();
+      thread.execute(() -> housekeeping.runOnce(desired, ready));
+      if (++rounds % ROUNDS_PER_RETENTION_CHECK == 0) {
+        background.execute(files.snapshotRetention()::refresh);
       }
     } catch (RuntimeException e) {
-      LOG.error("A fault in the care of the Raft member", e);
+      LOG.error("unexpected error during Raft maintenance", e);
     }
   }
 
-  /** On a network thread. A member without room on its disk could not do more than the other. */
-  private CompletableFuture<byte[]> takeOver(String peer, byte[] body) {
-    Optional<String> shortage = files.disk().shortage();
-    if (shortage.isPresent()) {
-      return CompletableFuture.failedFuture(new IllegalStateException(shortage.get()));
+  /**
+   * Handles a leadership transfer request on a network thread. A member that is low on disk space
+   * rejects the request, because it could not accept commands either.
+   */
+  private CompletableFuture<byte[]> handleTakeover(String peer, byte[] body) {
+    Optional<String> diskError = files.disk().checkFreeSpace();
+    if (diskError.isPresent()) {
+      return CompletableFuture.failedFuture(new IllegalStateException(diskError.get()));
     }
-    LOG.info("Manager {} asks this one to lead", peer);
+    LOG.info("manager {} requested a leadership transfer to this manager", peer);
     return raft.anoint().thenApply(done -> new byte[0]);
   }
 
-  /** On a network thread. */
-  private void joinAnswered(JoinResponse response) {
+  /** Handles the response to this member's join request. Runs on a network thread. */
+  private void onJoinResponse(JoinResponse response) {
     if (response.status() == RaftResponse.Status.ERROR
         && response.error() != null
-        && PeerGuard.NOT_A_MEMBER.equals(response.error().message())) {
-      execute(listener::removed);
+        && response.error().type() == PeerRequestFilter.NOT_A_MEMBER) {
+      execute(listener::onRemoved);
     }
   }
 
-  /** On a network thread. */
-  private CompletableFuture<byte[]> toldRemoved(String peer, byte[] body) {
-    LOG.info("Manager {} says that this one was removed", peer);
-    execute(listener::removed);
+  /** Handles the notification that this member has been removed. Runs on a network thread. */
+  private CompletableFuture<byte[]> handleRemoved(String peer, byte[] body) {
+    LOG.info("manager {} reports that this manager was removed from the cluster", peer);
+    execute(listener::onRemoved);
     return CompletableFuture.completedFuture(new byte[0]);
   }
 
-  /** A fault after which this member must not go on; on any thread. */
+  /** Stops this member after a fatal error. May be called from any thread. */
   private void fail(Throwable cause) {
     if (stopping.compareAndSet(false, true)) {
-      LOG.error("This manager's store stops", cause);
+      LOG.error("stopping the Raft store after a fatal error", cause);
       Thread.ofPlatform()
           .daemon()
           .name("raft-stop")
           .start(() -> {
             shutDown();
-            listener.failed(MemberHealth.explained(cause, settings.directory()));
+            listener.onFailed(MemberHealth.withRecoveryHint(cause, settings.directory()));
           });
     }
   }
 
-  /** Stops; a leader first asks another member to lead. Waits until everything has ended. */
+  /**
+   * Stops this member and waits for the shutdown to complete. A leader first tries to transfer
+   * leadership.
+   */
   @Override
   public void close() {
-    if (watch.view().ready() && others().stream().anyMatch(transport::connected)) {
-      handOver();
+    if (leaderTracker.view().ready() && peerIds().stream().anyMatch(transport::isConnected)) {
+      transferLeadership();
     }
     if (stopping.compareAndSet(false, true)) {
       shutDown();
     }
-    stopped.completeOnTimeout(null, 2 * CLOSE_SECONDS, TimeUnit.SECONDS).join();
+    stopped.completeOnTimeout(null, 2 * CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
   }
 
-  /** Waits until another member leads, but not for long. */
-  private void handOver() {
-    long until = System.nanoTime() + 2 * settings.electionTimeout().toNanos();
+  /** Transfers leadership and waits up to two election timeouts for the transfer to complete. */
+  private void transferLeadership() {
+    long deadline = System.nanoTime() + 2 * settings.electionTimeout().toNanos();
     Set<String> candidates = state.members();
-    thread.execute(() -> keeper.handOver(candidates));
-    while (watch.view().ready() && System.nanoTime() - until < 0) {
-      LockSupport.parkNanos(TICK.toNanos());
+    thread.execute(() -> membership.transferLeadership(candidates));
+    while (leaderTracker.view().ready() && System.nanoTime() - deadline < 0) {
+      LockSupport.parkNanos(TICK_INTERVAL.toNanos());
     }
   }
 
@@ -570,25 +617,28 @@ public final class RaftNode implements AutoCloseable {
           raft.transition(RaftServer.Role.INACTIVE);
           return true;
         })
-        .completeOnTimeout(false, CLOSE_SECONDS, TimeUnit.SECONDS)
+        .completeOnTimeout(false, CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .exceptionally(error -> false)
-        .thenAccept(clean -> LOG.debug("The Raft role ended: {}", clean))
+        .thenAccept(clean -> LOG.debug("Raft role stopped (clean shutdown: {})", clean))
         .join();
     raft.close();
-    endBackground();
+    stopBackgroundExecutor();
     try {
       files.close();
     } catch (IOException e) {
-      LOG.warn("The files of the store could not be closed", e);
+      LOG.warn("failed to close the Raft store files", e);
     }
     stopped.complete(null);
   }
 
-  /** Nobody else may use the files before what reads and links them has ended. */
-  private void endBackground() {
+  /**
+   * Waits for the background tasks to finish. They read and link the store's files, so they must
+   * end before the files are released.
+   */
+  private void stopBackgroundExecutor() {
     background.shutdown();
     try {
-      if (!background.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
+      if (!background.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         background.shutdownNow();
       }
     } catch (InterruptedException e) {

@@ -5,19 +5,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Runs steps on Atomix's Raft thread, and hands on what they throw, which Atomix would lose. */
+/**
+ * Runs tasks on the Atomix Raft thread and propagates their exceptions, which Atomix would
+ * otherwise swallow.
+ */
 record RaftThread(RaftContext raft) {
-  void execute(Runnable step) {
-    raft.getThreadContext().execute(step);
+  void execute(Runnable task) {
+    raft.getThreadContext().execute(task);
   }
 
-  /** Runs a step whose result comes at once. */
-  <T> CompletableFuture<T> call(Supplier<T> step) {
-    return CompletableFuture.supplyAsync(step, raft.getThreadContext());
+  /** Runs a synchronous task and returns its result as a future. */
+  <T> CompletableFuture<T> call(Supplier<T> task) {
+    return CompletableFuture.supplyAsync(task, raft.getThreadContext());
   }
 
-  /** Runs a step whose result comes later. */
-  <T> CompletableFuture<T> compose(Supplier<CompletableFuture<T>> step) {
-    return call(step).thenCompose(Function.identity());
+  /** Runs a task that returns a future, and completes with that future's result. */
+  <T> CompletableFuture<T> compose(Supplier<CompletableFuture<T>> task) {
+    return call(task).thenCompose(Function.identity());
   }
 }

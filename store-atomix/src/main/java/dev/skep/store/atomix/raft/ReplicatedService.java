@@ -1,6 +1,6 @@
 package dev.skep.store.atomix.raft;
 
-import dev.skep.store.atomix.snapshot.Snapshots;
+import dev.skep.store.atomix.snapshot.SnapshotManager;
 import io.atomix.primitive.PrimitiveBuilder;
 import io.atomix.primitive.PrimitiveManagementService;
 import io.atomix.primitive.PrimitiveType;
@@ -26,14 +26,14 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 
 /**
- * The one Atomix service of this system, for Atomix's state thread. Exactly one, because Atomix
- * writes all sessions into the snapshot of each.
+ * The only Atomix service that skep registers. It runs on the Atomix state machine thread. There is
+ * a single service because Atomix writes all sessions into every service's snapshot.
  *
- * <p>Atomix goes on after an exception of a service, with a state that lacks a command, and would
- * even keep a snapshot that is cut off. So nothing leaves this class: a fault is reported, and the
- * thread waits until the member has been stopped.
+ * <p>If a service throws an exception, Atomix skips the command and continues, and it even keeps a
+ * truncated snapshot. This class therefore does not let exceptions escape. It reports the error and
+ * blocks the thread until the member has stopped.
  */
-record ReplicatedService(Snapshots snapshots, Consumer<Throwable> failed)
+record ReplicatedService(SnapshotManager snapshots, Consumer<Throwable> onFatalError)
     implements PrimitiveService {
   private static final OperationId APPLY = OperationId.command("apply");
   private static final String NAME = "skep";
@@ -70,17 +70,20 @@ record ReplicatedService(Snapshots snapshots, Consumer<Throwable> failed)
     }
   }
 
-  /** Ends only when the thread is interrupted, which is when the member is closed. */
+  /**
+   * Reports a fatal error and blocks until the thread is interrupted, which happens when the member
+   * is closed.
+   */
   private RuntimeException stop(Throwable cause) {
     if (!(cause instanceof InterruptedException)) {
-      failed.accept(cause);
+      onFatalError.accept(cause);
       try {
         new CountDownLatch(1).await();
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
     }
-    return new IllegalStateException("this member has stopped", cause);
+    return new IllegalStateException("this Raft member has stopped", cause);
   }
 
   @Override
@@ -103,7 +106,7 @@ record ReplicatedService(Snapshots snapshots, Consumer<Throwable> failed)
   @Override
   public void close(SessionId session) {}
 
-  /** Names the service to Atomix; every member has its own, with its own state. */
+  /** Registers the service with Atomix. Each member has its own instance with its own state. */
   @SuppressWarnings("rawtypes")
   static final class Type implements PrimitiveType, PrimitiveTypeRegistry {
     private static final Namespace CONFIG =
@@ -140,13 +143,13 @@ record ReplicatedService(Snapshots snapshots, Consumer<Throwable> failed)
 
     @Override
     public PrimitiveConfig newConfig() {
-      throw new UnsupportedOperationException("there are no clients");
+      throw new UnsupportedOperationException("Atomix clients are not supported");
     }
 
     @Override
     public PrimitiveBuilder newBuilder(
         String name, PrimitiveConfig config, PrimitiveManagementService management) {
-      throw new UnsupportedOperationException("there are no clients");
+      throw new UnsupportedOperationException("Atomix clients are not supported");
     }
 
     @Override

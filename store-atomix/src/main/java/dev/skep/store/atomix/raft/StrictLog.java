@@ -1,9 +1,9 @@
 package dev.skep.store.atomix.raft;
 
 import dev.skep.store.atomix.journal.SegmentWriter;
-import dev.skep.store.atomix.log.Durable;
+import dev.skep.store.atomix.log.DurableFiles;
 import dev.skep.store.atomix.log.LogPosition;
-import dev.skep.store.atomix.snapshot.OlderSnapshot;
+import dev.skep.store.atomix.snapshot.SnapshotRetention;
 import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.impl.RaftServiceManager;
 import io.atomix.protocols.raft.protocol.AppendRequest;
@@ -22,42 +22,47 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes Atomix's log keep its promises, for the Raft thread. Only this class, {@link Heartbeats}
- * and {@link SegmentWriter} reach into Atomix by reflection; the fields are those of 3.1.12.
+ * Works around durability and consistency bugs in the Atomix log. This class is confined to the
+ * Raft thread. Only this class, {@link HeartbeatSender} and {@link SegmentWriter} access Atomix by
+ * reflection, and they depend on the fields of version 3.1.12.
  *
- * <p>Atomix has a switch to flush what is committed, and loses it on the way to the journal. Its
- * readers do not notice when entries that they have read ahead are replaced. And when writing a
- * snapshot fails, it waits for that snapshot for ever.
+ * <p>Atomix has a flush-on-commit option but does not pass it to the journal. Its readers do not
+ * detect when entries that they have buffered are replaced. If writing a snapshot fails, it waits
+ * for that snapshot forever.
  */
 final class StrictLog {
   private final RaftContext raft;
-  private final OlderSnapshot older;
+  private final SnapshotRetention snapshotRetention;
   private final SegmentedJournal<RaftLogEntry> journal;
   private final Field currentSegment;
   private final Field compaction;
-  private final RaftLogReader applied;
-  private final Consumer<Throwable> failed;
+  private final RaftLogReader applyReader;
+  private final Consumer<Throwable> onFatalError;
   private @Nullable SegmentWriter prepared;
-  private volatile boolean broken;
+  private volatile boolean syncFailed;
 
   /**
-   * @param failed told when nobody knows any more what is on the disk: the member must not go on
+   * Wraps the log of a Raft context.
+   *
+   * @param onFatalError called when a sync fails and the contents of the disk are unknown; the
+   *     member must then stop
    */
   @SuppressWarnings("unchecked")
-  StrictLog(RaftContext raft, OlderSnapshot older, Consumer<Throwable> failed) {
+  StrictLog(
+      RaftContext raft, SnapshotRetention snapshotRetention, Consumer<Throwable> onFatalError) {
     this.raft = raft;
-    this.older = older;
-    this.failed = failed;
+    this.snapshotRetention = snapshotRetention;
+    this.onFatalError = onFatalError;
     try {
       this.journal =
           (SegmentedJournal<RaftLogEntry>) field(RaftLog.class, "journal").get(raft.getLog());
       this.currentSegment = field(SegmentedJournal.class, "currentSegment");
       this.compaction = field(RaftServiceManager.class, "compactFuture");
-      this.applied =
+      this.applyReader =
           (RaftLogReader) field(RaftServiceManager.class, "reader").get(raft.getServiceManager());
       field(SegmentedJournal.class, "flushOnCommit").set(journal, true);
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("this is not Atomix 3.1.12", e);
+      throw new IllegalStateException("unsupported Atomix version: expected 3.1.12", e);
     }
   }
 
@@ -67,98 +72,109 @@ final class StrictLog {
     return field;
   }
 
-  /** Puts everything that was appended on the disk. */
+  /** Syncs all appended entries to disk. */
   void flush() {
     prepareSegment();
     raft.getLogWriter().flush();
-    serveReaders();
+    wrapReaders();
   }
 
-  /** A reader that has come to another segment has begun to read its file. */
-  private void serveReaders() {
+  /**
+   * Wraps the current segment's readers. A reader that has moved to a new segment initially reads
+   * directly from the file.
+   */
+  private void wrapReaders() {
     JournalSegment<RaftLogEntry> segment = current();
     try {
-      writer(segment).serveReaders(segment);
+      writer(segment).wrapReaders(segment);
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("this is not Atomix 3.1.12", e);
+      throw new IllegalStateException("unsupported Atomix version: expected 3.1.12", e);
     }
   }
 
-  /** Makes a new segment ready for its entries, if that was not done yet. */
+  /**
+   * Preallocates the current segment and syncs its directory, unless this has already been done.
+   */
   void prepareSegment() {
     JournalSegment<RaftLogEntry> segment = current();
     SegmentWriter writer = writer(segment);
     if (writer != prepared) {
       try {
-        writer.makeReady();
-        Durable.syncDirectoryOf(segment.file().file().toPath());
+        writer.preallocate();
+        DurableFiles.syncDirectoryOf(segment.file().file().toPath());
       } catch (IOException e) {
         throw new IllegalStateException(
-            "a segment of the log in " + journal.directory() + " cannot be prepared", e);
+            "failed to prepare a Raft log segment in " + journal.directory(), e);
       }
       prepared = writer;
     }
   }
 
-  /** Whether a part of the log may not be on the disk and never will be; for any thread. */
-  boolean isBroken() {
-    return broken;
+  /**
+   * Returns whether a disk sync has failed, in which case part of the log may never become durable.
+   * May be called from any thread.
+   */
+  boolean hasFailed() {
+    return syncFailed;
   }
 
-  private void broke(IOException cause) {
-    broken = true;
-    failed.accept(new UncheckedIOException("it cannot be written up to where the log goes", cause));
+  private void onSyncFailed(IOException cause) {
+    syncFailed = true;
+    onFatalError.accept(new UncheckedIOException("failed to sync the Raft log", cause));
   }
 
   /**
-   * Makes the readers read from the file what comes next. They read ahead, and when the end of the
-   * log is replaced by a new leader's entries, Atomix tells only those that have passed that point:
-   * the others would go on with what they have read, apply entries that do not exist any more, and
-   * then find nothing at the place where they think the next one begins.
+   * Discards the readers' read-ahead buffers. When a new leader's entries replace the end of the
+   * log, Atomix resets only the readers that are past the truncation point. The other readers would
+   * apply buffered entries that no longer exist, and then look for the next entry at the wrong
+   * offset.
    */
-  void forgetReadAhead() {
-    applied.reset(applied.getNextIndex());
+  void discardReadAhead() {
+    applyReader.reset(applyReader.getNextIndex());
     raft.getLogReader().reset(raft.getLogReader().getNextIndex());
   }
 
-  /** Where the next entry is written: in which segment, and where in it. */
-  record Place(JournalSegment<RaftLogEntry> segment, long position) {}
+  /** The segment and file offset at which the next entry will be written. */
+  record WritePosition(JournalSegment<RaftLogEntry> segment, long position) {}
 
-  Place place() {
+  WritePosition writePosition() {
     JournalSegment<RaftLogEntry> segment = current();
     try {
-      return new Place(segment, writer(segment).position());
+      return new WritePosition(segment, writer(segment).position());
     } catch (IOException e) {
-      throw new UncheckedIOException("the end of " + segment.file().file() + " is not known", e);
+      throw new UncheckedIOException(
+          "failed to determine the write position in " + segment.file().file(), e);
     }
   }
 
   /**
-   * Makes zeros of what is left behind the end of a log that became shorter. Atomix does so for
-   * half a megabyte only, and an old entry that begins where a new one ends counts as the next.
+   * Overwrites the stale data after the end of a truncated log with zeros. Atomix clears only 512
+   * KiB, and a stale entry that starts exactly where a new one ends would be read as the next
+   * entry.
    *
-   * @param former where the log ended before
+   * @param previousEnd the write position before the truncation
    */
-  void clearBehind(Place former) {
+  void zeroTruncatedTail(WritePosition previousEnd) {
     JournalSegment<RaftLogEntry> segment = current();
     try {
-      if (segment == former.segment) {
-        writer(segment).clear(former.position);
-      } else if (segment.index() < former.segment.index()) {
-        writer(segment).clear(segment.descriptor().maxSegmentSize());
+      if (segment == previousEnd.segment) {
+        writer(segment).zeroUpTo(previousEnd.position);
+      } else if (segment.index() < previousEnd.segment.index()) {
+        writer(segment).zeroUpTo(segment.descriptor().maxSegmentSize());
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("the end of " + segment.file().file() + " is not cleared", e);
+      throw new UncheckedIOException(
+          "failed to clear the truncated entries in " + segment.file().file(), e);
     }
   }
 
   /**
-   * Where a leader's log parts from this one.
+   * Finds the point at which the leader's log diverges from the local log.
    *
-   * @return the last entry that both have; empty if nothing here differs from what the leader
-   *     sends, or if it does not fit
+   * @return the last entry that both logs share, or empty if no local entry conflicts with the
+   *     request or if the request's previous entry does not match
    */
-  Optional<LogPosition> fork(AppendRequest request) {
+  Optional<LogPosition> findDivergence(AppendRequest request) {
     long last = raft.getLogWriter().getLastIndex();
     LogPosition common = new LogPosition(request.prevLogTerm(), request.prevLogIndex());
     if (common.index() > 0 && term(common.index()) != common.term()) {
@@ -177,7 +193,7 @@ final class StrictLog {
     return Optional.empty();
   }
 
-  /** The term of an entry; zero if it is not in the log. */
+  /** Returns the term of the entry at the given index, or zero if the entry is not in the log. */
   private long term(long index) {
     RaftLogReader reader = raft.getLogReader();
     if (reader.getNextIndex() != index) {
@@ -186,27 +202,31 @@ final class StrictLog {
     return reader.getNextIndex() == index && reader.hasNext() ? reader.next().entry().term() : 0;
   }
 
-  /** Makes the log end earlier; that is on the disk when this returns. */
+  /** Truncates the log after the given index. The change is durable when this method returns. */
   void truncate(long end) throws IOException {
-    Place former = place();
+    WritePosition previousEnd = writePosition();
     raft.getLogWriter().truncate(end);
-    clearBehind(former);
-    forgetReadAhead();
+    zeroTruncatedTail(previousEnd);
+    discardReadAhead();
     flush();
-    Durable.syncDirectoryOf(current().file().file().toPath());
-    older.giveUpLog(end);
+    DurableFiles.syncDirectoryOf(current().file().file().toPath());
+    snapshotRetention.discardSegmentsAfter(end);
   }
 
-  /** Atomix has given up the whole log, and begins another behind a snapshot. */
-  void begunAnew() {
+  /**
+   * Deletes the retained segments after Atomix has discarded the entire log and started a new one
+   * after a snapshot.
+   */
+  void onLogReset() {
     try {
-      older.giveUpLog(0);
+      snapshotRetention.discardSegmentsAfter(0);
     } catch (IOException e) {
-      throw new UncheckedIOException("the former log in " + journal.directory() + " stays", e);
+      throw new UncheckedIOException(
+          "failed to delete the retained segments of the Raft log in " + journal.directory(), e);
     }
   }
 
-  /** The last entry of the log. */
+  /** Returns the position of the last entry in the log. */
   LogPosition end() {
     Indexed<RaftLogEntry> last = raft.getLogWriter().getLastEntry();
     return last == null ? LogPosition.NONE : new LogPosition(last.entry().term(), last.index());
@@ -217,30 +237,28 @@ final class StrictLog {
     try {
       return (JournalSegment<RaftLogEntry>) currentSegment.get(journal);
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("this is not Atomix 3.1.12", e);
+      throw new IllegalStateException("unsupported Atomix version: expected 3.1.12", e);
     }
   }
 
   private SegmentWriter writer(JournalSegment<RaftLogEntry> segment) {
     try {
-      return SegmentWriter.of(segment, this::broke);
+      return SegmentWriter.install(segment, this::onSyncFailed);
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("this is not Atomix 3.1.12", e);
+      throw new IllegalStateException("unsupported Atomix version: expected 3.1.12", e);
     }
   }
 
-  /**
-   * Stands for the snapshot that is being made or waits to come into force; null if there is none.
-   */
+  /** Returns an object that identifies the snapshot in progress, or null if there is none. */
   @Nullable Object compaction() {
     try {
       return compaction.get(raft.getServiceManager());
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("this is not Atomix 3.1.12", e);
+      throw new IllegalStateException("unsupported Atomix version: expected 3.1.12", e);
     }
   }
 
-  /** Forgets a snapshot that will never come into force, so that the next one can be made. */
+  /** Abandons a stuck snapshot so that the next one can start. */
   void abandonCompaction() {
     try {
       if (compaction.get(raft.getServiceManager()) instanceof CompletableFuture<?> stuck) {
@@ -248,7 +266,7 @@ final class StrictLog {
         stuck.complete(null);
       }
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("this is not Atomix 3.1.12", e);
+      throw new IllegalStateException("unsupported Atomix version: expected 3.1.12", e);
     }
   }
 }

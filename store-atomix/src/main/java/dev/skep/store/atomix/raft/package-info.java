@@ -1,17 +1,25 @@
 /**
- * Replicates commands among managers with Atomix's Raft, and knows nothing of what they mean.
+ * Replicates opaque commands among managers using the Atomix Raft implementation.
  *
- * <p>A {@link dev.skep.store.atomix.raft.RaftNode} is one member. It applies the same {@link
- * dev.skep.store.atomix.snapshot.ReplicatedStateMachine} commands in the same order as every other
- * member. Only Atomix's low level is used, its Raft log, elections and replication; its clients,
- * timers and storage have faults, and most classes here exist to keep one of them out:
- * docs/atomix.md lists them.
+ * <p>A {@link dev.skep.store.atomix.raft.RaftNode} is one Raft member. Every member applies the
+ * same {@link dev.skep.store.atomix.snapshot.ReplicatedStateMachine} commands in the same order.
+ * Only the low-level parts of Atomix are used: the Raft log, leader election and replication. Its
+ * clients, timers and storage have bugs, and most classes in this package work around one of them.
+ * The bugs are listed in docs/internals/atomix.md.
  *
- * <p>What always holds: an acknowledged command is on the disks of a majority; at most one Raft
- * command is in flight, and carries all that waited; a command that failed as not proposed will
- * never be applied, any other failure says that its outcome is unknown; a member that cannot apply
- * a command stops rather than diverge. Threads: Atomix's Raft thread owns log and roles, its state
- * thread applies, the proposer thread owns what waits. A class says which thread it belongs to.
+ * <p>This package guarantees the following:
+ *
+ * <ul>
+ *   <li>An acknowledged command is durable on a majority of the members.
+ *   <li>At most one Raft command is in flight, and it batches all queued proposals.
+ *   <li>A command that is reported as not proposed is never applied. All other failures report an
+ *       unknown outcome.
+ *   <li>A member that cannot apply a command stops instead of diverging.
+ * </ul>
+ *
+ * <p>The Atomix Raft thread owns the log and the roles, the Atomix state machine thread applies
+ * commands, and the proposer thread owns the queued proposals. Each class documents which thread it
+ * is confined to.
  */
 @org.jspecify.annotations.NullMarked
 package dev.skep.store.atomix.raft;

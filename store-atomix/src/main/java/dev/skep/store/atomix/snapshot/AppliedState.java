@@ -1,8 +1,8 @@
 package dev.skep.store.atomix.snapshot;
 
-import dev.skep.store.atomix.proposal.Packing;
+import dev.skep.store.atomix.proposal.BatchResults;
+import dev.skep.store.atomix.proposal.Compression;
 import dev.skep.store.atomix.proposal.RaftCommand;
-import dev.skep.store.atomix.proposal.Results;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -14,45 +14,46 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What follows from the log: the state machine, who shall be a member, and the parts of a large
- * command so far. Belongs to the thread that applies; the index and the members may be read by any.
+ * The state derived from the Raft log: the state machine, the desired members, and the fragments of
+ * a partially received command. This class is confined to the state machine thread, except that any
+ * thread may read the index and the members.
  */
 public final class AppliedState {
   private final ReplicatedStateMachine machine;
-  private final NavigableMap<Long, CompletableFuture<Void>> awaited = new TreeMap<>();
+  private final NavigableMap<Long, CompletableFuture<Void>> waiters = new TreeMap<>();
   private volatile long index;
   private volatile Set<String> members = Set.of();
-  private ByteArrayOutputStream parts = new ByteArrayOutputStream();
-  private int nextPart;
+  private ByteArrayOutputStream fragments = new ByteArrayOutputStream();
+  private int nextFragment;
 
   public AppliedState(ReplicatedStateMachine machine) {
     this.machine = machine;
   }
 
-  /** The last log entry that was applied, of those that carry commands. */
+  /** Returns the index of the last applied entry that carried commands. */
   long index() {
     return index;
   }
 
-  /** Who shall be a member; empty while nothing was said about it. */
+  /** Returns the desired members, or an empty set if they have not been set yet. */
   public Set<String> members() {
     return members;
   }
 
-  /** Applies an entry, and returns the encoded results of its commands. */
-  byte[] apply(long at, byte[] payload) {
+  /** Applies an entry and returns the encoded results of its commands. */
+  byte[] apply(long entryIndex, byte[] payload) {
     byte[] results =
         switch (RaftCommand.decode(payload)) {
           case RaftCommand.Batch batch -> {
-            if (!batch.between()) {
-              forgetParts();
+            if (!batch.interleaved()) {
+              discardFragments();
             }
-            yield applyAll(at, batch.commands());
+            yield applyAll(entryIndex, batch.commands());
           }
-          case RaftCommand.Fragment fragment -> applyPart(at, fragment);
-          case RaftCommand.Members all -> {
-            if (members.isEmpty() || !all.onlyFirst()) {
-              members = Set.copyOf(all.ids());
+          case RaftCommand.Fragment fragment -> applyFragment(entryIndex, fragment);
+          case RaftCommand.Members memberSet -> {
+            if (members.isEmpty() || !memberSet.onlyIfUnset()) {
+              members = Set.copyOf(memberSet.ids());
             }
             yield new byte[0];
           }
@@ -61,35 +62,35 @@ public final class AppliedState {
             yield new byte[0];
           }
         };
-    reach(at);
+    advanceTo(entryIndex);
     return results;
   }
 
-  /** Completes when an index has been applied; on the thread that applies it. */
-  public CompletableFuture<Void> reached(long wanted) {
-    synchronized (awaited) {
-      if (index >= wanted) {
+  /** Completes when the given index has been applied. Callbacks run on the state machine thread. */
+  public CompletableFuture<Void> awaitApplied(long targetIndex) {
+    synchronized (waiters) {
+      if (index >= targetIndex) {
         return CompletableFuture.completedFuture(null);
       }
-      return awaited.computeIfAbsent(wanted, w -> new CompletableFuture<>());
+      return waiters.computeIfAbsent(targetIndex, w -> new CompletableFuture<>());
     }
   }
 
-  private void reach(long at) {
-    List<CompletableFuture<Void>> here;
-    synchronized (awaited) {
-      index = at;
-      NavigableMap<Long, CompletableFuture<Void>> due = awaited.headMap(at, true);
-      here = List.copyOf(due.values());
+  private void advanceTo(long entryIndex) {
+    List<CompletableFuture<Void>> completed;
+    synchronized (waiters) {
+      index = entryIndex;
+      NavigableMap<Long, CompletableFuture<Void>> due = waiters.headMap(entryIndex, true);
+      completed = List.copyOf(due.values());
       due.clear();
     }
-    here.forEach(waiting -> waiting.complete(null));
+    completed.forEach(waiter -> waiter.complete(null));
   }
 
   private void applyChange(RaftCommand.MemberChange change) {
     Set<String> next = new TreeSet<>(members);
     if (next.isEmpty()) {
-      // Before the founders are listed; leaders do not propose this.
+      // The initial members have not been set yet. Leaders never propose a change in this state.
       return;
     }
     if (change.add()) {
@@ -100,75 +101,75 @@ public final class AppliedState {
     members = Set.copyOf(next);
   }
 
-  private byte[] applyAll(long at, List<byte[]> commands) {
+  private byte[] applyAll(long entryIndex, List<byte[]> commands) {
     List<byte[]> results = new ArrayList<>(commands.size());
     for (byte[] command : commands) {
-      results.add(machine.apply(at, command));
+      results.add(machine.apply(entryIndex, command));
     }
-    return Results.encode(results);
+    return BatchResults.encode(results);
   }
 
-  private byte[] applyPart(long at, RaftCommand.Fragment fragment) {
+  private byte[] applyFragment(long entryIndex, RaftCommand.Fragment fragment) {
     if (fragment.part() == 0) {
-      forgetParts();
-    } else if (fragment.part() != nextPart) {
-      // The leader that sent the first parts is gone: nobody waits for this command.
+      discardFragments();
+    } else if (fragment.part() != nextFragment) {
+      // The leader that sent the earlier fragments has been replaced, so the command was abandoned.
       return new byte[0];
     }
-    parts.writeBytes(fragment.bytes());
-    nextPart++;
-    if (nextPart < fragment.parts()) {
+    fragments.writeBytes(fragment.bytes());
+    nextFragment++;
+    if (nextFragment < fragment.parts()) {
       return new byte[0];
     }
-    byte[] joined = parts.toByteArray();
-    byte[] command = fragment.packed() ? Packing.unpacked(joined) : joined;
-    forgetParts();
-    return applyAll(at, List.of(command));
+    byte[] joined = fragments.toByteArray();
+    byte[] command = fragment.compressed() ? Compression.decompress(joined) : joined;
+    discardFragments();
+    return applyAll(entryIndex, List.of(command));
   }
 
-  private void forgetParts() {
-    parts = new ByteArrayOutputStream();
-    nextPart = 0;
+  private void discardFragments() {
+    fragments = new ByteArrayOutputStream();
+    nextFragment = 0;
   }
 
-  /** What must be kept with an image of the state machine. */
-  Head head() {
-    return new Head(index, members, nextPart, parts.toByteArray());
+  /** Returns the metadata that must be stored with a snapshot of the state machine. */
+  Header header() {
+    return new Header(index, members, nextFragment, fragments.toByteArray());
   }
 
-  void restore(Head head) {
-    members = head.members;
-    forgetParts();
-    parts.writeBytes(head.parts);
-    nextPart = head.nextPart;
-    reach(head.index);
+  void restore(Header header) {
+    members = header.members;
+    discardFragments();
+    fragments.writeBytes(header.fragments);
+    nextFragment = header.nextFragment;
+    advanceTo(header.index);
   }
 
-  /** Everything but the state machine. */
-  record Head(long index, Set<String> members, int nextPart, byte[] parts) {
+  /** The part of the applied state that is not held by the state machine. */
+  record Header(long index, Set<String> members, int nextFragment, byte[] fragments) {
     byte[] encode() {
       byte[] ids = RaftCommand.encode(new RaftCommand.Members(members, false));
-      return ByteBuffer.allocate(Long.BYTES + 2 * Integer.BYTES + ids.length + parts.length)
+      return ByteBuffer.allocate(Long.BYTES + 2 * Integer.BYTES + ids.length + fragments.length)
           .putLong(index)
-          .putInt(nextPart)
+          .putInt(nextFragment)
           .putInt(ids.length)
           .put(ids)
-          .put(parts)
+          .put(fragments)
           .array();
     }
 
-    static Head decode(byte[] bytes) {
+    static Header decode(byte[] bytes) {
       ByteBuffer in = ByteBuffer.wrap(bytes);
       long index = in.getLong();
-      int nextPart = in.getInt();
+      int nextFragment = in.getInt();
       byte[] ids = new byte[in.getInt()];
       in.get(ids);
-      byte[] parts = new byte[in.remaining()];
-      in.get(parts);
+      byte[] fragments = new byte[in.remaining()];
+      in.get(fragments);
       if (!(RaftCommand.decode(ids) instanceof RaftCommand.Members members)) {
-        throw new IllegalArgumentException("an image without members");
+        throw new IllegalArgumentException("the snapshot header contains no member list");
       }
-      return new Head(index, members.ids(), nextPart, parts);
+      return new Header(index, members.ids(), nextFragment, fragments);
     }
   }
 }

@@ -1,25 +1,31 @@
 package dev.skep.store.atomix.snapshot;
 
-import dev.skep.store.atomix.image.StateImage;
+import dev.skep.store.atomix.snapshot.files.StateSnapshot;
 import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * The state that is replicated. All methods are called by one thread. Whatever they throw stops
- * this member, because a member that skips a command would differ from the others from then on.
+ * The state machine that Raft replicates. All methods are called from a single thread. Any
+ * exception stops this member, because a member that skipped a command would diverge from the
+ * others.
  */
 public interface ReplicatedStateMachine {
   /**
-   * Applies a command. Must depend on nothing but the state and the command.
+   * Applies a command. The result must depend only on the current state and the command.
    *
-   * @param index of the log entry that carries the command; an entry may carry several
-   * @return the result for the proposer; small, since every member keeps it for a second
+   * @param index the index of the log entry that contains the command; one entry may contain
+   *     several commands
+   * @return the result for the proposer, which should be small because every member briefly retains
+   *     it
    */
   byte[] apply(long index, byte[] command);
 
-  /** The present state, at no cost. */
-  StateImage image();
+  /** Returns an immutable snapshot of the current state. This operation must be cheap. */
+  StateSnapshot snapshot();
 
-  /** Replaces the state by one that {@link StateImage#writeTo} wrote, up to the stream's end. */
+  /**
+   * Replaces the state with one written by {@link StateSnapshot#writeTo}, reading to the end of the
+   * stream.
+   */
   void restore(InputStream in) throws IOException;
 }

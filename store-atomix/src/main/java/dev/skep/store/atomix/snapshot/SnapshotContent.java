@@ -1,7 +1,7 @@
 package dev.skep.store.atomix.snapshot;
 
-import dev.skep.store.atomix.image.Chain;
-import dev.skep.store.atomix.image.StateFile;
+import dev.skep.store.atomix.snapshot.files.SnapshotChain;
+import dev.skep.store.atomix.snapshot.files.StateFile;
 import io.atomix.primitive.service.BackupInput;
 import io.atomix.primitive.service.BackupOutput;
 import java.io.DataInputStream;
@@ -16,21 +16,21 @@ import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
 
 /**
- * What a snapshot holds of the state machine: which files have the state, and the entries since.
- * Atomix has no checksums for its snapshots, so this ends with one.
+ * The state machine's part of a Raft snapshot: references to the state files, and the log entries
+ * applied after them. Atomix snapshots have no checksum, so one is appended to this content.
  *
- * @param index the last entry of all
- * @param chain the files
- * @param tail the entries after them
+ * @param index the index of the last included entry
+ * @param chain the state files
+ * @param tail the entries that follow the state files
  */
-record SnapshotContent(long index, Chain chain, List<Entry> tail) {
-  /** Length, checksum and mark. */
+record SnapshotContent(long index, SnapshotChain chain, List<Entry> tail) {
+  /** Size of the trailer, which holds the length, the checksum and the magic number. */
   static final int TRAILER_BYTES = 3 * Integer.BYTES;
 
   static final int MAGIC = 0x534b4349;
   private static final int FORMAT = 2;
 
-  /** An entry of the log. */
+  /** A Raft log entry. */
   record Entry(long index, byte[] payload) {}
 
   void writeTo(BackupOutput backup) throws IOException {
@@ -40,7 +40,7 @@ record SnapshotContent(long index, Chain chain, List<Entry> tail) {
     out.writeLong(index);
     out.writeInt(chain.files().size());
     for (StateFile file : chain.files()) {
-      out.writeLong(file.after());
+      out.writeLong(file.previousIndex());
       out.writeLong(file.index());
       out.writeLong(file.bytes());
     }
@@ -56,23 +56,23 @@ record SnapshotContent(long index, Chain chain, List<Entry> tail) {
   }
 
   /**
-   * Reads all of it.
+   * Reads and verifies the content.
    *
-   * @throws IOException if it is damaged, or of a build that writes another format
+   * @throws IOException if the content is corrupt or has an unsupported format
    */
   static SnapshotContent read(BackupInput backup) throws IOException {
     CheckedInputStream checked = new CheckedInputStream(stream(backup), new CRC32C());
     DataInputStream in = new DataInputStream(checked);
     long index = readIndex(in);
-    Chain chain = readChain(in);
+    SnapshotChain chain = readChain(in);
     List<Entry> tail = new ArrayList<>();
-    for (int left = in.readInt(); left > 0; left--) {
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
       long entry = in.readLong();
       tail.add(new Entry(entry, in.readNBytes(in.readInt())));
     }
     backup.readInt();
     if (backup.readInt() != (int) checked.getChecksum().getValue()) {
-      throw new IOException("the snapshot up to entry " + index + " is damaged");
+      throw new IOException("the snapshot at index " + index + " is corrupt");
     }
     return new SnapshotContent(index, chain, tail);
   }
@@ -80,21 +80,21 @@ record SnapshotContent(long index, Chain chain, List<Entry> tail) {
   private static long readIndex(DataInputStream in) throws IOException {
     int format = in.readInt();
     if (format != FORMAT) {
-      throw new IOException("a snapshot of format " + format + " is unknown to this build");
+      throw new IOException("this version of skep does not support snapshot format " + format);
     }
     return in.readLong();
   }
 
-  private static Chain readChain(DataInputStream in) throws IOException {
+  private static SnapshotChain readChain(DataInputStream in) throws IOException {
     List<StateFile> files = new ArrayList<>();
-    for (int left = in.readInt(); left > 0; left--) {
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
       files.add(new StateFile(in.readLong(), in.readLong(), in.readLong()));
     }
-    return new Chain(files);
+    return new SnapshotChain(files);
   }
 
-  /** Reads which files are needed, of content whose checksum was found right. */
-  static Chain chainOf(InputStream content) throws IOException {
+  /** Reads only the snapshot chain from content whose checksum has already been verified. */
+  static SnapshotChain chainOf(InputStream content) throws IOException {
     DataInputStream in = new DataInputStream(content);
     readIndex(in);
     return readChain(in);

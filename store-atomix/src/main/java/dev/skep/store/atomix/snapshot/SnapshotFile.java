@@ -1,7 +1,7 @@
 package dev.skep.store.atomix.snapshot;
 
-import dev.skep.store.atomix.image.Chain;
-import dev.skep.store.atomix.log.Durable;
+import dev.skep.store.atomix.log.DurableFiles;
+import dev.skep.store.atomix.snapshot.files.SnapshotChain;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,33 +18,36 @@ import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 
 /**
- * A snapshot as Atomix 3.1.12 writes it: a header of 64 bytes with a mark that says whether it is
- * complete, the length of the content, and the content. {@link SnapshotContent} comes last in it,
- * and can be found from its end without knowing the rest.
+ * A snapshot file in the Atomix 3.1.12 format. It consists of a 64-byte header with a completion
+ * flag, the content length and the content. {@link SnapshotContent} is stored last and can be
+ * located from the end without parsing the preceding data.
  *
- * @param path the file
- * @param index the last entry that it covers
+ * @param path the snapshot file
+ * @param index the last log index included in the snapshot
  */
 public record SnapshotFile(Path path, long index) {
-  private static final Pattern NAME = Pattern.compile("store-(\\d+)\\.snapshot");
+  private static final Pattern NAME_PATTERN = Pattern.compile("store-(\\d+)\\.snapshot");
   private static final int COMPLETE_POSITION = 20;
   private static final int LENGTH_POSITION = 64;
   private static final int CONTENT_POSITION = LENGTH_POSITION + Integer.BYTES;
 
-  public static Optional<SnapshotFile> at(Path path) {
-    Matcher name = NAME.matcher(path.getFileName().toString());
+  public static Optional<SnapshotFile> fromPath(Path path) {
+    Matcher name = NAME_PATTERN.matcher(path.getFileName().toString());
     return name.matches()
         ? Optional.of(new SnapshotFile(path, Long.parseLong(name.group(1))))
         : Optional.empty();
   }
 
-  /** Whether Atomix has finished it; others it deletes when it starts. */
+  /**
+   * Returns whether Atomix finished writing the snapshot. Atomix deletes incomplete snapshots at
+   * startup.
+   */
   boolean isComplete() throws IOException {
-    return read(COMPLETE_POSITION, 1).map(mark -> mark.get(0) == 1).orElse(false);
+    return read(COMPLETE_POSITION, 1).map(flag -> flag.get(0) == 1).orElse(false);
   }
 
-  /** The files with the state that it needs; empty if it is damaged. */
-  Optional<Chain> chain() throws IOException {
+  /** Returns the state files that the snapshot refers to, or empty if the snapshot is corrupt. */
+  Optional<SnapshotChain> chain() throws IOException {
     long end =
         CONTENT_POSITION + read(LENGTH_POSITION, Integer.BYTES).map(b -> b.getInt(0)).orElse(0);
     long stateEnd = end - SnapshotContent.TRAILER_BYTES;
@@ -69,12 +72,12 @@ public record SnapshotFile(Path path, long index) {
     }
     try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
       ByteBuffer bytes = ByteBuffer.allocate(length);
-      Durable.readFully(channel, bytes, position);
+      DurableFiles.readFully(channel, bytes, position);
       return bytes.hasRemaining() ? Optional.empty() : Optional.of(bytes.flip());
     }
   }
 
-  /** A checksum of all of it. */
+  /** Returns the CRC-32C checksum of the entire file. */
   int checksum() throws IOException {
     CRC32C crc = new CRC32C();
     try (InputStream in = new CheckedInputStream(Files.newInputStream(path), crc)) {

@@ -1,9 +1,9 @@
 /**
- * The state that the log leads to, and how it is kept when the log is cut: files that are written
- * in the background, and snapshots that name them.
+ * Holds the state derived from the Raft log and preserves it across log compaction. The state is
+ * written to state files in the background, and Raft snapshots refer to those files.
  *
- * <p>What always holds: nothing is taken over without its checksum, and the snapshot before the
- * last one stays until the last one was read.
+ * <p>No data is loaded without verifying its checksum, and the previous snapshot is retained until
+ * the latest one has been verified.
  */
 @NullMarked
 package dev.skep.store.atomix.snapshot;

@@ -4,11 +4,11 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 
 /**
- * Where peers listen now. It is asked before every connection attempt, so an address may change
- * while the process runs; the identity of a peer is its certificate, never its address.
+ * Resolves peers to their current addresses. It is queried before every connection attempt, so
+ * addresses can change at runtime. A peer is identified by its certificate, never by its address.
  */
 @FunctionalInterface
 public interface AddressBook {
-  /** Returns the address of a peer, unresolved if it is a host name, or empty if it is unknown. */
+  /** Returns a peer's address, or empty if it is unknown. A hostname is returned unresolved. */
   Optional<InetSocketAddress> addressOf(String peer);
 }

@@ -6,26 +6,29 @@ import io.netty.channel.ChannelFuture;
 import java.nio.charset.StandardCharsets;
 
 /**
- * One message on a connection: a 4-byte length (by Netty's length codecs), what it is, the id of
- * the request it belongs to, the kind of the request, and its body.
+ * A message on a peer connection. It consists of a 4-byte length (handled by Netty's length
+ * codecs), the frame type, the request ID, the request type and the body.
  */
-record Frame(What what, long id, byte kind, byte[] body) {
-  /** The largest command and its envelope are smaller; a peer that sends more is broken. */
+record Frame(Type type, long id, byte kind, byte[] body) {
+  /**
+   * Maximum frame size. It exceeds the largest command plus its envelope, so a larger frame is a
+   * protocol error.
+   */
   static final int MAX_BYTES = 56 << 20;
 
   static final int LENGTH_BYTES = 4;
   private static final int HEADER_BYTES = 1 + 8 + 1;
 
-  enum What {
+  enum Type {
     REQUEST,
-    ANSWER,
+    RESPONSE,
     FAILURE
   }
 
-  private static final What[] WHATS = What.values();
+  private static final Type[] TYPES = Type.values();
 
   static Frame failure(long id, byte kind, String message) {
-    return new Frame(What.FAILURE, id, kind, message.getBytes(StandardCharsets.UTF_8));
+    return new Frame(Type.FAILURE, id, kind, message.getBytes(StandardCharsets.UTF_8));
   }
 
   String text() {
@@ -34,24 +37,29 @@ record Frame(What what, long id, byte kind, byte[] body) {
 
   ChannelFuture writeTo(Channel channel) {
     ByteBuf buffer = channel.alloc().buffer(HEADER_BYTES + body.length);
-    buffer.writeByte(what.ordinal()).writeLong(id).writeByte(kind).writeBytes(body);
+    buffer.writeByte(type.ordinal()).writeLong(id).writeByte(kind).writeBytes(body);
     return channel.writeAndFlush(buffer);
   }
 
-  /** Reads a frame; throws {@link IllegalArgumentException} if it is not one. */
+  /**
+   * Decodes a frame.
+   *
+   * @throws IllegalArgumentException if the buffer does not contain a valid frame
+   */
   static Frame read(ByteBuf buffer) {
     if (buffer.readableBytes() < HEADER_BYTES) {
-      throw new IllegalArgumentException("a frame of " + buffer.readableBytes() + " bytes");
+      throw new IllegalArgumentException(
+          "frame is too short: " + buffer.readableBytes() + " bytes");
     }
-    int what = buffer.readByte();
-    if (what < 0 || what >= WHATS.length) {
-      throw new IllegalArgumentException("an unknown frame type " + what);
+    int type = buffer.readByte();
+    if (type < 0 || type >= TYPES.length) {
+      throw new IllegalArgumentException("unknown frame type " + type);
     }
     long id = buffer.readLong();
     byte kind = buffer.readByte();
     byte[] body = new byte[buffer.readableBytes()];
     buffer.readBytes(body);
-    return new Frame(WHATS[what], id, kind, body);
+    return new Frame(TYPES[type], id, kind, body);
   }
 
   static boolean fits(byte[] body) {

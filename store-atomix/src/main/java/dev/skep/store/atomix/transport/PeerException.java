@@ -3,37 +3,37 @@ package dev.skep.store.atomix.transport;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
-/** A request to a peer failed. The message names the peer and the reason. */
+/** Indicates that a request to a peer failed. The message includes the peer and the reason. */
 public final class PeerException extends RuntimeException {
-  /** How far the request came. */
-  public enum Reach {
-    /** The request was never sent: the peer did not see it. */
+  /** The delivery status of a failed request. */
+  public enum DeliveryStatus {
+    /** The request was never sent. */
     NOT_SENT,
-    /** The request was sent, no answer came: the peer may or may not have acted on it. */
-    UNANSWERED,
-    /** The peer answered that it failed. */
-    REFUSED
+    /** The request was sent, but no response arrived. The peer may or may not have processed it. */
+    NO_RESPONSE,
+    /** The peer responded with an error. */
+    REJECTED
   }
 
-  private final Reach reach;
+  private final DeliveryStatus deliveryStatus;
 
-  PeerException(Reach reach, String message) {
+  PeerException(DeliveryStatus deliveryStatus, String message) {
     super(message);
-    this.reach = reach;
+    this.deliveryStatus = deliveryStatus;
   }
 
   /**
-   * Whether a peer is there and has refused a request.
+   * Returns whether a request failed because the peer received it and responded with an error.
    *
-   * @param error how the request ended; null if it was answered
+   * @param error the request's error, or null if it succeeded
    */
-  public static boolean isRefusal(@Nullable Throwable error) {
+  public static boolean isRejection(@Nullable Throwable error) {
     Throwable cause = error instanceof CompletionException ? error.getCause() : error;
-    return cause instanceof PeerException peer && peer.reach == Reach.REFUSED;
+    return cause instanceof PeerException peer && peer.deliveryStatus == DeliveryStatus.REJECTED;
   }
 
-  /** How far the request came before it failed. */
-  public Reach reach() {
-    return reach;
+  /** Returns the delivery status of the failed request. */
+  public DeliveryStatus deliveryStatus() {
+    return deliveryStatus;
   }
 }

@@ -29,43 +29,47 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends requests to peers and answers theirs, over TLS 1.3 with certificates required on both
- * sides. There is one connection per peer and direction; an answer returns on its request's
- * connection. Safe for use by many threads.
+ * Sends requests to peers and serves their requests over mutual TLS 1.3. There is one connection
+ * per peer and direction, and each response uses the same connection as its request. This class is
+ * thread-safe.
  */
 public final class PeerTransport implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerTransport.class);
 
-  /** Two, so that one peer's snapshot does not hold up another's heartbeat. */
+  /**
+   * Number of event loop threads. With two, a snapshot transfer to one peer does not delay
+   * heartbeats to another.
+   */
   private static final int THREADS = 2;
 
-  /** Many more than there are managers. */
-  static final int MOST_HANDSHAKES = 64;
+  /** Maximum number of concurrent TLS handshakes, which is far more than the number of managers. */
+  static final int MAX_PENDING_HANDSHAKES = 64;
 
-  private static final long CLOSE_SECONDS = 5;
+  private static final long CLOSE_TIMEOUT_SECONDS = 5;
 
   /**
-   * What a transport needs.
+   * Transport settings.
    *
-   * @param nodeId this node's id, as in its certificate
-   * @param bind where to listen; port 0 picks a free one
-   * @param addresses where the peers listen
-   * @param tls this node's key and the trust anchor, asked for each connection
-   * @param verifier who may be a peer
-   * @param refusals told of everybody else
+   * @param nodeId this node's ID, as it appears in its certificate
+   * @param bind the listen address; port 0 selects a free port
+   * @param addresses resolves the peers' addresses
+   * @param tls provides the TLS context with this node's key and the trust anchor for each
+   *     connection
+   * @param verifier authorizes peers
+   * @param rejections logs rejected connections
    */
   public record Settings(
       String nodeId,
       InetSocketAddress bind,
       AddressBook addresses,
-      TlsSource tls,
+      TlsContextProvider tls,
       PeerVerifier verifier,
-      Refusals refusals) {}
+      RejectionLogger rejections) {}
 
   private final Settings settings;
   private final EventLoopGroup loops;
   private final Channel server;
-  private final Map<String, PeerLink> links = new ConcurrentHashMap<>();
+  private final Map<String, PeerConnection> connections = new ConcurrentHashMap<>();
   private final Map<Byte, RequestHandler> handlers = new ConcurrentHashMap<>();
   private final ChannelGroup accepted = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
@@ -76,9 +80,9 @@ public final class PeerTransport implements AutoCloseable {
   }
 
   /**
-   * Starts to listen.
+   * Creates a transport and starts listening.
    *
-   * @throws IOException if the address cannot be bound; the message names it
+   * @throws IOException if the address cannot be bound; the message includes the address
    */
   public static PeerTransport open(Settings settings) throws IOException {
     EventLoopGroup loops =
@@ -99,7 +103,7 @@ public final class PeerTransport implements AutoCloseable {
             .channel(NioServerSocketChannel.class)
             .option(ChannelOption.SO_REUSEADDR, true)
             .childOption(ChannelOption.TCP_NODELAY, true)
-            .handler(new PendingHandshakes(MOST_HANDSHAKES, settings.refusals()))
+            .handler(new PendingHandshakes(MAX_PENDING_HANDSHAKES, settings.rejections()))
             .childHandler(
                 new ChannelInitializer<SocketChannel>() {
                   @Override
@@ -124,69 +128,72 @@ public final class PeerTransport implements AutoCloseable {
         settings.tls().context(),
         TlsPipeline.Side.SERVER,
         settings.verifier(),
-        peer -> new AcceptedPeer(peer, handlers),
+        peer -> new InboundPeerHandler(peer, handlers),
         error -> {
-          // Who watches the handshakes tells of those that fail.
+          // Log only verification failures here. PendingHandshakes already logs failed handshakes.
           if (error instanceof CertificateException) {
-            settings.refusals().refused(PendingHandshakes.address(socket), error);
+            settings.rejections().record(PendingHandshakes.address(socket), error);
           }
         });
   }
 
-  /** This node's id. */
+  /** Returns this node's ID. */
   public String nodeId() {
     return settings.nodeId();
   }
 
-  /** Where this transport listens. */
-  public InetSocketAddress boundTo() {
+  /** Returns the address on which this transport is listening. */
+  public InetSocketAddress localAddress() {
     return (InetSocketAddress) server.localAddress();
   }
 
-  /** Registers the handler of one kind of request, in place of an earlier one. */
-  public void handle(byte kind, RequestHandler handler) {
+  /** Registers the handler for a request type, replacing any previous handler. */
+  public void registerHandler(byte kind, RequestHandler handler) {
     handlers.put(kind, handler);
   }
 
-  /** Forgets the handler of one kind of request; later requests of that kind are refused. */
-  public void unhandle(byte kind) {
+  /** Unregisters the handler for a request type. Later requests of that type are rejected. */
+  public void unregisterHandler(byte kind) {
     handlers.remove(kind);
   }
 
   /**
-   * Sends a request.
+   * Sends a request to a peer.
    *
-   * @param peer the node id of the peer, not this node's own
-   * @param timeout after which the request fails
-   * @return the answer's bytes; fails with {@link PeerException}
+   * @param peer the peer's node ID, which must not be this node's ID
+   * @param timeout the time after which the request fails
+   * @return a future that completes with the response body, or fails with {@link PeerException}
    */
   public CompletableFuture<byte[]> request(String peer, byte kind, byte[] body, Duration timeout) {
-    return links
-        .computeIfAbsent(peer, name -> new PeerLink(name, settings, loops.next().next()))
+    return connections
+        .computeIfAbsent(peer, name -> new PeerConnection(name, settings, loops.next().next()))
         .request(kind, body, timeout);
   }
 
-  /** Says whether a verified connection to a peer is open now. */
-  public boolean connected(String peer) {
-    PeerLink link = links.get(peer);
-    return link != null && link.connected();
+  /** Returns whether an authenticated connection to the peer is currently open. */
+  public boolean isConnected(String peer) {
+    PeerConnection connection = connections.get(peer);
+    return connection != null && connection.connected();
   }
 
-  /** Asks the verifier again about every connected peer, and cuts those it no longer accepts. */
+  /**
+   * Verifies every connected peer again, and closes the connections of peers that are no longer
+   * accepted.
+   */
   public void recheckPeers() {
-    links.values().forEach(PeerLink::recheck);
+    connections.values().forEach(PeerConnection::recheck);
     for (Channel channel : accepted) {
       channel
           .eventLoop()
           .execute(() -> {
-            if (!stillAccepted(channel, settings.verifier())) {
+            if (!isStillAccepted(channel, settings.verifier())) {
               channel.close();
             }
           });
     }
   }
 
-  static boolean stillAccepted(Channel channel, PeerVerifier verifier) {
+  static boolean isStillAccepted(Channel channel, PeerVerifier verifier) {
     @Nullable SslHandler ssl = channel.pipeline().get(SslHandler.class);
     if (ssl == null || !ssl.handshakeFuture().isSuccess()) {
       return true;
@@ -195,19 +202,19 @@ public final class PeerTransport implements AutoCloseable {
       verifier.verify(TlsPipeline.certificates(ssl.engine()));
       return true;
     } catch (CertificateException | SSLPeerUnverifiedException e) {
-      LOG.info("Cut {}: {}", channel.remoteAddress(), e.getMessage());
+      LOG.info("closing the connection to {}: {}", channel.remoteAddress(), e.getMessage());
       return false;
     }
   }
 
-  /** Stops to listen, cuts all connections and fails the requests that wait. */
+  /** Stops listening, closes all connections and fails all pending requests. */
   @Override
   public void close() {
     server.close().awaitUninterruptibly();
-    links.values().forEach(PeerLink::close);
-    accepted.close().awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS);
+    connections.values().forEach(PeerConnection::close);
+    accepted.close().awaitUninterruptibly(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     loops
-        .shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS)
-        .awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS);
+        .shutdownGracefully(0, CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        .awaitUninterruptibly(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 }

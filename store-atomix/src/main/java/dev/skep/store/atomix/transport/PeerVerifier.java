@@ -5,17 +5,16 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 
 /**
- * Decides who may be a peer. The chain has already been validated by the trust manager of the TLS
- * context; the verifier says whether its holder is a manager, and by which name.
+ * Authorizes peers. The TLS trust manager has already validated the certificate chain. The verifier
+ * checks that the certificate belongs to a manager and extracts its node ID.
  */
 @FunctionalInterface
 public interface PeerVerifier {
   /**
-   * Returns the node id of the peer that holds a certificate.
+   * Returns the node ID of the peer that presented a certificate chain.
    *
-   * @param chain the peer's certificates, its own first, never empty
-   * @throws CertificateException if the holder is not, or no longer, a manager; the message is
-   *     logged
+   * @param chain the peer's certificate chain, leaf first; never empty
+   * @throws CertificateException if the peer is not a current manager; the message is logged
    */
   String verify(List<X509Certificate> chain) throws CertificateException;
 }

@@ -7,32 +7,33 @@ import io.netty.handler.ssl.SslHandler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches the connections to a server until their TLS handshake is over: bounds how many there are
- * at once, and tells whose failed and why. It is the handler of the server's own channel, which
- * hands on every accepted one.
+ * Tracks a server's connections until their TLS handshakes complete. It limits the number of
+ * concurrent handshakes and logs the failed ones. It is installed on the server channel, through
+ * which every accepted connection passes.
  */
 public final class PendingHandshakes extends ChannelInboundHandlerAdapter {
-  private final Refusals refusals;
-  private final Unverified<Channel> pending;
+  private final RejectionLogger rejections;
+  private final UnauthenticatedConnections<Channel> pending;
 
   /**
-   * Watches over the connections to one server.
+   * Creates a handler for one server.
    *
-   * @param most how many may be pending; more than members that may come at once
+   * @param maxPending the maximum number of concurrent handshakes, which should exceed the number
+   *     of members that may connect at the same time
    */
-  public PendingHandshakes(int most, Refusals refusals) {
-    this.refusals = refusals;
-    this.pending = new Unverified<>(most, this::makeRoom);
+  public PendingHandshakes(int maxPending, RejectionLogger rejections) {
+    this.rejections = rejections;
+    this.pending = new UnauthenticatedConnections<>(maxPending, this::evict);
   }
 
   @Override
   public void channelRead(ChannelHandlerContext server, Object accepted) {
-    ((Channel) accepted).pipeline().addLast(new Beginning());
+    ((Channel) accepted).pipeline().addLast(new HandshakeTracker());
     server.fireChannelRead(accepted);
   }
 
-  private void makeRoom(Channel oldest) {
-    refusals.refused(address(oldest), "too many connections wait for their handshake");
+  private void evict(Channel oldest) {
+    rejections.record(address(oldest), "too many TLS handshakes are in progress");
     oldest.close();
   }
 
@@ -40,26 +41,29 @@ public final class PendingHandshakes extends ChannelInboundHandlerAdapter {
     return String.valueOf(channel.remoteAddress()).replaceFirst("^/", "");
   }
 
-  /** An accepted channel has its TLS when it becomes active, not earlier. */
-  private final class Beginning extends ChannelInboundHandlerAdapter {
+  /**
+   * Starts tracking a channel when it becomes active, because its TLS handler is not installed
+   * before then.
+   */
+  private final class HandshakeTracker extends ChannelInboundHandlerAdapter {
     @Override
     public void channelActive(ChannelHandlerContext context) {
       @Nullable SslHandler tls = context.pipeline().get(SslHandler.class);
       if (tls != null) {
-        watch(context.channel(), tls);
+        track(context.channel(), tls);
       }
       context.pipeline().remove(this);
       context.fireChannelActive();
     }
 
-    private void watch(Channel channel, SslHandler tls) {
-      String caller = address(channel);
+    private void track(Channel channel, SslHandler tls) {
+      String remoteAddress = address(channel);
       pending.add(channel);
       tls.handshakeFuture()
           .addListener(handshake -> {
             pending.remove(channel);
             if (!handshake.isSuccess()) {
-              refusals.refused(caller, handshake.cause());
+              rejections.record(remoteAddress, handshake.cause());
             }
           });
     }

@@ -2,15 +2,15 @@ package dev.skep.store.atomix.transport;
 
 import java.util.concurrent.CompletionStage;
 
-/** Answers the requests of one kind. It is called on a network thread and must not block. */
+/** Handles one type of peer request. It is called on a network thread and must not block. */
 @FunctionalInterface
 public interface RequestHandler {
   /**
-   * Answers a request.
+   * Handles a request.
    *
-   * @param peer the node id that the peer's certificate gave it
-   * @param body the request's bytes, owned by the handler
-   * @return the answer's bytes; a failure is sent to the peer as its message
+   * @param peer the node ID from the peer's certificate
+   * @param body the request body, which the handler may keep or modify
+   * @return the response body; if the stage fails, the exception message is sent to the peer
    */
   CompletionStage<byte[]> handle(String peer, byte[] body);
 }

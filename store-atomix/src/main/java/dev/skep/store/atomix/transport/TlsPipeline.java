@@ -21,18 +21,22 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 
 /**
- * Puts TLS 1.3 with certificates on both sides in front of a channel. The frame codecs and the
- * caller's handler are added only once the peer's certificate has been verified.
+ * Installs mutual TLS 1.3 on a channel. The frame codecs and the caller's handler are added only
+ * after the peer's certificate has been verified.
  */
 final class TlsPipeline {
-  /** Names the wire format; a peer of another format is refused in the handshake. */
+  /**
+   * The ALPN identifier of the wire format. Peers that use another format are rejected during the
+   * handshake.
+   */
   private static final String PROTOCOL = "skep-peer/1";
 
   /**
-   * For a peer whose processors are busy, for example because it has just started: who gives up
-   * earlier only makes it begin again. A host that is not there is noticed when connecting.
+   * Handshake timeout. It is generous because a peer may be under heavy CPU load, for example
+   * during startup, and an earlier timeout would only restart the handshake. Unreachable hosts are
+   * detected by the connect timeout.
    */
-  private static final long HANDSHAKE_MILLIS = 10_000;
+  private static final long HANDSHAKE_TIMEOUT_MILLIS = 10_000;
 
   private TlsPipeline() {}
 
@@ -42,18 +46,18 @@ final class TlsPipeline {
   }
 
   /**
-   * Installs the pipeline.
+   * Installs the TLS pipeline on a channel.
    *
-   * @param handler makes the handler of frames for a verified peer
-   * @param failed told the reason when the handshake or the verification failed
+   * @param handlerFactory creates the frame handler for a verified peer
+   * @param onFailure called with the cause if the handshake or the verification fails
    */
   static void install(
       SocketChannel channel,
       SSLContext tls,
       Side side,
       PeerVerifier verifier,
-      Function<String, ChannelHandler> handler,
-      Consumer<Throwable> failed) {
+      Function<String, ChannelHandler> handlerFactory,
+      Consumer<Throwable> onFailure) {
     SSLEngine engine = tls.createSSLEngine();
     engine.setUseClientMode(side == Side.CLIENT);
     SSLParameters parameters = engine.getSSLParameters();
@@ -63,33 +67,35 @@ final class TlsPipeline {
     parameters.setNeedClientAuth(true);
     engine.setSSLParameters(parameters);
     SslHandler ssl = new SslHandler(engine);
-    ssl.setHandshakeTimeoutMillis(HANDSHAKE_MILLIS);
+    ssl.setHandshakeTimeoutMillis(HANDSHAKE_TIMEOUT_MILLIS);
     channel.pipeline().addLast(ssl);
-    channel.pipeline().addLast(new Verification(engine, verifier, handler, failed));
+    channel
+        .pipeline()
+        .addLast(new VerificationHandler(engine, verifier, handlerFactory, onFailure));
   }
 
-  private static final class Verification extends ChannelInboundHandlerAdapter {
+  private static final class VerificationHandler extends ChannelInboundHandlerAdapter {
     private final SSLEngine engine;
     private final PeerVerifier verifier;
-    private final Function<String, ChannelHandler> handler;
-    private final Consumer<Throwable> failed;
+    private final Function<String, ChannelHandler> handlerFactory;
+    private final Consumer<Throwable> onFailure;
 
-    Verification(
+    VerificationHandler(
         SSLEngine engine,
         PeerVerifier verifier,
-        Function<String, ChannelHandler> handler,
-        Consumer<Throwable> failed) {
+        Function<String, ChannelHandler> handlerFactory,
+        Consumer<Throwable> onFailure) {
       this.engine = engine;
       this.verifier = verifier;
-      this.handler = handler;
-      this.failed = failed;
+      this.handlerFactory = handlerFactory;
+      this.onFailure = onFailure;
     }
 
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
       if (event instanceof SslHandshakeCompletionEvent handshake) {
         if (handshake.isSuccess()) {
-          verified(context);
+          verifyPeer(context);
         } else {
           fail(context, handshake.cause());
         }
@@ -97,10 +103,10 @@ final class TlsPipeline {
       context.fireUserEventTriggered(event);
     }
 
-    private void verified(ChannelHandlerContext context) {
+    private void verifyPeer(ChannelHandlerContext context) {
       try {
         if (!PROTOCOL.equals(engine.getApplicationProtocol())) {
-          throw new CertificateException("the peer does not speak " + PROTOCOL);
+          throw new CertificateException("the peer does not support protocol " + PROTOCOL);
         }
         String peer = verifier.verify(certificates(engine));
         context
@@ -109,7 +115,7 @@ final class TlsPipeline {
                 new LengthFieldBasedFrameDecoder(
                     Frame.MAX_BYTES, 0, Frame.LENGTH_BYTES, 0, Frame.LENGTH_BYTES),
                 new LengthFieldPrepender(Frame.LENGTH_BYTES),
-                handler.apply(peer));
+                handlerFactory.apply(peer));
         context.pipeline().remove(this);
       } catch (CertificateException | SSLPeerUnverifiedException e) {
         fail(context, e);
@@ -117,13 +123,13 @@ final class TlsPipeline {
     }
 
     private void fail(ChannelHandlerContext context, Throwable cause) {
-      failed.accept(cause);
+      onFailure.accept(cause);
       context.close();
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-      // Only reached by bytes from a peer that is not verified: none may pass.
+      // Only data from an unverified peer reaches this handler, so discard it.
       io.netty.util.ReferenceCountUtil.release(message);
       context.close();
     }
@@ -142,7 +148,7 @@ final class TlsPipeline {
       }
     }
     if (chain.isEmpty()) {
-      throw new SSLPeerUnverifiedException("the peer showed no X.509 certificate");
+      throw new SSLPeerUnverifiedException("the peer did not present an X.509 certificate");
     }
     return List.copyOf(chain);
   }

@@ -1,11 +1,16 @@
 /**
- * Requests between managers over mutual TLS.
+ * Request-response messaging between managers over mutual TLS.
  *
- * <p>A {@link dev.skep.store.atomix.transport.PeerTransport} listens for its peers and keeps one
- * outgoing connection to each. What always holds: nothing of a peer's bytes is looked at before its
- * certificate has been verified; a peer's name is the one its certificate gave it, never one it
- * claims; frames, requests in flight and waiting bytes are bounded; every request ends, by an
- * answer, an error or its timeout. The transport knows nothing of Raft.
+ * <p>A {@link dev.skep.store.atomix.transport.PeerTransport} accepts connections from its peers and
+ * maintains one outgoing connection to each. It is independent of Raft and guarantees the
+ * following:
+ *
+ * <ul>
+ *   <li>No data from a peer is processed until its certificate has been verified.
+ *   <li>A peer is identified only by its certificate.
+ *   <li>Frame sizes, in-flight requests and buffered bytes are limited.
+ *   <li>Every request ends with a response, an error or a timeout.
+ * </ul>
  */
 @org.jspecify.annotations.NullMarked
 package dev.skep.store.atomix.transport;

@@ -18,12 +18,15 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever happens to a log, its readers read what it says: the terms tell entries apart. */
+/**
+ * Checks that readers return the current content of the log after any sequence of operations.
+ * Entries are distinguished by their terms.
+ */
 class SegmentReaderTest {
   private static final int SEEDS = 100;
   private static final int STEPS = 150;
 
-  /** Several segments within a test. */
+  /** Segment size in bytes, small enough that a test spans several segments. */
   private static final int SEGMENT_BYTES = 4096;
 
   @TempDir Path directory;
@@ -40,11 +43,11 @@ class SegmentReaderTest {
   }
 
   @Test
-  void readersFollowWhateverHappensToALog() throws Exception {
+  void readersStayConsistentUnderRandomAppendsAndTruncations() throws Exception {
     for (int seed = 0; seed < SEEDS; seed++) {
-      Path folder = Files.createDirectory(directory.resolve("" + seed));
+      Path logDirectory = Files.createDirectory(directory.resolve("" + seed));
       try (SegmentedJournal<RaftLogEntry> journal =
-          SegmentWriterTest.open(folder, SEGMENT_BYTES, 200)) {
+          SegmentWriterTest.open(logDirectory, SEGMENT_BYTES, 200)) {
         run(journal, new Random(seed), "seed " + seed);
       }
     }
@@ -60,12 +63,12 @@ class SegmentReaderTest {
           int end = terms.isEmpty() ? 0 : random.nextInt(terms.size());
           journal.writer().truncate(end);
           terms.subList(end, terms.size()).clear();
-          SegmentWriterTest.writer(journal).clear(SEGMENT_BYTES);
-          // Atomix's own readers do not notice that what they have read ahead was replaced.
+          SegmentWriterTest.writer(journal).zeroUpTo(SEGMENT_BYTES);
+          // The built-in Atomix readers do not detect that prefetched entries were replaced.
           reader.reset(reader.getNextIndex());
         }
         case 1 -> reader.reset(1 + random.nextInt(terms.size() + 1));
-        case 2 -> SegmentWriterTest.writer(journal).serveReaders(last(journal));
+        case 2 -> SegmentWriterTest.writer(journal).wrapReaders(last(journal));
         case 3, 4 -> {
           for (int i = random.nextInt(20); i > 0 && reader.hasNext(); i--) {
             long index = reader.getNextIndex();

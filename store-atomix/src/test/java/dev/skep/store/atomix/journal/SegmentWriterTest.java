@@ -40,9 +40,9 @@ class SegmentWriterTest {
     return open(directory, SEGMENT_BYTES, 40);
   }
 
-  /** That of the segment that is being written. */
+  /** Returns the writer of the active segment. */
   static SegmentWriter writer(SegmentedJournal<RaftLogEntry> journal) throws Exception {
-    return SegmentWriter.of(List.copyOf(journal.segments(1)).getLast(), _ -> {});
+    return SegmentWriter.install(List.copyOf(journal.segments(1)).getLast(), _ -> {});
   }
 
   private static void append(SegmentedJournal<RaftLogEntry> journal, long term, int count) {
@@ -51,7 +51,7 @@ class SegmentWriterTest {
     }
   }
 
-  private FileChannel anyFile() throws IOException {
+  private FileChannel scratchFile() throws IOException {
     return FileChannel.open(
         directory.resolve("any"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
   }
@@ -67,71 +67,74 @@ class SegmentWriterTest {
     }
   }
 
-  /** Atomix clears less than the log was shortened by; old entries of the same size fit exactly. */
+  /**
+   * Atomix zeroes only part of a truncated range, so stale entries could be read after new entries
+   * of the same size.
+   */
   @Test
-  void noOldEntryFollowsWhatReplacedTheEndOfALog() throws Exception {
+  void truncatedEntriesDoNotReappearAfterNewAppends() throws Exception {
     List<Long> expected = new ArrayList<>(List.of(1L));
     for (int replaced = 1; replaced < 12; replaced++) {
-      Path folder = Files.createDirectory(directory.resolve("" + replaced));
-      try (SegmentedJournal<RaftLogEntry> journal = open(folder)) {
+      Path logDirectory = Files.createDirectory(directory.resolve("" + replaced));
+      try (SegmentedJournal<RaftLogEntry> journal = open(logDirectory)) {
         SegmentWriter writer = writer(journal);
         append(journal, 1, 40);
-        long former = writer.position();
+        long previousEnd = writer.position();
         journal.writer().truncate(1);
-        writer.clear(former);
+        writer.zeroUpTo(previousEnd);
         append(journal, 2, replaced);
       }
       expected.add(2L);
-      try (SegmentedJournal<RaftLogEntry> journal = open(folder)) {
+      try (SegmentedJournal<RaftLogEntry> journal = open(logDirectory)) {
         assertThat(terms(journal)).isEqualTo(expected);
       }
     }
   }
 
   @Test
-  void diskIsAwaitedOnceForWhatWasWritten() throws Exception {
-    AtomicInteger waits = new AtomicInteger();
+  void syncsOnlyOncePerChange() throws Exception {
+    AtomicInteger syncs = new AtomicInteger();
     try (SegmentedJournal<RaftLogEntry> journal = open(directory)) {
       SegmentWriter writer =
           new SegmentWriter(
-              writer(journal), anyFile(), SEGMENT_BYTES, waits::incrementAndGet, _ -> {});
+              writer(journal), scratchFile(), SEGMENT_BYTES, syncs::incrementAndGet, _ -> {});
       writer.flush();
       writer.append(new InitializeEntry(1, 1));
       writer.flush();
       writer.commit(1);
       writer.flush();
-      assertThat(waits).hasValue(2);
+      assertThat(syncs).hasValue(2);
 
       writer.truncate(0);
       writer.flush();
-      assertThat(waits).hasValue(3);
+      assertThat(syncs).hasValue(3);
     }
   }
 
   @Test
-  void nothingIsFlushedAfterAFailureAndItIsTold() throws Exception {
-    List<IOException> told = new ArrayList<>();
+  void syncFailureIsReportedOnceAndFailsLaterFlushes() throws Exception {
+    List<IOException> failures = new ArrayList<>();
     try (SegmentedJournal<RaftLogEntry> journal = open(directory)) {
       SegmentWriter writer =
           new SegmentWriter(
               writer(journal),
-              anyFile(),
+              scratchFile(),
               SEGMENT_BYTES,
               () -> {
-                throw new IOException("the disk is gone");
+                throw new IOException("disk failure");
               },
-              told::add);
-      assertThatThrownBy(writer::flush).hasRootCauseMessage("the disk is gone");
+              failures::add);
+      assertThatThrownBy(writer::flush).hasRootCauseMessage("disk failure");
       assertThatThrownBy(writer::flush)
-          .hasMessageContaining("could not be flushed before")
-          .hasRootCauseMessage("the disk is gone");
-      assertThat(told).hasSize(1);
+          .hasMessageContaining("an earlier sync of the Raft log failed")
+          .hasRootCauseMessage("disk failure");
+      assertThat(failures).hasSize(1);
     }
   }
 
-  /** Atomix makes the file long, but without blocks. */
+  /** Atomix creates a sparse file, so the writer has to allocate the blocks. */
   @Test
-  void nextEntryFindsItsBlocks() throws Exception {
+  void preallocatesDiskBlocksForNextEntry() throws Exception {
     try (SegmentedJournal<RaftLogEntry> journal = open(directory)) {
       SegmentWriter writer = writer(journal);
       writer.append(new InitializeEntry(1, 1));

@@ -1,3 +1,3 @@
-/** Tests of the package of the same name. */
+/** Tests for the Raft log segment readers and writers. */
 @org.jspecify.annotations.NullMarked
 package dev.skep.store.atomix.journal;

@@ -1,3 +1,3 @@
-/** Tests of the package of the same name. */
+/** Tests for the Raft hard state, log validation and startup recovery. */
 @org.jspecify.annotations.NullMarked
 package dev.skep.store.atomix.log;

@@ -16,18 +16,18 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** With a direct executor and a clock that the test moves. */
+/** Tests {@link Proposer} with a direct executor and a manual clock. */
 class ProposerTest {
   private static final Duration DEADLINE = Duration.ofSeconds(5);
 
-  /** A leader that answers when the test says so. */
-  private static final class Leader implements LeaderPort {
-    record Sent(
-        long session, long sequence, RaftCommand entry, CompletableFuture<Proposed> result) {}
+  /** A fake leader whose responses are triggered by the test. */
+  private static final class FakeLeader implements LeaderOperations {
+    record SentEntry(
+        long session, long sequence, RaftCommand entry, CompletableFuture<ProposalResult> result) {}
 
     final Deque<CompletableFuture<Long>> sessions = new ArrayDeque<>();
-    final Deque<Sent> sent = new ArrayDeque<>();
-    final List<Long> keptAlive = new ArrayList<>();
+    final Deque<SentEntry> sent = new ArrayDeque<>();
+    final List<Long> keepAlives = new ArrayList<>();
     boolean sessionExists = true;
     long index;
 
@@ -39,27 +39,29 @@ class ProposerTest {
     }
 
     @Override
-    public CompletableFuture<Proposed> append(
+    public CompletableFuture<ProposalResult> append(
         long session, long term, long sequence, byte[] entry) {
-      Sent next = new Sent(session, sequence, RaftCommand.decode(entry), new CompletableFuture<>());
+      SentEntry next =
+          new SentEntry(session, sequence, RaftCommand.decode(entry), new CompletableFuture<>());
       sent.add(next);
       return next.result;
     }
 
     @Override
-    public CompletableFuture<Boolean> keepAlive(long session, long term, long answered) {
-      keptAlive.add(answered);
+    public CompletableFuture<Boolean> keepAlive(
+        long session, long term, long acknowledgedSequence) {
+      keepAlives.add(acknowledgedSequence);
       return CompletableFuture.completedFuture(sessionExists);
     }
 
     @Override
-    public String complaints() {
+    public String followerErrors() {
       return "";
     }
 
-    /** Commits the entry in flight; every command's result is its text in upper case. */
+    /** Commits the in-flight entry. The result of each command is its content in upper case. */
     RaftCommand commit() {
-      Sent next = sent.remove();
+      SentEntry next = sent.remove();
       List<byte[]> results = new ArrayList<>();
       if (next.entry instanceof RaftCommand.Batch batch) {
         batch.commands().forEach(c -> results.add(bytes(text(c).toUpperCase(Locale.ROOT))));
@@ -67,19 +69,19 @@ class ProposerTest {
           && part.part() + 1 == part.parts()) {
         results.add(bytes("whole"));
       }
-      next.result.complete(new Proposed(++index, Results.encode(results)));
+      next.result.complete(new ProposalResult(++index, BatchResults.encode(results)));
       return next.entry;
     }
   }
 
-  private final Leader leader = new Leader();
-  private final List<Long> ready = new ArrayList<>();
+  private final FakeLeader leader = new FakeLeader();
+  private final List<Long> readyTerms = new ArrayList<>();
   private long now;
   private Proposer proposer;
 
   @BeforeEach
   void create() {
-    proposer = new Proposer(leader, Runnable::run, () -> now, DEADLINE, ready::add);
+    proposer = new Proposer(leader, Runnable::run, () -> now, DEADLINE, readyTerms::add);
   }
 
   private static byte[] bytes(String text) {
@@ -90,63 +92,65 @@ class ProposerTest {
     return new String(bytes, StandardCharsets.UTF_8);
   }
 
-  private CompletableFuture<Proposed> propose(String command) {
+  private CompletableFuture<ProposalResult> propose(String command) {
     return proposer.propose(new Proposal.Command(bytes(command)));
   }
 
-  private void lead(long term, long session) {
-    proposer.leading(term);
+  private void becomeLeader(long term, long session) {
+    proposer.becomeLeader(term);
     leader.sessions.remove().complete(session);
   }
 
-  private void pass(Duration time) {
+  private void advance(Duration time) {
     now += time.toNanos();
     proposer.tick();
   }
 
-  private static String result(CompletableFuture<Proposed> proposed) {
+  private static String result(CompletableFuture<ProposalResult> proposed) {
     return text(proposed.join().result());
   }
 
   private static void assertFailed(
-      CompletableFuture<Proposed> proposed, Class<? extends ProposalException> type) {
+      CompletableFuture<ProposalResult> proposed, Class<? extends ProposalException> type) {
     assertThatThrownBy(proposed::join).cause().isInstanceOf(type);
   }
 
   @Test
-  void whoeverDecidesAsTheLeaderWaitsForWhatIsOnItsWayAndAppendsNothing() {
-    assertThatThrownBy(() -> proposer.settled().join())
+  void drainWaitsForInFlightEntryWithoutAppending() {
+    assertThatThrownBy(() -> proposer.drained().join())
         .cause()
         .isInstanceOf(ProposalException.NotLeader.class);
-    lead(1, 100);
-    assertThat(proposer.settled()).isCompleted();
+    becomeLeader(1, 100);
+    assertThat(proposer.drained()).isCompleted();
     propose("a");
     propose("b");
-    CompletableFuture<Void> settled = proposer.settled();
-    assertThat(settled).isNotDone();
+    CompletableFuture<Void> drained = proposer.drained();
+    assertThat(drained).isNotDone();
     leader.commit();
-    assertThat(settled).isCompleted();
-    assertThat(leader.sent).as("b, which came later").hasSize(1);
+    assertThat(drained).isCompleted();
+    assertThat(leader.sent).as("b was proposed later and is still in flight").hasSize(1);
   }
 
   @Test
-  void whoeverDecidesAsTheLeaderDoesNotWaitForEverForAnEntryThatWasGivenUp() {
-    lead(1, 100);
+  void drainFailsWhenInFlightEntryTimesOut() {
+    becomeLeader(1, 100);
     propose("a");
-    CompletableFuture<Void> settled = proposer.settled();
-    pass(DEADLINE.plusMillis(1));
-    assertThat(settled).isCompletedExceptionally();
-    assertThat(proposer.settled()).isCompletedExceptionally();
+    CompletableFuture<Void> drained = proposer.drained();
+    advance(DEADLINE.plusMillis(1));
+    assertThat(drained).isCompletedExceptionally();
+    assertThat(proposer.drained()).isCompletedExceptionally();
     leader.sessions.remove().complete(101L);
-    assertThat(proposer.settled()).as("a session begins after what was given up").isCompleted();
+    assertThat(proposer.drained())
+        .as("a new session starts after the abandoned entry")
+        .isCompleted();
   }
 
   @Test
-  void whatWaitsTravelsTogetherAndOneEntryIsInFlight() {
-    lead(1, 100);
-    CompletableFuture<Proposed> first = propose("a");
-    List<CompletableFuture<Proposed>> more = List.of(propose("b"), propose("c"));
-    CompletableFuture<Proposed> barrier = proposer.propose(new Proposal.Barrier());
+  void batchesCommandsQueuedWhileEntryIsInFlight() {
+    becomeLeader(1, 100);
+    CompletableFuture<ProposalResult> first = propose("a");
+    List<CompletableFuture<ProposalResult>> more = List.of(propose("b"), propose("c"));
+    CompletableFuture<ProposalResult> barrier = proposer.propose(new Proposal.Barrier());
     assertThat(leader.sent).hasSize(1);
     leader.commit();
     assertThat(result(first)).isEqualTo("A");
@@ -159,11 +163,11 @@ class ProposerTest {
   }
 
   @Test
-  void batchesAreBoundedInBytes() {
-    lead(1, 100);
+  void limitsBatchSizeInBytes() {
+    becomeLeader(1, 100);
     propose("first");
     String big = "x".repeat(100_000);
-    List<CompletableFuture<Proposed>> all = new ArrayList<>();
+    List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
       all.add(propose(big));
     }
@@ -174,11 +178,11 @@ class ProposerTest {
     assertThat(all).allMatch(CompletableFuture::isDone);
   }
 
-  private CompletableFuture<Proposed> proposeLarge() {
+  private CompletableFuture<ProposalResult> proposeLarge() {
     return propose("x".repeat(2 * RaftCommand.MAX_BYTES));
   }
 
-  private void commitPart(int expected) {
+  private void commitFragment(int expected) {
     assertThat(leader.sent).hasSize(1);
     assertThat(leader.commit())
         .isInstanceOfSatisfying(
@@ -190,73 +194,73 @@ class ProposerTest {
   }
 
   @Test
-  void largeCommandTravelsInPartsOneAfterAnother() {
-    lead(1, 100);
-    CompletableFuture<Proposed> large = proposeLarge();
+  void sendsLargeCommandAsSequentialFragments() {
+    becomeLeader(1, 100);
+    CompletableFuture<ProposalResult> large = proposeLarge();
     for (int part = 0; part < 3; part++) {
       assertThat(large.isDone()).isFalse();
-      commitPart(part);
+      commitFragment(part);
     }
     assertThat(result(large)).isEqualTo("whole");
     assertThat(leader.sent).isEmpty();
   }
 
   @Test
-  void othersWaitForOnePartOfALargeCommandAtMost() {
-    lead(1, 100);
-    CompletableFuture<Proposed> large = proposeLarge();
-    CompletableFuture<Proposed> secondLarge = proposeLarge();
+  void smallCommandsWaitForAtMostOneFragment() {
+    becomeLeader(1, 100);
+    CompletableFuture<ProposalResult> large = proposeLarge();
+    CompletableFuture<ProposalResult> secondLarge = proposeLarge();
     for (int part = 0; part < 3; part++) {
-      CompletableFuture<Proposed> small = propose("small");
-      commitPart(part);
+      CompletableFuture<ProposalResult> small = propose("small");
+      commitFragment(part);
       RaftCommand.Batch batch = (RaftCommand.Batch) leader.commit();
-      assertThat(batch.between()).as("parts follow").isTrue();
+      assertThat(batch.interleaved()).as("more fragments follow").isTrue();
       assertThat(result(small)).isEqualTo("SMALL");
     }
     assertThat(result(large)).isEqualTo("whole");
     for (int part = 0; part < 3; part++) {
-      commitPart(part);
+      commitFragment(part);
     }
     assertThat(result(secondLarge)).isEqualTo("whole");
   }
 
   @Test
-  void largeCommandIsGivenUpWithItsSession() {
-    lead(1, 100);
-    CompletableFuture<Proposed> large = proposeLarge();
-    CompletableFuture<Proposed> small = propose("small");
-    commitPart(0);
+  void largeCommandFailsWhenSessionIsLost() {
+    becomeLeader(1, 100);
+    CompletableFuture<ProposalResult> large = proposeLarge();
+    CompletableFuture<ProposalResult> small = propose("small");
+    commitFragment(0);
     leader.sent.remove().result().completeExceptionally(new IllegalStateException("lost"));
     assertFailed(small, ProposalException.OutcomeUnknown.class);
     assertFailed(large, ProposalException.NoQuorum.class);
     leader.sessions.remove().complete(200L);
-    CompletableFuture<Proposed> again = proposeLarge();
+    CompletableFuture<ProposalResult> again = proposeLarge();
     for (int part = 0; part < 3; part++) {
-      commitPart(part);
+      commitFragment(part);
     }
     assertThat(result(again)).isEqualTo("whole");
   }
 
   @Test
-  void largeCommandHasTimeForEachOfItsParts() {
-    lead(1, 100);
-    CompletableFuture<Proposed> large = propose("x".repeat(RaftSettings.MAX_COMMAND_BYTES));
+  void extendsDeadlineForEachFragment() {
+    becomeLeader(1, 100);
+    CompletableFuture<ProposalResult> large = propose("x".repeat(RaftSettings.MAX_COMMAND_BYTES));
     for (int part = 0; part < 150; part++) {
       leader.commit();
-      pass(Duration.ofMillis(50));
+      advance(Duration.ofMillis(50));
     }
-    assertThat(large).as("after more than the deadline").isNotDone();
-    pass(DEADLINE);
+    assertThat(large).as("after the initial deadline has passed").isNotDone();
+    advance(DEADLINE);
     assertFailed(large, ProposalException.OutcomeUnknown.class);
   }
 
   @Test
-  void commandsWithoutLeadershipAreNotProposed() {
+  void rejectsCommandsWhenNotLeader() {
     assertFailed(propose("a"), ProposalException.NotLeader.class);
-    lead(1, 100);
-    CompletableFuture<Proposed> inFlight = propose("b");
-    CompletableFuture<Proposed> waiting = propose("c");
-    proposer.following(Optional.of("other"));
+    becomeLeader(1, 100);
+    CompletableFuture<ProposalResult> inFlight = propose("b");
+    CompletableFuture<ProposalResult> waiting = propose("c");
+    proposer.becomeFollower(Optional.of("other"));
     assertThatThrownBy(waiting::join)
         .cause()
         .isInstanceOfSatisfying(
@@ -267,77 +271,79 @@ class ProposerTest {
   }
 
   @Test
-  void deadlineTellsWhatWasNeverSentFromWhatMayStillHappen() {
-    lead(1, 100);
-    CompletableFuture<Proposed> inFlight = propose("a");
-    CompletableFuture<Proposed> waiting = propose("b");
-    pass(DEADLINE.minusMillis(1));
+  void timeoutDistinguishesUnsentCommandsFromUnknownOutcomes() {
+    becomeLeader(1, 100);
+    CompletableFuture<ProposalResult> inFlight = propose("a");
+    CompletableFuture<ProposalResult> waiting = propose("b");
+    advance(DEADLINE.minusMillis(1));
     assertThat(inFlight).isNotDone();
-    pass(Duration.ofMillis(2));
+    advance(Duration.ofMillis(2));
     assertFailed(inFlight, ProposalException.OutcomeUnknown.class);
     assertFailed(waiting, ProposalException.NoQuorum.class);
     leader.sessions.remove().complete(200L);
-    CompletableFuture<Proposed> later = propose("c");
+    CompletableFuture<ProposalResult> later = propose("c");
     assertThat(leader.sent.getLast().session()).isEqualTo(200);
     assertThat(leader.sent.getLast().sequence()).isEqualTo(1);
-    leader.sent.removeFirst().result().complete(new Proposed(1, new byte[0]));
+    leader.sent.removeFirst().result().complete(new ProposalResult(1, new byte[0]));
     assertThat(later).isNotDone();
     leader.commit();
     assertThat(result(later)).isEqualTo("C");
   }
 
   @Test
-  void commandThatWasNotAppendedLeavesNoGapInTheSequence() {
-    lead(1, 100);
-    CompletableFuture<Proposed> refused = propose("a");
+  void rejectedAppendLeavesNoSequenceGap() {
+    becomeLeader(1, 100);
+    CompletableFuture<ProposalResult> rejected = propose("a");
     leader
         .sent
         .remove()
         .result()
         .completeExceptionally(
-            new LeaderPort.NotAppended(LeaderPort.Obstacle.NO_SPACE, "disk full"));
-    assertFailed(refused, ProposalException.NoQuorum.class);
-    assertThatThrownBy(refused::join).hasMessageContaining("disk full");
+            new LeaderOperations.NotAppendedException(
+                LeaderOperations.FailureReason.NO_SPACE, "disk full"));
+    assertFailed(rejected, ProposalException.NoQuorum.class);
+    assertThatThrownBy(rejected::join).hasMessageContaining("disk full");
     propose("b");
     assertThat(leader.sent.peek().sequence()).isEqualTo(1);
     assertThat(leader.sessions).isEmpty();
   }
 
   @Test
-  void lostSessionIsReplacedWithinTheTermAndReadyIsToldOnlyWithASession() {
-    proposer.leading(1);
-    proposer.leading(1);
-    assertThat(ready).isEmpty();
+  void becomesReadyOnceSessionOpensAndReplacesLostSession() {
+    proposer.becomeLeader(1);
+    proposer.becomeLeader(1);
+    assertThat(readyTerms).isEmpty();
     assertThat(leader.sessions).hasSize(1);
     leader.sessions.remove().complete(100L);
-    assertThat(ready).containsExactly(1L);
+    assertThat(readyTerms).containsExactly(1L);
     leader.sessionExists = false;
-    pass(Duration.ofSeconds(5));
-    assertThat(leader.keptAlive).containsExactly(0L);
+    advance(Duration.ofSeconds(5));
+    assertThat(leader.keepAlives).containsExactly(0L);
     leader.sessions.remove().complete(101L);
     propose("a");
     assertThat(leader.sent.peek().session()).isEqualTo(101);
   }
 
   @Test
-  void sessionThatCannotBeOpenedIsTriedAgain() {
-    proposer.leading(3);
+  void retriesOpeningSession() {
+    proposer.becomeLeader(3);
     leader
         .sessions
         .remove()
         .completeExceptionally(
-            new LeaderPort.NotAppended(LeaderPort.Obstacle.NOT_LEADING, "not applied yet"));
-    CompletableFuture<Proposed> waiting = propose("a");
-    pass(Duration.ofMillis(50));
+            new LeaderOperations.NotAppendedException(
+                LeaderOperations.FailureReason.NOT_LEADER, "not applied yet"));
+    CompletableFuture<ProposalResult> waiting = propose("a");
+    advance(Duration.ofMillis(50));
     leader.sessions.remove().complete(100L);
     leader.commit();
     assertThat(result(waiting)).isEqualTo("A");
   }
 
   @Test
-  void isIdleUnlessAnEntryOrASessionIsAwaited() {
+  void isIdleUnlessEntryOrSessionIsPending() {
     assertThat(proposer.isIdle()).isTrue();
-    proposer.leading(1);
+    proposer.becomeLeader(1);
     assertThat(proposer.isIdle()).isFalse();
     leader.sessions.remove().complete(100L);
     assertThat(proposer.isIdle()).isTrue();
@@ -347,26 +353,29 @@ class ProposerTest {
     assertThat(proposer.isIdle()).isTrue();
   }
 
-  /** A decision is made at once then, on the state as it is here. */
+  /**
+   * When the proposer is drained (no entry is in flight), the leader can use its local state
+   * without waiting.
+   */
   @Test
-  void isSettledOnlyWhileItLeadsAndNothingIsOnItsWay() {
-    assertThat(proposer.isSettled()).isFalse();
-    lead(1, 100);
-    assertThat(proposer.isSettled()).isTrue();
+  void isDrainedOnlyWhenLeaderHasNothingInFlight() {
+    assertThat(proposer.isDrained()).isFalse();
+    becomeLeader(1, 100);
+    assertThat(proposer.isDrained()).isTrue();
     propose("a");
-    assertThat(proposer.isSettled()).isFalse();
+    assertThat(proposer.isDrained()).isFalse();
     leader.commit();
-    assertThat(proposer.isSettled()).isTrue();
-    proposer.following(Optional.of("b"));
-    assertThat(proposer.isSettled()).isFalse();
+    assertThat(proposer.isDrained()).isTrue();
+    proposer.becomeFollower(Optional.of("b"));
+    assertThat(proposer.isDrained()).isFalse();
   }
 
   @Test
-  void memberChangesTravelAlone() {
-    lead(1, 100);
+  void doesNotBatchMembershipChanges() {
+    becomeLeader(1, 100);
     propose("a");
-    CompletableFuture<Proposed> change =
-        proposer.propose(new Proposal.Special(new RaftCommand.MemberChange("m", true)));
+    CompletableFuture<ProposalResult> change =
+        proposer.propose(new Proposal.Control(new RaftCommand.MemberChange("m", true)));
     propose("b");
     leader.commit();
     assertThat(leader.commit()).isEqualTo(new RaftCommand.MemberChange("m", true));
@@ -376,17 +385,17 @@ class ProposerTest {
 
   @Test
   void queueIsBounded() {
-    proposer.leading(1);
+    proposer.becomeLeader(1);
     byte[] large = new byte[RaftSettings.MAX_COMMAND_BYTES];
-    List<CompletableFuture<Proposed>> all = new ArrayList<>();
-    int room = (int) (WaitingLine.MOST_BYTES / large.length);
-    for (int i = 0; i <= room; i++) {
+    List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
+    int capacity = (int) (ProposalQueue.MAX_BYTES / large.length);
+    for (int i = 0; i <= capacity; i++) {
       all.add(proposer.propose(new Proposal.Command(large)));
     }
-    assertThat(all.subList(0, room)).hasSize(2).noneMatch(CompletableFuture::isDone);
-    assertFailed(all.getLast(), ProposalException.Refused.class);
+    assertThat(all.subList(0, capacity)).hasSize(2).noneMatch(CompletableFuture::isDone);
+    assertFailed(all.getLast(), ProposalException.Rejected.class);
     assertFailed(
         proposer.propose(new Proposal.Command(new byte[RaftSettings.MAX_COMMAND_BYTES + 1])),
-        ProposalException.Refused.class);
+        ProposalException.Rejected.class);
   }
 }

@@ -20,9 +20,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member whose disk has lost something takes nothing away from the others. */
+/** Checks that data loss on one member's disk does not cause data loss on the other members. */
 class DamagedMemberIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir Path directory;
   private final List<String> lines = new ArrayList<>();
@@ -30,11 +30,11 @@ class DamagedMemberIT {
   private void write(TestCluster cluster, int count) throws Exception {
     for (int i = 0; i < count; i++) {
       String line = "line " + lines.size();
-      while (!writes(cluster.leader(), line)) {
-        // Another one leads now, and may have it all the same.
+      while (!tryWrite(cluster.leader(), line)) {
+        // The leader has changed. The write failed, but the new leader may still have the entry.
         Member leader = cluster.leader();
         leader.node().barrier().get(60, TimeUnit.SECONDS);
-        if (leader.journal().lines().contains(line)) {
+        if (leader.stateMachine().lines().contains(line)) {
           break;
         }
       }
@@ -42,7 +42,7 @@ class DamagedMemberIT {
     }
   }
 
-  private static boolean writes(Member leader, String line) throws Exception {
+  private static boolean tryWrite(Member leader, String line) throws Exception {
     try {
       leader.propose(line);
       return true;
@@ -52,17 +52,17 @@ class DamagedMemberIT {
     }
   }
 
-  /** Lets some time pass: several elections, which nobody may win. */
-  private static void assertNobodyLeads(TestCluster cluster) {
+  /** Waits for several election timeouts and checks that no member becomes the leader. */
+  private static void assertNoLeaderIsElected(TestCluster cluster) {
     assertThat(
             Wait.until(
                 Duration.ofSeconds(5),
                 () -> cluster.members().stream().anyMatch(m -> m.node().leader().ready())))
-        .as("somebody leads")
+        .as("a leader was elected")
         .isFalse();
   }
 
-  private Path log(String id) throws IOException {
+  private Path newestSegment(String id) throws IOException {
     try (Stream<Path> files = Files.list(directory.resolve(id).resolve("raft"))) {
       return files
           .filter(file -> file.toString().endsWith(".log"))
@@ -71,16 +71,16 @@ class DamagedMemberIT {
     }
   }
 
-  /** Flips bits of one entry. */
+  /** Flips bits in one log entry. */
   private void damage(String id, String line) throws IOException {
-    byte[] bytes = Files.readAllBytes(log(id));
-    int at = new String(bytes, java.nio.charset.StandardCharsets.ISO_8859_1).indexOf(line);
-    assertThat(at).as("place of " + line).isPositive();
-    bytes[at] ^= 0x55;
-    Files.write(log(id), bytes);
+    byte[] bytes = Files.readAllBytes(newestSegment(id));
+    int offset = new String(bytes, java.nio.charset.StandardCharsets.ISO_8859_1).indexOf(line);
+    assertThat(offset).as("offset of " + line).isPositive();
+    bytes[offset] ^= 0x55;
+    Files.write(newestSegment(id), bytes);
   }
 
-  private void forget(String id) throws IOException {
+  private void deleteAllFiles(String id) throws IOException {
     try (Stream<Path> files = Files.walk(directory.resolve(id))) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);
@@ -88,14 +88,14 @@ class DamagedMemberIT {
     }
   }
 
-  private static Start joining(String... via) {
-    return new Start.Joining(Set.of(via));
+  private static StartMode joining(String... via) {
+    return new StartMode.Join(Set.of(via));
   }
 
   @Test
-  void damagedMemberAndOneThatWasAwayWaitForTheOneThatHasEverything() throws Exception {
+  void damagedAndStaleMembersWaitForUpToDateMember() throws Exception {
     try (TestCluster cluster = new TestCluster(directory)) {
-      cluster.found("a", "b", "c");
+      cluster.bootstrap("a", "b", "c");
       write(cluster, 5);
       cluster.awaitLines(lines);
       cluster.stop("c");
@@ -106,20 +106,22 @@ class DamagedMemberIT {
       damage("b", "line 7");
       Member damaged = cluster.start("b", joining("a", "c"));
       cluster.start("c", joining("a", "b"));
-      assertNobodyLeads(cluster);
-      assertThat(damaged.node().trouble()).get(STRING).contains("has lost confirmed changes");
+      assertNoLeaderIsElected(cluster);
+      assertThat(damaged.node().alarmMessage())
+          .get(STRING)
+          .contains("committed changes up to Raft log entry");
 
       cluster.start("a", joining("b", "c"));
       write(cluster, 1);
       cluster.awaitLines(lines);
-      TestCluster.await("no trouble", () -> damaged.node().trouble().isEmpty());
+      TestCluster.await("the alarm to clear", () -> damaged.node().alarmMessage().isEmpty());
     }
   }
 
   @Test
-  void damagedMemberHelpsToElectOneThatHasEverything() throws Exception {
+  void damagedMemberVotesForUpToDateCandidate() throws Exception {
     try (TestCluster cluster = new TestCluster(directory)) {
-      cluster.found("a", "b", "c");
+      cluster.bootstrap("a", "b", "c");
       write(cluster, 10);
       cluster.awaitLines(lines);
       cluster.stop("b");
@@ -132,45 +134,45 @@ class DamagedMemberIT {
   }
 
   @Test
-  void memberWithoutFilesIsLetInAnewByTheOthersTogether() throws Exception {
+  void readmittingWipedMemberRequiresQuorumOfPeers() throws Exception {
     try (TestCluster cluster = new TestCluster(directory)) {
-      cluster.found("a", "b", "c");
+      cluster.bootstrap("a", "b", "c");
       write(cluster, 5);
       cluster.stop("c");
       write(cluster, 5);
       cluster.stop("a");
       cluster.stop("b");
 
-      forget("b");
+      deleteAllFiles("b");
       cluster.start("b", joining("a", "c"));
       cluster.start("c", joining("a", "b"));
-      assertNobodyLeads(cluster);
+      assertNoLeaderIsElected(cluster);
 
       cluster.start("a", joining("b", "c"));
       write(cluster, 1);
       cluster.awaitLines(lines);
       TestCluster.await(
-          "three votes",
+          "three voters",
           () ->
               cluster.leader().node().members().stream().filter(MemberStatus::voter).count() == 3);
     }
   }
 
   @Test
-  void memberThatIsAloneSaysWhatIsLostAndGoesOnOnlyWhenTold() throws Exception {
+  void singleMemberReportsDataLossAndRequiresForceNewCluster() throws Exception {
     try (TestCluster cluster = new TestCluster(directory)) {
-      cluster.found("a");
+      cluster.bootstrap("a");
       write(cluster, 10);
       cluster.stop("a");
       damage("a", "line 7");
 
-      // Nor do others help that were allowed to join and have no vote yet.
-      for (Start how : List.of(joining(), joining("b"))) {
-        Member stuck = cluster.start("a", how);
+      // Members that were allowed to join but are not voters yet cannot help with recovery either.
+      for (StartMode mode : List.of(joining(), joining("b"))) {
+        Member stuck = cluster.start("a", mode);
         assertThat(stuck.started())
-            .failsWithin(PATIENCE)
+            .failsWithin(TIMEOUT)
             .withThrowableOfType(ExecutionException.class)
-            .withMessageContaining("has lost the confirmed changes since")
+            .withMessageContaining("committed changes since")
             .withMessageContaining("force-new-cluster");
         assertThat(stuck.node().leader().ready()).isFalse();
         cluster.stop("a");
@@ -187,17 +189,17 @@ class DamagedMemberIT {
   }
 
   @Test
-  void memberThatIsAloneAndHasLostAllBeginsNothingByItself() throws Exception {
+  void wipedSingleMemberDoesNotBootstrapAutomatically() throws Exception {
     try (TestCluster cluster = new TestCluster(directory)) {
-      cluster.found("a");
+      cluster.bootstrap("a");
       write(cluster, 1);
       cluster.stop("a");
-      forget("a");
+      deleteAllFiles("a");
       assertThat(cluster.start("a", joining()).started())
-          .failsWithin(PATIENCE)
+          .failsWithin(TIMEOUT)
           .withThrowableOfType(ExecutionException.class)
-          .withMessageContaining("the disk has lost all of it")
-          .withMessageContaining("restore a backup")
+          .withMessageContaining("all Raft data is missing from the disk")
+          .withMessageContaining("restore the data directory from a backup")
           .withMessageNotContaining("force-new-cluster");
     }
   }

@@ -11,19 +11,19 @@ class MemberHealthTest {
   private static final Path DIRECTORY = Path.of("/data/store");
 
   @Test
-  void faultOfTheDiskNamesThePlaceTheReasonAndTheWayOut() {
-    Throwable fault =
-        new UncheckedIOException("a vote could not be written", new IOException("No such device"));
-    assertThat(MemberHealth.explained(fault, DIRECTORY))
+  void diskErrorIncludesDirectoryCauseAndRecoveryHint() {
+    Throwable failure =
+        new UncheckedIOException("failed to persist a vote", new IOException("No such device"));
+    assertThat(MemberHealth.withRecoveryHint(failure, DIRECTORY))
         .hasMessage(
-            "/data/store: a vote could not be written: No such device; look after the disk, then"
-                + " start skepd again")
-        .hasCause(fault);
+            "/data/store: failed to persist a vote: No such device; check the disk, then restart"
+                + " skepd")
+        .hasCause(failure);
   }
 
   @Test
-  void otherFaultsSpeakForThemselves() {
-    Throwable fault = new IllegalStateException("a newer build wrote this");
-    assertThat(MemberHealth.explained(fault, DIRECTORY)).isSameAs(fault);
+  void otherErrorsAreReturnedUnchanged() {
+    Throwable failure = new IllegalStateException("written by a newer version");
+    assertThat(MemberHealth.withRecoveryHint(failure, DIRECTORY)).isSameAs(failure);
   }
 }

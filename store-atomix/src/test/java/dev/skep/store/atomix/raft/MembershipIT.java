@@ -3,7 +3,7 @@ package dev.skep.store.atomix.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.skep.store.atomix.log.DamagedLogException;
+import dev.skep.store.atomix.log.CorruptLogException;
 import dev.skep.store.atomix.raft.TestCluster.Member;
 import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.cluster.RaftMember;
@@ -27,12 +27,13 @@ class MembershipIT {
 
   private static void add(TestCluster cluster, String id, String... via) throws Exception {
     cluster.leader().node().addMember(id).get(60, TimeUnit.SECONDS);
-    cluster.start(id, new Start.Joining(Set.of(via)));
+    cluster.start(id, new StartMode.Join(Set.of(via)));
     awaitVoters(cluster, id);
   }
 
   private static void awaitVoters(TestCluster cluster, String... ids) {
-    TestCluster.await("votes of " + List.of(ids), () -> voters(cluster).containsAll(List.of(ids)));
+    TestCluster.await(
+        "voters to include " + List.of(ids), () -> voters(cluster).containsAll(List.of(ids)));
   }
 
   private static Set<String> voters(TestCluster cluster) {
@@ -43,8 +44,8 @@ class MembershipIT {
   }
 
   @Test
-  void clusterGrowsFromOneAndNewMembersHaveEverything() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory).found("a")) {
+  void newMembersReceiveAllEntriesAsClusterGrows() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory).bootstrap("a")) {
       cluster.leader().propose("one");
       add(cluster, "b", "a");
       cluster.leader().propose("two");
@@ -57,25 +58,26 @@ class MembershipIT {
     }
   }
 
-  /** Its leader gives it the vote, too, and may be faster. */
+  /** The leader also promotes the member and may do so before the member's own request arrives. */
   @Test
-  void memberThatAsksForItsVoteWithAnOldListOfMembersHasIt() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory).found("a")) {
+  void promotionRequestWithStaleConfigurationSucceeds() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory).bootstrap("a")) {
       cluster.leader().propose("one");
       add(cluster, "b", "a");
       Serializer serializer = Serializer.using(PeerProtocol.MESSAGES);
-      ReconfigureRequest late =
+      ReconfigureRequest staleRequest =
           ReconfigureRequest.builder()
               .withIndex(1)
               .withTerm(1)
               .withMember(
                   new DefaultRaftMember(MemberId.from("b"), RaftMember.Type.ACTIVE, Instant.now()))
               .build();
-      // Refused while it catches up, or while its leader gives it the vote; it asks again then.
+      // The request is rejected while the member is catching up or being promoted by the leader. A
+      // real member retries in that case.
       TestCluster.await(
-          "the vote",
+          "the promotion to succeed",
           () -> {
-            ReconfigureResponse answer =
+            ReconfigureResponse response =
                 serializer.decode(
                     cluster
                         .member("b")
@@ -83,43 +85,46 @@ class MembershipIT {
                         .request(
                             "a",
                             RaftMessage.RECONFIGURE.kind(),
-                            serializer.encode(late),
+                            serializer.encode(staleRequest),
                             Duration.ofSeconds(60))
                         .join());
-            return answer.status() == RaftResponse.Status.OK;
+            return response.status() == RaftResponse.Status.OK;
           });
     }
   }
 
   @Test
-  void nodeThatWasNotAllowedDoesNotBecomeAMember() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory).found("a")) {
+  void rejectsJoinOfNodeThatWasNotAdded() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory).bootstrap("a")) {
       cluster.leader().propose("one");
-      TestCluster.await("the founders", () -> !cluster.leader().node().wantedMembers().isEmpty());
-      Member stranger = cluster.start("x", new Start.Joining(Set.of("a")));
-      TestCluster.await("the refusal", () -> !stranger.removals().isEmpty());
+      TestCluster.await(
+          "the initial members to be recorded",
+          () -> !cluster.leader().node().desiredMembers().isEmpty());
+      Member unauthorized = cluster.start("x", new StartMode.Join(Set.of("a")));
+      TestCluster.await("the join to be rejected", () -> !unauthorized.removals().isEmpty());
       assertThat(voters(cluster)).containsExactly("a");
-      assertThat(stranger.journal().lines()).isEmpty();
+      assertThat(unauthorized.stateMachine().lines()).isEmpty();
     }
   }
 
   @Test
-  void deadMemberIsRemovedAndTheRestIsAMajorityOfItself() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory).found("a", "b", "c")) {
+  void removingDeadMemberShrinksQuorum() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory).bootstrap("a", "b", "c")) {
       cluster.leader().propose("one");
       awaitVoters(cluster, "a", "b", "c");
       cluster.stop("c");
       cluster.leader().node().removeMember("c").get(60, TimeUnit.SECONDS);
-      TestCluster.await("removal", () -> voters(cluster).equals(Set.of("a", "b")));
+      TestCluster.await("the member to be removed", () -> voters(cluster).equals(Set.of("a", "b")));
       cluster.leader().node().removeMember("b").get(60, TimeUnit.SECONDS);
-      TestCluster.await("removal", () -> cluster.leader().node().members().size() == 1);
+      TestCluster.await(
+          "the member to be removed", () -> cluster.leader().node().members().size() == 1);
       assertThat(cluster.leader().propose("two")).isEqualTo("2");
     }
   }
 
   @Test
-  void removedMemberIsToldAtOnceOrWhenItComesBack() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory).found("a", "b", "c", "d")) {
+  void removedMemberIsNotifiedImmediatelyOrOnRestart() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory).bootstrap("a", "b", "c", "d")) {
       cluster.leader().propose("one");
       cluster.awaitLines(List.of("one"));
       List<String> followers =
@@ -129,31 +134,32 @@ class MembershipIT {
       cluster.stop(dead);
       cluster.leader().node().removeMember(live).get(60, TimeUnit.SECONDS);
       cluster.leader().node().removeMember(dead).get(60, TimeUnit.SECONDS);
-      TestCluster.await("being told", () -> !cluster.member(live).removals().isEmpty());
-      TestCluster.await("removal", () -> voters(cluster).size() == 2);
-      Member back = cluster.start(dead, new Start.Founding(Set.of("a", "b", "c", "d")));
-      TestCluster.await("being told", () -> !back.removals().isEmpty());
+      TestCluster.await(
+          "the removal notification", () -> !cluster.member(live).removals().isEmpty());
+      TestCluster.await("the members to be removed", () -> voters(cluster).size() == 2);
+      Member restarted = cluster.start(dead, new StartMode.Bootstrap(Set.of("a", "b", "c", "d")));
+      TestCluster.await("the removal notification", () -> !restarted.removals().isEmpty());
       assertThat(voters(cluster)).hasSize(2).doesNotContain(live, dead);
     }
   }
 
   @Test
-  void leaderThatIsRemovedHandsOverFirst() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory).found("a", "b", "c")) {
+  void removedLeaderTransfersLeadershipFirst() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory).bootstrap("a", "b", "c")) {
       Member first = cluster.leader();
       first.propose("one");
       cluster.awaitLines(List.of("one"));
       first.node().removeMember(first.id()).get(60, TimeUnit.SECONDS);
-      TestCluster.await("being told", () -> !first.removals().isEmpty());
+      TestCluster.await("the removal notification", () -> !first.removals().isEmpty());
       cluster.stop(first.id());
       assertThat(cluster.leader().propose("two")).isEqualTo("2");
-      TestCluster.await("removal", () -> voters(cluster).size() == 2);
+      TestCluster.await("the member to be removed", () -> voters(cluster).size() == 2);
     }
   }
 
   @Test
   void lastMemberCannotBeRemoved() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory).found("a")) {
+    try (TestCluster cluster = new TestCluster(directory).bootstrap("a")) {
       cluster.leader().propose("one");
       cluster.leader().node().removeMember("a").get(60, TimeUnit.SECONDS);
       assertThat(cluster.leader().propose("two")).isEqualTo("2");
@@ -161,17 +167,17 @@ class MembershipIT {
   }
 
   @Test
-  void survivorGoesOnAloneWithEverythingAndGrowsAgain() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory).found("a", "b", "c")) {
+  void forcedNewClusterKeepsAllEntriesAndAcceptsNewMembers() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory).bootstrap("a", "b", "c")) {
       cluster.leader().propose("one");
       cluster.awaitLines(List.of("one"));
       List.of("a", "b", "c").forEach(cluster::stop);
       RaftNode.forceNewCluster(cluster.settings("b"));
-      cluster.start("b", new Start.Founding(Set.of("a", "b", "c")));
+      cluster.start("b", new StartMode.Bootstrap(Set.of("a", "b", "c")));
       assertThat(cluster.leader().propose("two")).isEqualTo("2");
       TestCluster.await(
-          "the others to be given up",
-          () -> cluster.leader().node().wantedMembers().equals(Set.of("b")));
+          "the other members to be dropped",
+          () -> cluster.leader().node().desiredMembers().equals(Set.of("b")));
       add(cluster, "d", "b");
       cluster.leader().propose("three");
       cluster.awaitLines(List.of("one", "two", "three"));
@@ -179,17 +185,17 @@ class MembershipIT {
   }
 
   @Test
-  void memberWithoutAVoteCannotGoOnAlone() throws Exception {
+  void nonVoterCannotForceNewCluster() throws Exception {
     try (TestCluster cluster = new TestCluster(directory)) {
-      cluster.start("x", new Start.Joining(Set.of("nobody")));
+      cluster.start("x", new StartMode.Join(Set.of("nobody")));
       TestCluster.await(
-          "its files",
+          "the initial configuration",
           () ->
               cluster.member("x").node().members().stream().anyMatch(m -> m.id().equals("nobody")));
       cluster.stop("x");
       assertThatThrownBy(() -> RaftNode.forceNewCluster(cluster.settings("x")))
-          .isInstanceOf(DamagedLogException.class)
-          .hasMessageContaining("no vote");
+          .isInstanceOf(CorruptLogException.class)
+          .hasMessageContaining("was not a voter");
     }
   }
 }

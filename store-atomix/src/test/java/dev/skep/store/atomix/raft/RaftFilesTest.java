@@ -3,7 +3,7 @@ package dev.skep.store.atomix.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.skep.store.atomix.log.DamagedLogException;
+import dev.skep.store.atomix.log.CorruptLogException;
 import dev.skep.store.atomix.log.LogPosition;
 import dev.skep.store.atomix.log.RaftSettings;
 import io.atomix.cluster.MemberId;
@@ -43,47 +43,47 @@ class RaftFilesTest {
       meta.storeConfiguration(configuration);
       meta.storeTerm(3);
       files.configuration().save(configuration);
-      files.promises().begin(0);
+      files.hardStateStore().initialize(0);
     }
   }
 
-  private static List<String> stored(RaftFiles files) {
+  private static List<String> storedMembers(RaftFiles files) {
     try (MetaStore meta = files.storage().openMetaStore()) {
       return meta.loadConfiguration().members().stream().map(m -> m.memberId().id()).toList();
     }
   }
 
   @Test
-  void damagedListOfMembersIsReplacedByTheCopy() throws Exception {
+  void restoresCorruptConfigurationFromBackup() throws Exception {
     store(members(7, "a", "b", "c"));
-    Path list = directory.resolve("raft").resolve("store.conf");
-    byte[] torn = Files.readAllBytes(list);
+    Path configurationFile = directory.resolve("raft").resolve("store.conf");
+    byte[] torn = Files.readAllBytes(configurationFile);
     for (int i = 5; i < torn.length; i++) {
       torn[i] = 0;
     }
-    Files.write(list, torn);
+    Files.write(configurationFile, torn);
     try (RaftFiles files = RaftFiles.open(settings())) {
-      assertThat(stored(files)).containsExactly("a", "b", "c");
+      assertThat(storedMembers(files)).containsExactly("a", "b", "c");
     }
   }
 
   @Test
-  void soundListOfMembersIsNotTouched() throws Exception {
+  void leavesIntactConfigurationUnchanged() throws Exception {
     store(members(7, "a", "b", "c"));
     try (RaftFiles files = RaftFiles.open(settings());
         MetaStore meta = files.storage().openMetaStore()) {
       meta.storeConfiguration(members(9, "a", "b"));
     }
     try (RaftFiles files = RaftFiles.open(settings())) {
-      assertThat(stored(files)).containsExactly("a", "b");
+      assertThat(storedMembers(files)).containsExactly("a", "b");
     }
   }
 
   @Test
-  void termAndVoteOfTheOwnRecordAreNotForgotten() throws Exception {
+  void restoresTermAndVoteFromHardState() throws Exception {
     store(members(7, "a", "b", "c"));
     try (RaftFiles files = RaftFiles.open(settings())) {
-      files.promises().record(12, "b");
+      files.hardStateStore().recordVote(12, "b");
     }
     try (RaftFiles files = RaftFiles.open(settings());
         MetaStore meta = files.storage().openMetaStore()) {
@@ -93,7 +93,7 @@ class RaftFilesTest {
   }
 
   @Test
-  void lockThatACrashLeftEmptyIsNoObstacle() throws Exception {
+  void ignoresEmptyLockFileLeftByCrash() throws Exception {
     Files.createDirectories(directory.resolve("raft"));
     Files.createFile(directory.resolve("raft").resolve(".store.lock"));
     try (RaftFiles files = RaftFiles.open(settings())) {
@@ -102,75 +102,77 @@ class RaftFilesTest {
   }
 
   @Test
-  void directoryOfAnotherNodeIsRefused() throws Exception {
+  void rejectsDirectoryOfAnotherNode() throws Exception {
     try (RaftFiles files = RaftFiles.open(settings())) {
-      files.promises().record(1, "a");
+      files.hardStateStore().recordVote(1, "a");
     }
     assertThatThrownBy(() -> RaftFiles.open(RaftSettings.defaults("b", directory)))
-        .isInstanceOf(DamagedLogException.class)
+        .isInstanceOf(CorruptLogException.class)
         .hasMessageContaining("belongs to node a");
   }
 
   @Test
-  void forcedNewClusterHasOneMemberAndIsMarkedUntilThatIsCommitted() throws Exception {
+  void forceNewClusterKeepsOneMemberAndStaysPendingUntilCommitted() throws Exception {
     store(members(7, "a", "b", "c"));
     try (RaftFiles files = RaftFiles.open(settings())) {
       files.forceNewCluster("a");
     }
     try (RaftFiles files = RaftFiles.open(settings())) {
-      assertThat(stored(files)).containsExactly("a");
-      assertThat(files.forcedNewCluster()).isTrue();
-      files.forcedNewClusterDone();
-      assertThat(files.forcedNewCluster()).isFalse();
+      assertThat(storedMembers(files)).containsExactly("a");
+      assertThat(files.isForceNewClusterPending()).isTrue();
+      files.completeForceNewCluster();
+      assertThat(files.isForceNewClusterPending()).isFalse();
     }
   }
 
   @Test
-  void listOfMembersAloneGivesNoVote() throws Exception {
+  void discardsConfigurationWhenHardStateIsMissing() throws Exception {
     store(members(7, "a", "b", "c"));
-    Files.delete(directory.resolve("votes"));
-    Files.delete(directory.resolve("votes.copy"));
+    Files.delete(directory.resolve("hard-state"));
+    Files.delete(directory.resolve("hard-state.copy"));
     try (RaftFiles files = RaftFiles.open(settings());
         MetaStore meta = files.storage().openMetaStore()) {
       assertThat(meta.loadConfiguration()).isNull();
     }
   }
 
-  /** Nobody can vouch for it, but if the others are gone it is all that is left. */
+  /**
+   * The log may be incomplete, but it is the only remaining copy if the other managers are lost.
+   */
   @Test
-  void logWithoutARecordOfPromisesIsSetAsideAndServesToGoOnAlone() throws Exception {
+  void quarantinesLogWithoutHardStateAndRestoresItOnForceNewCluster() throws Exception {
     store(members(7, "a", "b", "c"));
     try (RaftFiles files = RaftFiles.open(settings());
         RaftLog log = files.storage().openLog()) {
       log.writer().append(new InitializeEntry(3, 1));
       log.writer().flush();
     }
-    Files.delete(directory.resolve("votes"));
-    Files.delete(directory.resolve("votes.copy"));
+    Files.delete(directory.resolve("hard-state"));
+    Files.delete(directory.resolve("hard-state.copy"));
     for (int start = 0; start < 2; start++) {
       try (RaftFiles files = RaftFiles.open(settings())) {
-        assertThat(files.remains().isNew()).isTrue();
+        assertThat(files.recoveredState().isNew()).isTrue();
       }
     }
-    try (RaftFiles files = RaftFiles.openAlone(settings())) {
-      assertThat(files.remains().end()).isEqualTo(new LogPosition(3, 1));
+    try (RaftFiles files = RaftFiles.openForRecovery(settings())) {
+      assertThat(files.recoveredState().logEnd()).isEqualTo(new LogPosition(3, 1));
       files.forceNewCluster("a");
     }
     try (RaftFiles files = RaftFiles.open(settings())) {
-      assertThat(stored(files)).containsExactly("a");
-      assertThat(files.remains().end()).isEqualTo(new LogPosition(3, 1));
+      assertThat(storedMembers(files)).containsExactly("a");
+      assertThat(files.recoveredState().logEnd()).isEqualTo(new LogPosition(3, 1));
     }
-    assertThat(directory.resolve("unvouched")).doesNotExist();
+    assertThat(directory.resolve("quarantine")).doesNotExist();
   }
 
   @Test
-  void stateThatIsAheadOfTheLogCannotGoOnAlone() throws Exception {
+  void forceNewClusterFailsWhenStateIsAheadOfLog() throws Exception {
     store(members(7, "a", "b", "c"));
     try (RaftFiles files = RaftFiles.open(settings())) {
-      files.stateFiles().writeImage(100, out -> out.write(1));
+      files.stateFiles().writeFullSnapshot(100, out -> out.write(1));
       assertThatThrownBy(() -> files.forceNewCluster("a"))
-          .isInstanceOf(DamagedLogException.class)
-          .hasMessageContaining("force another manager");
+          .isInstanceOf(CorruptLogException.class)
+          .hasMessageContaining("run --force-new-cluster on another manager");
     }
   }
 }

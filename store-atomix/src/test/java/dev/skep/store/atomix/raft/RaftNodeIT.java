@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.store.atomix.log.RaftSettings;
 import dev.skep.store.atomix.proposal.ProposalException;
-import dev.skep.store.atomix.proposal.Proposed;
+import dev.skep.store.atomix.proposal.ProposalResult;
 import dev.skep.store.atomix.raft.TestCluster.Member;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -22,43 +22,43 @@ class RaftNodeIT {
   @TempDir Path directory;
 
   @Test
-  void singleMemberAppliesCommandsAndRemembersThemOverARestart() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory).found("a")) {
+  void singleMemberRetainsCommandsAcrossRestart() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory).bootstrap("a")) {
       Member a = cluster.leader();
       assertThat(a.propose("one")).isEqualTo("1");
       assertThat(a.propose("two")).isEqualTo("2");
       assertThat(a.node().barrier().get(60, TimeUnit.SECONDS)).isPositive();
       cluster.stop("a");
-      cluster.found("a");
+      cluster.bootstrap("a");
       assertThat(cluster.leader().propose("three")).isEqualTo("3");
       cluster.awaitLines(List.of("one", "two", "three"));
     }
   }
 
   @Test
-  void manyCommandsAtOnceShareEntriesAndKeepTheirOrder() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory).found("a", "b", "c")) {
+  void concurrentCommandsAreBatchedInOrder() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory).bootstrap("a", "b", "c")) {
       Member leader = cluster.leader();
-      List<CompletableFuture<Proposed>> all = new ArrayList<>();
+      List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
       List<String> lines = IntStream.range(0, 500).mapToObj(i -> "line " + i).toList();
       for (String line : lines) {
         all.add(leader.node().propose(line.getBytes(StandardCharsets.UTF_8)));
       }
       long entries = 0;
       long last = 0;
-      for (CompletableFuture<Proposed> proposed : all) {
+      for (CompletableFuture<ProposalResult> proposed : all) {
         long index = proposed.get(60, TimeUnit.SECONDS).index();
         entries += index == last ? 0 : 1;
         last = index;
       }
-      assertThat(entries).as("shared by what waited").isLessThan(lines.size());
+      assertThat(entries).as("number of entries after batching").isLessThan(lines.size());
       cluster.awaitLines(lines);
     }
   }
 
   @Test
-  void commandLargerThanAnEntryArrivesWhole() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory).found("a", "b", "c")) {
+  void replicatesCommandLargerThanMaxEntrySize() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory).bootstrap("a", "b", "c")) {
       String large = "x".repeat(3 * RaftSettings.MAX_ENTRY_BYTES);
       Member leader = cluster.leader();
       assertThat(leader.propose(large)).isEqualTo("1");
@@ -68,8 +68,8 @@ class RaftNodeIT {
   }
 
   @Test
-  void followerRefusesCommandsAndNamesTheLeader() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory).found("a", "b", "c")) {
+  void followerRejectsCommandsAndIdentifiesLeader() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory).bootstrap("a", "b", "c")) {
       Member leader = cluster.leader();
       Member follower =
           cluster.members().stream().filter(m -> m != leader).findFirst().orElseThrow();
@@ -82,8 +82,8 @@ class RaftNodeIT {
   }
 
   @Test
-  void everyTermIsToldOnceAndALeaderThatClosesHandsOver() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory).found("a", "b", "c")) {
+  void reportsEachTermOnceAndTransfersLeadershipOnClose() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory).bootstrap("a", "b", "c")) {
       Member first = cluster.leader();
       first.propose("one");
       cluster.awaitLines(List.of("one"));
@@ -99,44 +99,45 @@ class RaftNodeIT {
   }
 
   @Test
-  void commandsFailInTimeWithoutAQuorumAndWorkAgainAfterwards() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory).found("a", "b", "c")) {
+  void commandsFailWithoutQuorumAndSucceedOnceItIsRestored() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory).bootstrap("a", "b", "c")) {
       Member leader = cluster.leader();
       leader.propose("before");
       cluster.awaitLines(List.of("before"));
       List<String> others =
           cluster.members().stream().map(Member::id).filter(id -> !id.equals(leader.id())).toList();
       others.forEach(cluster::stop);
-      // Whether it is sent before the leader notices that it is alone is a matter of timing.
+      // Timing determines whether the command is sent before the leader detects that it has lost
+      // the quorum.
       assertThatThrownBy(() -> leader.propose("unknown"))
           .cause()
           .isInstanceOfAny(
               ProposalException.OutcomeUnknown.class, ProposalException.NotLeader.class);
-      TestCluster.await("stepping down", () -> !leader.node().leader().ready());
+      TestCluster.await("the leader to step down", () -> !leader.node().leader().ready());
       assertThatThrownBy(() -> leader.propose("refused"))
           .cause()
           .isInstanceOf(ProposalException.NotLeader.class);
-      cluster.start(others.getFirst(), new Start.Founding(Set.of("a", "b", "c")));
+      cluster.start(others.getFirst(), new StartMode.Bootstrap(Set.of("a", "b", "c")));
       Member next = cluster.leader();
       next.propose("after");
       TestCluster.await(
           "the last line",
           () ->
               cluster.members().stream()
-                  .allMatch(m -> m.journal().lines().getLast().equals("after")));
-      assertThat(next.journal().lines()).startsWith("before").doesNotContain("refused");
+                  .allMatch(m -> m.stateMachine().lines().getLast().equals("after")));
+      assertThat(next.stateMachine().lines()).startsWith("before").doesNotContain("refused");
     }
   }
 
   @Test
-  void memberThatCannotApplyACommandStopsAndSaysWhy() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory).found("a")) {
+  void memberStopsAndReportsErrorWhenApplyFails() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory).bootstrap("a")) {
       Member a = cluster.leader();
       a.propose("fine");
       assertThatThrownBy(() -> a.propose("poison"));
-      TestCluster.await("the fault", () -> !a.faults().isEmpty());
-      assertThat(a.faults().getFirst()).hasMessage("unknown command");
-      assertThat(a.journal().lines()).containsExactly("fine");
+      TestCluster.await("the fatal error", () -> !a.failures().isEmpty());
+      assertThat(a.failures().getFirst()).hasMessage("unknown command");
+      assertThat(a.stateMachine().lines()).containsExactly("fine");
       assertThatThrownBy(() -> a.propose("later"))
           .cause()
           .isInstanceOf(ProposalException.NotLeader.class);
@@ -144,8 +145,8 @@ class RaftNodeIT {
   }
 
   @Test
-  void directoryInUseIsRefused() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory).found("a")) {
+  void rejectsDirectoryThatIsInUse() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory).bootstrap("a")) {
       cluster.leader();
       assertThatThrownBy(() -> RaftFiles.open(cluster.settings("a")))
           .hasMessageContaining("already");

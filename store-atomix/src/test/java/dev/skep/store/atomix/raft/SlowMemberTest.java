@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.store.atomix.TestAuthority;
 import dev.skep.store.atomix.log.RaftSettings;
 import dev.skep.store.atomix.transport.PeerTransport;
-import dev.skep.store.atomix.transport.Refusals;
+import dev.skep.store.atomix.transport.RejectionLogger;
 import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.cluster.impl.DefaultRaftMember;
@@ -35,24 +35,24 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A real leader, and a new member that is played by the test and does not answer at first. */
+/** Tests a real leader with a simulated new member that initially does not respond. */
 class SlowMemberTest {
   @TempDir Path directory;
   private final Serializer serializer = Serializer.using(PeerProtocol.MESSAGES);
   private final Map<String, InetSocketAddress> addresses = new ConcurrentHashMap<>();
   private final AtomicBoolean configured = new AtomicBoolean();
-  private final AtomicInteger asked = new AtomicInteger();
-  private PeerTransport own;
-  private PeerTransport slow;
+  private final AtomicInteger appendCount = new AtomicInteger();
+  private PeerTransport leaderTransport;
+  private PeerTransport slowTransport;
 
-  /** The last entry that the new member has. */
-  private long last;
+  /** Index of the last entry in the new member's log. */
+  private long lastIndex;
 
   @BeforeEach
   void open() throws Exception {
     TestAuthority authority = new TestAuthority();
-    own = transport(authority, "leader");
-    slow = transport(authority, "slow");
+    leaderTransport = transport(authority, "leader");
+    slowTransport = transport(authority, "slow");
   }
 
   private PeerTransport transport(TestAuthority authority, String id) throws Exception {
@@ -64,115 +64,124 @@ class SlowMemberTest {
                 peer -> Optional.ofNullable(addresses.get(peer)),
                 authority.manager(id),
                 TestAuthority.verifier(),
-                Refusals.logged()));
-    addresses.put(id, transport.boundTo());
+                RejectionLogger.create()));
+    addresses.put(id, transport.localAddress());
     return transport;
   }
 
   @AfterEach
   void close() {
-    own.close();
-    slow.close();
+    leaderTransport.close();
+    slowTransport.close();
   }
 
-  /** The new member answers neither the first list of members nor so many requests for its log. */
-  private RaftNode join(int unanswered, Duration timeout) throws Exception {
+  /**
+   * Starts a leader and adds a member that ignores the first configuration request and the given
+   * number of append requests.
+   */
+  private RaftNode join(int ignoredAppends, Duration timeout) throws Exception {
     RaftNode leader =
         RaftNode.open(
             RaftSettings.defaults("leader", directory)
                 .withElectionTimeout(timeout)
                 .withHeartbeatInterval(Duration.ofMillis(20)),
-            own,
-            new Journal(),
+            leaderTransport,
+            new RecordingStateMachine(),
             new RaftListener() {
               @Override
-              public void leaderChanged(LeaderView view) {}
+              public void onLeaderChanged(LeaderView view) {}
 
               @Override
-              public void removed() {}
+              public void onRemoved() {}
 
               @Override
-              public void failed(Throwable cause) {
+              public void onFailed(Throwable cause) {
                 throw new AssertionError(cause);
               }
             });
-    leader.start(new Start.Founding(Set.of("leader")));
+    leader.start(new StartMode.Bootstrap(Set.of("leader")));
     TestCluster.await("a leader", () -> leader.leader().ready());
     long elected = System.nanoTime();
     TestCluster.await(
-        "a leader that has led for longer than it is patient",
+        "four election timeouts to elapse",
         () -> System.nanoTime() - elected > 4 * timeout.toNanos());
     leader.propose("one".getBytes(StandardCharsets.UTF_8)).get(60, TimeUnit.SECONDS);
     leader.addMember("slow").get(60, TimeUnit.SECONDS);
-    slow.handle(
+    slowTransport.registerHandler(
         RaftMessage.CONFIGURE.kind(),
         (_, _) ->
             configured.getAndSet(true)
-                ? answer(ConfigureResponse.builder().withStatus(RaftResponse.Status.OK).build())
+                ? respond(ConfigureResponse.builder().withStatus(RaftResponse.Status.OK).build())
                 : new CompletableFuture<>());
-    slow.handle(
+    slowTransport.registerHandler(
         RaftMessage.APPEND.kind(),
         (_, body) ->
-            asked.incrementAndGet() > unanswered
-                ? answer(appended(serializer.decode(body)))
+            appendCount.incrementAndGet() > ignoredAppends
+                ? respond(handleAppend(serializer.decode(body)))
                 : new CompletableFuture<>());
-    byte greeting = 0;
-    slow.handle(greeting, (_, body) -> CompletableFuture.completedStage(body));
-    own.request("slow", greeting, new byte[0], Duration.ofSeconds(60)).get(60, TimeUnit.SECONDS);
+    byte pingKind = 0;
+    slowTransport.registerHandler(pingKind, (_, body) -> CompletableFuture.completedStage(body));
+    leaderTransport
+        .request("slow", pingKind, new byte[0], Duration.ofSeconds(60))
+        .get(60, TimeUnit.SECONDS);
     JoinRequest request =
         JoinRequest.builder()
             .withMember(
                 new DefaultRaftMember(
                     MemberId.from("slow"), RaftMember.Type.PROMOTABLE, Instant.now()))
             .build();
-    byte[] answer =
-        slow.request(
+    byte[] responseBytes =
+        slowTransport
+            .request(
                 "leader",
                 RaftMessage.JOIN.kind(),
                 serializer.encode(request),
                 Duration.ofSeconds(60))
             .get(60, TimeUnit.SECONDS);
-    JoinResponse response = serializer.decode(answer);
+    JoinResponse response = serializer.decode(responseBytes);
     assertThat(response.status()).isEqualTo(RaftResponse.Status.OK);
     return leader;
   }
 
-  private CompletionStage<byte[]> answer(RaftResponse response) {
+  private CompletionStage<byte[]> respond(RaftResponse response) {
     return CompletableFuture.completedStage(serializer.encode(response));
   }
 
-  private synchronized AppendResponse appended(AppendRequest request) {
-    boolean fits = request.prevLogIndex() <= last;
-    if (fits) {
-      last = request.prevLogIndex() + request.entries().size();
+  private synchronized AppendResponse handleAppend(AppendRequest request) {
+    boolean matchesLog = request.prevLogIndex() <= lastIndex;
+    if (matchesLog) {
+      lastIndex = request.prevLogIndex() + request.entries().size();
     }
     return AppendResponse.builder()
         .withStatus(RaftResponse.Status.OK)
         .withTerm(request.term())
-        .withSucceeded(fits)
-        .withLastLogIndex(last)
+        .withSucceeded(matchesLog)
+        .withLastLogIndex(lastIndex)
         .build();
   }
 
   @Test
-  void newMemberWhoseFirstAnswersAreMissingGetsItsVoteAndIsAskedOn() throws Exception {
+  void initiallyUnresponsiveMemberIsPromotedAndReceivesHeartbeats() throws Exception {
     try (RaftNode leader = join(1, Duration.ofMillis(600))) {
       TestCluster.await(
-          "the vote",
+          "the member to become a voter",
           () -> leader.members().stream().anyMatch(m -> m.id().equals("slow") && m.voter()));
-      int before = asked.get();
-      // Entries alone would come once a second.
-      TestCluster.await("heartbeats", () -> asked.get() > before + 100);
+      int before = appendCount.get();
+      // Without heartbeats, an append request would arrive only once per second.
+      TestCluster.await("heartbeats", () -> appendCount.get() > before + 100);
       leader.propose("two".getBytes(StandardCharsets.UTF_8)).get(60, TimeUnit.SECONDS);
     }
   }
 
-  /** It never asks for votes, which would tell that it is back. */
+  /**
+   * A non-voter never requests votes, so the leader has no other way to detect that it has
+   * recovered.
+   */
   @Test
-  void memberWithoutAVoteIsNotAskedEverMoreRarely() throws Exception {
+  void leaderDoesNotBackOffFromUnresponsiveNonVoter() throws Exception {
     try (RaftNode leader = join(Integer.MAX_VALUE, Duration.ofMillis(100))) {
-      // Atomix by itself would have asked twelve times when patience ends.
-      TestCluster.await("twenty requests", () -> asked.get() >= 20);
+      // Unmodified Atomix would have sent only twelve requests before the timeout.
+      TestCluster.await("twenty requests", () -> appendCount.get() >= 20);
       assertThat(leader.leader().ready()).isTrue();
     }
   }

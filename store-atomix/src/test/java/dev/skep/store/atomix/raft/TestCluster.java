@@ -3,7 +3,7 @@ package dev.skep.store.atomix.raft;
 import dev.skep.store.atomix.TestAuthority;
 import dev.skep.store.atomix.log.RaftSettings;
 import dev.skep.store.atomix.transport.PeerTransport;
-import dev.skep.store.atomix.transport.Refusals;
+import dev.skep.store.atomix.transport.RejectionLogger;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -23,9 +23,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/** Members in one process, on loopback, each with a {@link Journal}. */
+/**
+ * A Raft cluster whose members run in one process and communicate over loopback. Each member has a
+ * {@link RecordingStateMachine}.
+ */
 final class TestCluster implements AutoCloseable {
-  static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
+  static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   private final TestAuthority authority = new TestAuthority();
   private final Path directory;
@@ -38,24 +41,24 @@ final class TestCluster implements AutoCloseable {
     this.directory = directory;
   }
 
-  TestCluster withSegments(int bytes) {
+  TestCluster withSegmentBytes(int bytes) {
     segmentBytes = bytes;
     return this;
   }
 
-  TestCluster withTiming(UnaryOperator<RaftSettings> changed) {
-    timing = changed;
+  TestCluster withTiming(UnaryOperator<RaftSettings> customizer) {
+    timing = customizer;
     return this;
   }
 
-  /** A member that runs, and what it has told. */
+  /** A running member and the notifications that it has emitted. */
   record Member(
       String id,
       PeerTransport transport,
       RaftNode node,
-      Journal journal,
+      RecordingStateMachine stateMachine,
       List<LeaderView> views,
-      List<Throwable> faults,
+      List<Throwable> failures,
       List<String> removals,
       CompletableFuture<Void> started)
       implements AutoCloseable {
@@ -75,12 +78,12 @@ final class TestCluster implements AutoCloseable {
   RaftSettings settings(String id) {
     return timing
         .apply(RaftSettings.defaults(id, directory.resolve(id)))
-        .withCommandDeadline(Duration.ofSeconds(3))
+        .withCommandTimeout(Duration.ofSeconds(3))
         .withSegmentBytes(segmentBytes);
   }
 
-  /** Opens and starts a member, but does not wait for it. */
-  Member start(String id, Start how) throws Exception {
+  /** Opens and starts a member without waiting for it to become ready. */
+  Member start(String id, StartMode mode) throws Exception {
     InetSocketAddress known = addresses.get(id);
     PeerTransport transport =
         PeerTransport.open(
@@ -90,11 +93,11 @@ final class TestCluster implements AutoCloseable {
                 peer -> Optional.ofNullable(addresses.get(peer)),
                 authority.manager(id),
                 TestAuthority.verifier(),
-                Refusals.logged()));
-    addresses.put(id, transport.boundTo());
-    Journal journal = new Journal();
+                RejectionLogger.create()));
+    addresses.put(id, transport.localAddress());
+    RecordingStateMachine stateMachine = new RecordingStateMachine();
     List<LeaderView> views = new CopyOnWriteArrayList<>();
-    List<Throwable> faults = new CopyOnWriteArrayList<>();
+    List<Throwable> failures = new CopyOnWriteArrayList<>();
     List<String> removals = new CopyOnWriteArrayList<>();
     RaftNode node;
     try {
@@ -102,21 +105,21 @@ final class TestCluster implements AutoCloseable {
           RaftNode.open(
               settings(id),
               transport,
-              journal,
+              stateMachine,
               new RaftListener() {
                 @Override
-                public void leaderChanged(LeaderView view) {
+                public void onLeaderChanged(LeaderView view) {
                   views.add(view);
                 }
 
                 @Override
-                public void removed() {
+                public void onRemoved() {
                   removals.add(id);
                 }
 
                 @Override
-                public void failed(Throwable cause) {
-                  faults.add(cause);
+                public void onFailed(Throwable cause) {
+                  failures.add(cause);
                 }
               });
     } catch (IOException | RuntimeException e) {
@@ -124,15 +127,15 @@ final class TestCluster implements AutoCloseable {
       throw e;
     }
     Member member =
-        new Member(id, transport, node, journal, views, faults, removals, node.start(how));
+        new Member(id, transport, node, stateMachine, views, failures, removals, node.start(mode));
     members.put(id, member);
     return member;
   }
 
-  /** Starts the founders of a cluster. */
-  TestCluster found(String... ids) throws Exception {
+  /** Starts the initial members of a new cluster. */
+  TestCluster bootstrap(String... ids) throws Exception {
     for (String id : ids) {
-      start(id, new Start.Founding(Set.of(ids)));
+      start(id, new StartMode.Bootstrap(Set.of(ids)));
     }
     return this;
   }
@@ -140,7 +143,7 @@ final class TestCluster implements AutoCloseable {
   Member member(String id) {
     Member member = members.get(id);
     if (member == null) {
-      throw new IllegalArgumentException(id + " does not run");
+      throw new IllegalArgumentException(id + " is not running");
     }
     return member;
   }
@@ -154,7 +157,7 @@ final class TestCluster implements AutoCloseable {
     members.remove(id);
   }
 
-  /** Waits until one member is ready to take commands. */
+  /** Waits until a leader is ready to accept commands, and returns it. */
   Member leader() {
     await("a leader", () -> members.values().stream().anyMatch(m -> m.node.leader().ready()));
     return members.values().stream()
@@ -163,12 +166,12 @@ final class TestCluster implements AutoCloseable {
         .orElseGet(this::leader);
   }
 
-  /** Waits until every member has the same lines. */
+  /** Waits until every member has applied exactly the given commands. */
   void awaitLines(List<String> lines) {
     try {
       await(
-          "equal lines",
-          () -> members.values().stream().allMatch(m -> m.journal.lines().equals(lines)));
+          "all members to apply the expected lines",
+          () -> members.values().stream().allMatch(m -> m.stateMachine.lines().equals(lines)));
     } catch (AssertionError e) {
       throw new AssertionError(e.getMessage() + describe(), e);
     }
@@ -177,18 +180,23 @@ final class TestCluster implements AutoCloseable {
   private String describe() {
     return members.values().stream()
         .map(m ->
-            "\n" + m.id + ": " + m.journal.lines().size() + " lines, " + m.node.describe().join())
+            "\n"
+                + m.id
+                + ": "
+                + m.stateMachine.lines().size()
+                + " lines, "
+                + m.node.describe().join())
         .collect(Collectors.joining());
   }
 
-  static void await(String what, BooleanSupplier condition) {
-    await(what, System.nanoTime() + PATIENCE_NANOS, condition);
+  static void await(String description, BooleanSupplier condition) {
+    await(description, System.nanoTime() + TIMEOUT_NANOS, condition);
   }
 
-  static void await(String what, long until, BooleanSupplier condition) {
+  static void await(String description, long deadline, BooleanSupplier condition) {
     while (!condition.getAsBoolean()) {
-      if (System.nanoTime() - until > 0) {
-        throw new AssertionError("waited in vain for " + what);
+      if (System.nanoTime() - deadline > 0) {
+        throw new AssertionError("timed out waiting for " + description);
       }
       Thread.onSpinWait();
       java.util.concurrent.locks.LockSupport.parkNanos(5_000_000);

@@ -1,3 +1,3 @@
-/** Tests of the package of the same name. */
+/** Tests for Raft members: replication, membership, snapshots and recovery. */
 @org.jspecify.annotations.NullMarked
 package dev.skep.store.atomix.raft;

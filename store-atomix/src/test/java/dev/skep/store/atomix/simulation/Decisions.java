@@ -1,55 +1,59 @@
 package dev.skep.store.atomix.simulation;
 
+import dev.skep.store.atomix.log.HardState;
 import dev.skep.store.atomix.log.LogPosition;
-import dev.skep.store.atomix.log.Pledge;
-import dev.skep.store.atomix.log.Remains;
+import dev.skep.store.atomix.log.RecoveredState;
 
 /**
- * What a simulated manager asks the product, and in which order it works with its disk. The second
- * half repeats by hand what is spread over the product's classes that own files.
+ * The voting, recovery and disk write rules that a simulated manager follows. The voting and
+ * recovery methods delegate to production code. The disk-related methods mirror behavior that is
+ * spread across the production classes that own the files.
  */
 interface Decisions {
-  /** Those of the product. */
-  Decisions SOUND = new Decisions() {};
+  /** The rules that match the production code, without any planted bug. */
+  Decisions PRODUCTION = new Decisions() {};
 
-  default boolean supports(Pledge pledge, LogPosition candidate, boolean empty) {
-    return pledge.supports(candidate, empty);
+  default boolean mayVoteFor(HardState hardState, LogPosition candidate, boolean empty) {
+    return hardState.isCandidateUpToDate(candidate, empty);
   }
 
-  default boolean mayLead(Pledge pledge, LogPosition end) {
-    return pledge.mayLead(end);
+  default boolean mayBecomeLeader(HardState hardState, LogPosition end) {
+    return hardState.canBecomeLeader(end);
   }
 
-  default Pledge losing(Pledge pledge, LogPosition end) {
-    return pledge.losing(end);
+  default HardState afterDataLoss(HardState hardState, LogPosition end) {
+    return hardState.withDataLoss(end);
   }
 
-  default Remains.Conclusion conclusion(Remains remains) {
-    return remains.conclusion(false, false);
+  default RecoveredState.StartupAction startupAction(RecoveredState recovered) {
+    return recovered.startupAction(false, false);
   }
 
-  /** How many files hold the record of promises. */
-  default int copies() {
+  /** Returns the number of files that hold a copy of the hard state. */
+  default int hardStateCopies() {
     return SimDisk.COPIES;
   }
 
-  /** Whether zeros are written behind the end of a log. */
-  default boolean clearsRemains() {
+  /** Returns whether the space after the end of the log is zeroed. */
+  default boolean zeroesAfterLogEnd() {
     return true;
   }
 
-  /** Whether a tail that is replaced is gone from the disk before anything takes its place. */
-  default boolean truncatesFirst() {
+  /**
+   * Returns whether a replaced log tail is durably removed before new entries are written in its
+   * place.
+   */
+  default boolean truncatesBeforeAppend() {
     return true;
   }
 
-  /** Whether what is acknowledged is on the disk. */
-  default boolean flushesFirst() {
+  /** Returns whether entries are flushed to disk before they are acknowledged. */
+  default boolean flushesBeforeAck() {
     return true;
   }
 
-  /** Whether nothing is appended on a full disk. */
-  default boolean looksForSpace() {
+  /** Returns whether appends are rejected when the disk is full. */
+  default boolean checksFreeSpace() {
     return true;
   }
 }

@@ -4,23 +4,27 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 
-/** One history: faults for a while, then none, and the cluster has to come back. */
+/**
+ * A single simulation run. Faults are injected for a while and then stopped, after which the
+ * cluster must recover.
+ */
 final class DiskSimulation {
-  private static final int FAULTY_MILLIS = 12_000;
-  private static final int PATIENCE_MILLIS = 30_000;
-  private static final int LOOK_MILLIS = 500;
+  private static final int FAULT_PHASE_MILLIS = 12_000;
+  private static final int RECOVERY_TIMEOUT_MILLIS = 30_000;
+  private static final int POLL_INTERVAL_MILLIS = 500;
 
   /**
-   * What happened.
+   * The result of a run.
    *
-   * @param problem the rule that was broken; empty if none was
-   * @param back whether the cluster took writes at the end; otherwise too much was lost
-   * @param acknowledged how many entries were
+   * @param violation the violated invariant, or empty if there was none
+   * @param recovered whether the cluster accepted writes at the end; false if too much data was
+   *     lost
+   * @param acknowledged the number of acknowledged entries
    */
   record Result(
       long seed,
-      Optional<String> problem,
-      boolean back,
+      Optional<String> violation,
+      boolean recovered,
       int acknowledged,
       int terms,
       int faults,
@@ -28,14 +32,14 @@ final class DiskSimulation {
 
   private final long seed;
   private final Random random;
-  private final Cluster cluster;
-  private final Saboteur saboteur;
+  private final SimCluster cluster;
+  private final FaultInjector faultInjector;
 
   private DiskSimulation(long seed, Decisions decisions, boolean traced) {
     this.seed = seed;
     this.random = new Random(seed * 0x9E3779B97F4A7C15L);
-    this.cluster = new Cluster(random, random.nextBoolean() ? 3 : 5, decisions, traced);
-    this.saboteur = new Saboteur(random, cluster);
+    this.cluster = new SimCluster(random, random.nextBoolean() ? 3 : 5, decisions, traced);
+    this.faultInjector = new FaultInjector(random, cluster);
   }
 
   static Result run(long seed, Decisions decisions, boolean traced) {
@@ -44,75 +48,80 @@ final class DiskSimulation {
 
   private Result run() {
     try {
-      cluster.runUntil(FAULTY_MILLIS);
+      cluster.runUntil(FAULT_PHASE_MILLIS);
       return result(Optional.empty(), recovers());
-    } catch (Violation e) {
+    } catch (InvariantViolation e) {
       return result(Optional.of(String.valueOf(e.getMessage())), false);
     }
   }
 
-  private Result result(Optional<String> problem, boolean back) {
-    Ledger ledger = cluster.ledger();
+  private Result result(Optional<String> violation, boolean recovered) {
+    SafetyChecker ledger = cluster.ledger();
     return new Result(
         seed,
-        problem,
-        back,
+        violation,
+        recovered,
         ledger.acknowledged(),
         ledger.terms(),
-        saboteur.faults(),
+        faultInjector.faults(),
         cluster.traced());
   }
 
-  /** Ends all faults, at times with a last loss of power of all at once. */
+  /**
+   * Stops all faults, sometimes after a final cluster-wide power loss, and returns whether the
+   * cluster recovers.
+   */
   private boolean recovers() {
-    saboteur.stop();
+    faultInjector.stop();
     if (random.nextBoolean()) {
       cluster.losePowerSoon(cluster.managers().get(random.nextInt(cluster.size())), true);
-      cluster.runUntil(cluster.now() + LOOK_MILLIS);
+      cluster.runUntil(cluster.now() + POLL_INTERVAL_MILLIS);
     }
     cluster.heal();
     for (SimManager manager : cluster.managers()) {
-      manager.disk.fill(false);
-      manager.disk.failSoon(0);
+      manager.disk.setFull(false);
+      manager.disk.losePowerAfter(0);
       cluster.start(manager);
     }
-    cluster.trace("no more faults");
-    boolean possible = canComeBack();
+    cluster.trace("fault injection stopped");
+    boolean recoverable = canRecover();
     int before = cluster.ledger().acknowledged();
-    long until = cluster.now() + PATIENCE_MILLIS;
-    while (cluster.now() < until) {
-      cluster.runUntil(cluster.now() + LOOK_MILLIS);
+    long deadline = cluster.now() + RECOVERY_TIMEOUT_MILLIS;
+    while (cluster.now() < deadline) {
+      cluster.runUntil(cluster.now() + POLL_INTERVAL_MILLIS);
       if (cluster.ledger().acknowledged() > before
-          && cluster.managers().stream().allMatch(SimManager::isWell)) {
+          && cluster.managers().stream().allMatch(SimManager::isHealthy)) {
         return true;
       }
     }
-    if (possible) {
-      throw new Violation("the cluster does not come back, though a manager has everything");
+    if (recoverable) {
+      throw new InvariantViolation(
+          "the cluster did not recover although a manager has all acknowledged entries");
     }
     return false;
   }
 
   /**
-   * Whether somebody has everything that was acknowledged by anybody who may vote, and enough may
-   * vote for it. This looks at what really happened to the disks, not at what managers believe.
+   * Returns whether some manager has all acknowledged entries and can win an election. The check is
+   * based on the actual state of the disks, not the managers' view of it.
    */
-  private boolean canComeBack() {
-    return cluster.managers().stream().anyMatch(this::canLead);
+  private boolean canRecover() {
+    return cluster.managers().stream().anyMatch(this::canBeElected);
   }
 
-  private boolean canLead(SimManager candidate) {
+  private boolean canBeElected(SimManager candidate) {
     List<SimManager> voters =
         cluster.managers().stream()
             .filter(voter -> voter.store.isAdmitted())
-            // Who was off for long may not know the other yet, or that it has a vote itself.
-            .filter(voter -> voter.store.members().votes(voter.id))
-            .filter(voter -> voter.store.members().has(candidate.id))
-            .filter(voter -> candidate.store.end().reaches(voter.store.end()))
-            .filter(voter -> candidate.store.end().reaches(voter.store.missing()))
+            // A manager that was down for a long time may not know about the candidate or about its
+            // own promotion to voter.
+            .filter(voter -> voter.store.members().isVoter(voter.id))
+            .filter(voter -> voter.store.members().contains(candidate.id))
+            .filter(voter -> candidate.store.end().isAtLeast(voter.store.end()))
+            .filter(voter -> candidate.store.end().isAtLeast(voter.store.missing()))
             .toList();
-    return candidate.isSound()
-        && cluster.ledger().isComplete(candidate)
+    return candidate.isIntact()
+        && cluster.ledger().hasAllAcknowledgedEntries(candidate)
         && candidate
             .store
             .members()

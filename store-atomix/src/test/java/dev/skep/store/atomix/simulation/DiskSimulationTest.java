@@ -7,46 +7,46 @@ import dev.skep.store.atomix.simulation.DiskSimulation.Result;
 import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
-/** Nothing that was acknowledged is forgotten, whatever disks do. */
+/** Checks that no acknowledged entry is lost under simulated disk faults. */
 class DiskSimulationTest {
-  private static final long FROM = Long.getLong("skep.sim.from", 0);
+  private static final long FIRST_SEED = Long.getLong("skep.sim.from", 0);
   private static final long SEEDS = Long.getLong("skep.sim.seeds", 2000);
 
   @Test
-  void everySeedKeepsWhatWasAcknowledgedAndComesBack() {
+  void clusterKeepsAcknowledgedEntriesAndRecoversForEverySeed() {
     long start = System.nanoTime();
     long acknowledged = 0;
     long terms = 0;
     long faults = 0;
-    long waiting = 0;
-    for (long seed = FROM; seed < FROM + SEEDS; seed++) {
-      Result result = DiskSimulation.run(seed, Decisions.SOUND, SEEDS == 1);
-      if (result.problem().isPresent()) {
+    long unrecovered = 0;
+    for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+      Result result = DiskSimulation.run(seed, Decisions.PRODUCTION, SEEDS == 1);
+      if (result.violation().isPresent()) {
         fail(
-            "disks, seed %d: %s%n%s%nreplay it: make simulate FROM=%d SEEDS=1%n",
+            "disk simulation, seed %d: %s%n%s%nto replay: make simulate FROM=%d SEEDS=1%n",
             seed,
-            result.problem().get(),
-            DiskSimulation.run(seed, Decisions.SOUND, true).trace(),
+            result.violation().get(),
+            DiskSimulation.run(seed, Decisions.PRODUCTION, true).trace(),
             seed);
       }
       acknowledged += result.acknowledged();
       terms += result.terms();
       faults += result.faults();
-      waiting += result.back() ? 0 : 1;
+      unrecovered += result.recovered() ? 0 : 1;
       if (SEEDS == 1) {
         System.out.println(result.trace());
       }
     }
     System.out.printf(
         Locale.ROOT,
-        "simulation of disks: %d seeds in %.1f s, %d entries, %d faults, %d terms; %d clusters had"
-            + " lost too much and wait%n",
+        "disk simulation: %d seeds in %.1f s, %d entries, %d faults, %d terms; %d clusters lost too"
+            + " much data to recover%n",
         SEEDS,
         (System.nanoTime() - start) / 1e9,
         acknowledged,
         faults,
         terms,
-        waiting);
-    assertThat(waiting).isLessThanOrEqualTo(1 + SEEDS / 10);
+        unrecovered);
+    assertThat(unrecovered).isLessThanOrEqualTo(1 + SEEDS / 10);
   }
 }

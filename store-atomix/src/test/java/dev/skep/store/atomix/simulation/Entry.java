@@ -1,14 +1,17 @@
 package dev.skep.store.atomix.simulation;
 
 /**
- * What stands at one place of a simulated log.
+ * An entry in a simulated Raft log.
  *
- * @param term of the leader that made it; zero for zeros, negative for what cannot be read
- * @param before the term of the entry before it, by which one can tell that a log is one history
- * @param value what a client wrote; zero for none
- * @param members who is a member from here on; none if this entry does not say so
+ * @param term the term of the leader that created the entry; zero for zeroed space, negative for an
+ *     unreadable entry
+ * @param previousTerm the term of the preceding entry, used to verify that the log is a single
+ *     consistent history
+ * @param value the value that a client wrote, or zero for none
+ * @param members the configuration that takes effect at this entry, or {@link Members#NONE} if this
+ *     is not a configuration entry
  */
-record Entry(long term, long before, long value, Members members) {
+record Entry(long term, long previousTerm, long value, Members members) {
   static final Entry ZEROS = new Entry(0, 0, 0, Members.NONE);
   static final Entry TORN = new Entry(-1, 0, 0, Members.NONE);
 
@@ -16,12 +19,12 @@ record Entry(long term, long before, long value, Members members) {
     return term > 0;
   }
 
-  boolean isMembers() {
+  boolean isConfiguration() {
     return !members.equals(Members.NONE);
   }
 
   @Override
   public String toString() {
-    return term + (value > 0 ? ":" + value : "") + (isMembers() ? members : "");
+    return term + (value > 0 ? ":" + value : "") + (isConfiguration() ? members : "");
   }
 }

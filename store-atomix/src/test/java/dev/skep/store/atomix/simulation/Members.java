@@ -1,10 +1,10 @@
 package dev.skep.store.atomix.simulation;
 
 /**
- * The members of a cluster, one bit for each.
+ * A cluster configuration, stored as bit sets with one bit per manager.
  *
- * @param voters who has a vote
- * @param learners who only receives the log
+ * @param voters the voting members
+ * @param learners the members that receive the log but do not vote
  */
 record Members(int voters, int learners) {
   static final Members NONE = new Members(0, 0);
@@ -13,11 +13,11 @@ record Members(int voters, int learners) {
     return new Members((1 << count) - 1, 0);
   }
 
-  boolean votes(int id) {
+  boolean isVoter(int id) {
     return (voters & 1 << id) != 0;
   }
 
-  boolean has(int id) {
+  boolean contains(int id) {
     return ((voters | learners) & 1 << id) != 0;
   }
 
@@ -33,7 +33,7 @@ record Members(int voters, int learners) {
     return new Members(voters | 1 << id, learners & ~(1 << id));
   }
 
-  /** Whether these are more than half of the voters. */
+  /** Returns whether the given bit set contains a majority of the voters. */
   boolean isMajority(int ids) {
     return 2 * Integer.bitCount(ids & voters) > Integer.bitCount(voters);
   }

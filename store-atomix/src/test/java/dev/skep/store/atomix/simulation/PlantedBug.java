@@ -1,68 +1,71 @@
 package dev.skep.store.atomix.simulation;
 
+import dev.skep.store.atomix.log.HardState;
 import dev.skep.store.atomix.log.LogPosition;
-import dev.skep.store.atomix.log.Pledge;
-import dev.skep.store.atomix.log.Remains;
-import dev.skep.store.atomix.log.Remains.Conclusion;
+import dev.skep.store.atomix.log.RecoveredState;
+import dev.skep.store.atomix.log.RecoveredState.StartupAction;
 
-/** Wrong decisions that the simulation must find. */
+/**
+ * Deliberate bugs in the voting, recovery and disk write rules. The simulation must detect each of
+ * them.
+ */
 enum PlantedBug implements Decisions {
-  VOTES_WITHOUT_REGARD_TO_WHAT_WAS_LOST {
+  IGNORES_LOST_ENTRIES_WHEN_VOTING {
     @Override
-    public boolean supports(Pledge pledge, LogPosition candidate, boolean empty) {
+    public boolean mayVoteFor(HardState hardState, LogPosition candidate, boolean empty) {
       return true;
     }
   },
-  LEADS_WHILE_IT_LACKS_SOMETHING {
+  BECOMES_LEADER_WITH_MISSING_ENTRIES {
     @Override
-    public boolean mayLead(Pledge pledge, LogPosition end) {
+    public boolean mayBecomeLeader(HardState hardState, LogPosition end) {
       return true;
     }
   },
-  FORGETS_WHAT_IT_HELD_WHEN_THE_LOG_IS_CUT {
+  DOES_NOT_RECORD_DATA_LOSS {
     @Override
-    public Pledge losing(Pledge pledge, LogPosition end) {
-      return pledge.holding(end);
+    public HardState afterDataLoss(HardState hardState, LogPosition end) {
+      return hardState.withAcknowledged(end);
     }
   },
-  COUNTS_AS_BEFORE_WITHOUT_FILES {
+  RESUMES_AS_VOTER_WITHOUT_FILES {
     @Override
-    public Conclusion conclusion(Remains remains) {
-      return Conclusion.TAKES_PART;
+    public StartupAction startupAction(RecoveredState recovered) {
+      return StartupAction.RESUME;
     }
   },
-  HAS_ONE_COPY_OF_ITS_PROMISES {
+  KEEPS_SINGLE_HARD_STATE_COPY {
     @Override
-    public int copies() {
+    public int hardStateCopies() {
       return 1;
     }
   },
-  LEAVES_REMAINS_BEHIND_THE_LOG {
+  LEAVES_STALE_ENTRIES_AFTER_LOG_END {
     @Override
-    public boolean clearsRemains() {
+    public boolean zeroesAfterLogEnd() {
       return false;
     }
 
     @Override
-    public boolean truncatesFirst() {
+    public boolean truncatesBeforeAppend() {
       return false;
     }
   },
-  REPLACES_A_TAIL_IN_ONE_STEP {
+  REPLACES_TAIL_WITHOUT_TRUNCATING {
     @Override
-    public boolean truncatesFirst() {
+    public boolean truncatesBeforeAppend() {
       return false;
     }
   },
-  ACKNOWLEDGES_BEFORE_IT_FLUSHES {
+  ACKNOWLEDGES_BEFORE_FLUSH {
     @Override
-    public boolean flushesFirst() {
+    public boolean flushesBeforeAck() {
       return false;
     }
   },
-  ACKNOWLEDGES_ON_A_FULL_DISK {
+  ACKNOWLEDGES_ON_FULL_DISK {
     @Override
-    public boolean looksForSpace() {
+    public boolean checksFreeSpace() {
       return false;
     }
   }

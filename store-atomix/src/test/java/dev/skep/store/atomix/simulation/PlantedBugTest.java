@@ -6,18 +6,18 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The simulation of disks finds what it is there for. */
+/** Checks that the disk simulation detects every planted bug. */
 class PlantedBugTest {
   private static final int SEEDS = 5_000;
 
   @ParameterizedTest
   @EnumSource
-  void isFound(PlantedBug bug) {
+  void simulationDetectsPlantedBug(PlantedBug bug) {
     assertThat(
             LongStream.range(0, SEEDS)
-                .filter(seed -> DiskSimulation.run(seed, bug, false).problem().isPresent())
+                .filter(seed -> DiskSimulation.run(seed, bug, false).violation().isPresent())
                 .findFirst())
-        .as("a seed that finds " + bug)
+        .as("a seed that detects " + bug)
         .isPresent();
   }
 }

@@ -1,6 +1,6 @@
 package dev.skep.store.atomix.simulation;
 
-import dev.skep.store.atomix.log.Pledge;
+import dev.skep.store.atomix.log.HardState;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Optional;
@@ -8,59 +8,59 @@ import java.util.Random;
 import java.util.function.Predicate;
 
 /**
- * The files of one manager: its log, two records of its promises, and the list of members. A
- * process reads what was written; a loss of power leaves what was flushed, and of the rest
- * anything.
+ * The simulated files of one manager: its Raft log, two copies of its hard state, and the cluster
+ * configuration. Writes are immediately visible to the process. A power loss preserves flushed data
+ * and an arbitrary subset of the unflushed data.
  */
 final class SimDisk {
   static final int COPIES = 2;
 
-  /** Thrown by an operation in the middle of which the power fails. */
+  /** Thrown when the power fails during a disk operation. */
   static final class PowerLoss extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     PowerLoss() {
-      super("no power", null, false, false);
+      super("power loss", null, false, false);
     }
   }
 
-  /** One file with a record of promises; the number is zero if there is none. */
-  private record Slip(long number, Pledge pledge) {}
+  /** One hard state file. The sequence number is zero if the file is missing. */
+  private record HardStateFile(long sequence, HardState hardState) {}
 
   private final Random random;
-  private final Slip blank;
+  private final HardStateFile missingFile;
   private Entry[] log = zeros(64);
   private Entry[] flushed = zeros(64);
 
-  /** Entries that found no room. */
+  /** Indexes of entries that were only partially written because the disk was full. */
   private final BitSet torn = new BitSet();
 
   private int dirtyFrom = Integer.MAX_VALUE;
   private int dirtyTo;
-  private final Slip[] slips;
-  private final Slip[] flushedSlips;
+  private final HardStateFile[] hardStateFiles;
+  private final HardStateFile[] flushedHardStateFiles;
   private Entry[] oldLog = zeros(1);
-  private Slip oldSlip;
-  private final Members others;
+  private HardStateFile oldHardStateFile;
+  private final Members peers;
   private Members members;
   private int membersIndex;
   private int operationsLeft;
   private boolean full;
 
   /**
-   * Files of a founder.
+   * Creates the disk of an initial cluster member.
    *
-   * @param others whom a manager without files is told to ask
+   * @param peers the peers that the manager contacts if it has lost its files
    */
-  SimDisk(Random random, String node, Members members, Members others) {
+  SimDisk(Random random, String node, Members members, Members peers) {
     this.random = random;
     this.members = members;
-    this.others = others;
-    this.blank = new Slip(0, Pledge.none(node));
-    Slip begun = new Slip(1, Pledge.none(node));
-    this.slips = new Slip[] {begun, begun};
-    this.flushedSlips = slips.clone();
-    this.oldSlip = begun;
+    this.peers = peers;
+    this.missingFile = new HardStateFile(0, HardState.initial(node));
+    HardStateFile initial = new HardStateFile(1, HardState.initial(node));
+    this.hardStateFiles = new HardStateFile[] {initial, initial};
+    this.flushedHardStateFiles = hardStateFiles.clone();
+    this.oldHardStateFile = initial;
   }
 
   private static Entry[] zeros(int length) {
@@ -69,25 +69,25 @@ final class SimDisk {
     return zeros;
   }
 
-  private void operation() {
+  private void countOperation() {
     if (operationsLeft > 0 && --operationsLeft == 0) {
       throw new PowerLoss();
     }
   }
 
-  /** Lets the power fail at one of the next operations. */
-  void failSoon(int operations) {
+  /** Schedules a power loss after the given number of disk operations. */
+  void losePowerAfter(int operations) {
     operationsLeft = operations;
   }
 
-  // The log: its first entry has the index 1.
+  // Raft log. The first entry has index 1.
 
   Entry at(int index) {
     return index < log.length ? log[index] : Entry.ZEROS;
   }
 
-  /** The last entry before the first that cannot be read. */
-  int readable() {
+  /** Returns the index of the last entry before the first unreadable one. */
+  int lastReadableIndex() {
     int end = 0;
     while (at(end + 1).readable()) {
       end++;
@@ -96,13 +96,16 @@ final class SimDisk {
   }
 
   void write(int index, Entry entry) {
-    operation();
+    countOperation();
     put(index, entry);
     torn.set(index, full);
   }
 
-  /** What is in the file; who wrote it does not look. */
-  private Entry written(int index) {
+  /**
+   * Returns the entry as it is stored on disk, which may be torn even though the write appeared to
+   * succeed.
+   */
+  private Entry storedEntry(int index) {
     return torn.get(index) && log[index].readable() ? Entry.TORN : log[index];
   }
 
@@ -119,9 +122,9 @@ final class SimDisk {
     dirtyTo = Math.max(dirtyTo, index);
   }
 
-  /** Writes zeros from an index on. */
+  /** Zeroes the log from the given index onward. */
   void clear(int from) {
-    operation();
+    countOperation();
     for (int i = from; i < log.length; i++) {
       if (log[i] != Entry.ZEROS) {
         put(i, Entry.ZEROS);
@@ -130,45 +133,51 @@ final class SimDisk {
   }
 
   void flush() {
-    operation();
+    countOperation();
     for (int i = dirtyFrom; i <= dirtyTo; i++) {
-      flushed[i] = written(i);
+      flushed[i] = storedEntry(i);
     }
     dirtyFrom = Integer.MAX_VALUE;
     dirtyTo = 0;
   }
 
-  // The records of promises.
+  // Hard state.
 
-  /** The newest record that can be read in so many of the files. */
-  Optional<Pledge> recorded(int copies) {
-    Slip newest = copies == 1 || slips[0].number >= slips[1].number ? slips[0] : slips[1];
-    return newest.number == 0 ? Optional.empty() : Optional.of(newest.pledge);
+  /** Returns the newest readable hard state among the given number of copies. */
+  Optional<HardState> readHardState(int copies) {
+    HardStateFile newest =
+        copies == 1 || hardStateFiles[0].sequence >= hardStateFiles[1].sequence
+            ? hardStateFiles[0]
+            : hardStateFiles[1];
+    return newest.sequence == 0 ? Optional.empty() : Optional.of(newest.hardState);
   }
 
-  /** As after a flush; a record that was only written is not in its copy yet. */
-  boolean everyRecord(Predicate<Pledge> rule) {
-    return Arrays.stream(slips).allMatch(slip -> rule.test(slip.pledge));
+  /**
+   * Returns whether all hard state copies satisfy the predicate. The second copy is updated only by
+   * a sync.
+   */
+  boolean allHardStateCopiesMatch(Predicate<HardState> predicate) {
+    return Arrays.stream(hardStateFiles).allMatch(slip -> predicate.test(slip.hardState));
   }
 
-  void record(Pledge pledge) {
-    long next = Math.max(slips[0].number, slips[1].number) + 1;
-    operation();
-    slips[0] = new Slip(next, pledge);
+  void writeHardState(HardState hardState) {
+    long next = Math.max(hardStateFiles[0].sequence, hardStateFiles[1].sequence) + 1;
+    countOperation();
+    hardStateFiles[0] = new HardStateFile(next, hardState);
   }
 
-  void settle() {
-    if (slips[1].number < slips[0].number) {
-      operation();
-      slips[1] = slips[0];
+  void syncHardState() {
+    if (hardStateFiles[1].sequence < hardStateFiles[0].sequence) {
+      countOperation();
+      hardStateFiles[1] = hardStateFiles[0];
     }
     for (int i = 0; i < COPIES; i++) {
-      operation();
-      flushedSlips[i] = slips[i];
+      countOperation();
+      flushedHardStateFiles[i] = hardStateFiles[i];
     }
   }
 
-  // The list of members.
+  // Cluster configuration.
 
   Members members() {
     return members;
@@ -178,7 +187,7 @@ final class SimDisk {
     return membersIndex;
   }
 
-  void keep(Members committed, int index) {
+  void saveMembers(Members committed, int index) {
     members = committed;
     membersIndex = index;
   }
@@ -189,24 +198,27 @@ final class SimDisk {
     return full;
   }
 
-  void fill(boolean nowFull) {
-    full = nowFull;
+  void setFull(boolean value) {
+    full = value;
   }
 
-  /** The process has ended. */
+  /** Simulates a process exit. */
   void crash() {
     operationsLeft = 0;
-    torn.stream().forEach(i -> log[i] = written(i));
+    torn.stream().forEach(i -> log[i] = storedEntry(i));
   }
 
-  /** Each file keeps what was flushed; of the rest any part may be there, or torn. */
+  /**
+   * Simulates a power loss. Flushed data survives, and each unflushed write may survive, be lost or
+   * be torn.
+   */
   void losePower() {
     operationsLeft = 0;
-    int kept = random.nextInt(4);
+    int survivalMode = random.nextInt(4);
     for (int i = dirtyFrom; i <= dirtyTo; i++) {
-      boolean there = kept == 0 || (kept > 1 && random.nextBoolean());
-      if (there && log[i] != flushed[i]) {
-        flushed[i] = log[i].readable() && random.nextInt(4) == 0 ? Entry.TORN : written(i);
+      boolean survives = survivalMode == 0 || (survivalMode > 1 && random.nextBoolean());
+      if (survives && log[i] != flushed[i]) {
+        flushed[i] = log[i].readable() && random.nextInt(4) == 0 ? Entry.TORN : storedEntry(i);
       }
     }
     log = flushed.clone();
@@ -214,24 +226,27 @@ final class SimDisk {
     dirtyTo = 0;
     for (int i = 0; i < COPIES; i++) {
       if (random.nextBoolean()) {
-        flushedSlips[i] = slips[i];
+        flushedHardStateFiles[i] = hardStateFiles[i];
       }
-      slips[i] = flushedSlips[i];
+      hardStateFiles[i] = flushedHardStateFiles[i];
     }
   }
 
-  /** The system has written everything by itself, some time after the process ended. */
-  void rest() {
+  /**
+   * Simulates the operating system writing back all dirty data some time after the process has
+   * exited.
+   */
+  void writeBack() {
     flushed = log.clone();
     dirtyFrom = Integer.MAX_VALUE;
     dirtyTo = 0;
-    System.arraycopy(slips, 0, flushedSlips, 0, COPIES);
+    System.arraycopy(hardStateFiles, 0, flushedHardStateFiles, 0, COPIES);
   }
 
-  /** Remembers files as they are, to bring them back later. */
-  void copyFiles() {
+  /** Saves a copy of the current files so that they can be rolled back later. */
+  void saveOldCopies() {
     oldLog = flushed.clone();
-    oldSlip = flushedSlips[0];
+    oldHardStateFile = flushedHardStateFiles[0];
   }
 
   void damageEntry(int index) {
@@ -239,45 +254,45 @@ final class SimDisk {
     flushed[index] = log[index];
   }
 
-  void cutLog(int from) {
+  void truncateLog(int from) {
     Arrays.fill(log, from, log.length, Entry.ZEROS);
     flushed = log.clone();
   }
 
-  void bringBackOldLog() {
+  void rollBackLog() {
     log = Arrays.copyOf(oldLog, Math.max(oldLog.length, log.length));
     Arrays.fill(log, oldLog.length, log.length, Entry.ZEROS);
     flushed = log.clone();
   }
 
-  void bringBackOldSlip(int copy) {
-    slips[copy] = oldSlip;
-    flushedSlips[copy] = oldSlip;
+  void rollBackHardState(int copy) {
+    hardStateFiles[copy] = oldHardStateFile;
+    flushedHardStateFiles[copy] = oldHardStateFile;
   }
 
-  void removeSlip(int copy) {
-    slips[copy] = blank;
-    flushedSlips[copy] = blank;
+  void deleteHardState(int copy) {
+    hardStateFiles[copy] = missingFile;
+    flushedHardStateFiles[copy] = missingFile;
   }
 
-  /** Gives up a log that nobody can vouch for. */
-  void forget() {
+  /** Discards a log that cannot be trusted. */
+  void discardLog() {
     clear(1);
     flush();
-    keep(others, 0);
+    saveMembers(peers, 0);
   }
 
-  /** Nothing is left, also no older copies. */
+  /** Deletes all files, including the saved copies. */
   void removeAll() {
     log = zeros(log.length);
     flushed = zeros(log.length);
     oldLog = zeros(1);
     dirtyFrom = Integer.MAX_VALUE;
     dirtyTo = 0;
-    oldSlip = blank;
+    oldHardStateFile = missingFile;
     for (int i = 0; i < COPIES; i++) {
-      removeSlip(i);
+      deleteHardState(i);
     }
-    keep(others, 0);
+    saveMembers(peers, 0);
   }
 }

@@ -5,45 +5,51 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** What a manager does and knows while it leads one term. */
+/** The state and behavior of a manager while it is the leader for one term. */
 final class SimLeader {
   private static final int HEARTBEAT_MILLIS = 100;
-  private static final int BATCH = 3;
+  private static final int MAX_BATCH_ENTRIES = 3;
 
-  /** A new member gets its vote when it lacks no more entries than this. */
-  private static final int CAUGHT_UP = 5;
+  /** Maximum number of entries by which a learner may lag and still be promoted to voter. */
+  private static final int MAX_PROMOTION_LAG = 5;
 
-  /** One that has lost its files and waits until an entry is committed. */
-  private record Asker(int id, int life, int index, boolean removed) {}
+  /**
+   * A readmission request from a manager that has lost its files. It waits until the entry at the
+   * given index is committed.
+   */
+  private record ReadmissionRequest(int id, int incarnation, int index, boolean removed) {}
 
   private final SimManager manager;
   private final SimStore store;
-  private final Cluster cluster;
+  private final SimCluster cluster;
   private final long term;
-  private final int[] next;
-  private final int[] match;
-  private final List<Asker> askers = new ArrayList<>();
-  private int begun;
+  private final int[] nextIndex;
+  private final int[] matchIndex;
+  private final List<ReadmissionRequest> readmissionRequests = new ArrayList<>();
+  private int firstIndexOfTerm;
   private long heartbeatAt;
 
-  SimLeader(SimManager manager, Cluster cluster, long term) {
+  SimLeader(SimManager manager, SimCluster cluster, long term) {
     this.manager = manager;
     this.store = manager.store;
     this.cluster = cluster;
     this.term = term;
-    this.next = new int[cluster.size()];
-    this.match = new int[cluster.size()];
-    Arrays.fill(next, store.last() + 1);
+    this.nextIndex = new int[cluster.size()];
+    this.matchIndex = new int[cluster.size()];
+    Arrays.fill(nextIndex, store.lastIndex() + 1);
   }
 
-  /** Whether everything that was committed before is known to be. */
+  /**
+   * Returns whether the leader has committed an entry in its own term, which also commits all
+   * earlier entries.
+   */
   boolean isReady() {
-    return begun > 0 && manager.committed() >= begun;
+    return firstIndexOfTerm > 0 && manager.commitIndex() >= firstIndexOfTerm;
   }
 
   void tick() {
-    if (begun == 0 && propose(0, store.members())) {
-      begun = store.last();
+    if (firstIndexOfTerm == 0 && propose(0, store.members())) {
+      firstIndexOfTerm = store.lastIndex();
     } else if (cluster.now() >= heartbeatAt) {
       heartbeatAt = cluster.now() + HEARTBEAT_MILLIS;
       sendAll();
@@ -51,8 +57,10 @@ final class SimLeader {
     if (mayChangeMembers()) {
       Members members = store.members();
       for (int peer = 0; peer < cluster.size(); peer++) {
-        if (members.has(peer) && !members.votes(peer) && match[peer] > store.last() - CAUGHT_UP) {
-          change(members.withVoter(peer));
+        if (members.contains(peer)
+            && !members.isVoter(peer)
+            && matchIndex[peer] > store.lastIndex() - MAX_PROMOTION_LAG) {
+          changeMembers(members.withVoter(peer));
           return;
         }
       }
@@ -62,43 +70,43 @@ final class SimLeader {
   // Replication.
 
   /**
-   * Appends an entry; whether it was done shows when it is committed.
+   * Appends an entry, which takes effect only when it is committed.
    *
-   * @return whether there was room for it
+   * @return whether there was enough disk space for the entry
    */
-  boolean propose(long value, Members changed) {
+  boolean propose(long value, Members newMembers) {
     if (!store.hasSpace()) {
       return false;
     }
-    store.append(new Entry(term, store.end().term(), value, changed));
+    store.append(new Entry(term, store.end().term(), value, newMembers));
     sendAll();
-    // Followers write while the leader still does.
+    // The followers write in parallel with the leader's flush.
     cluster.after(1 + cluster.random(4), manager, this::flush);
     return true;
   }
 
   private void flush() {
     store.flush();
-    if (manager.leads(term)) {
-      match[manager.id] = store.last();
+    if (manager.isLeaderIn(term)) {
+      matchIndex[manager.id] = store.lastIndex();
       commit();
     }
   }
 
   private void sendAll() {
     for (int peer = 0; peer < cluster.size(); peer++) {
-      if (peer != manager.id && store.members().has(peer)) {
+      if (peer != manager.id && store.members().contains(peer)) {
         send(peer);
       }
     }
   }
 
   private void send(int peer) {
-    int previous = next[peer] - 1;
-    Entry[] entries = new Entry[Math.min(BATCH, store.last() - previous)];
+    int previous = nextIndex[peer] - 1;
+    Entry[] entries = new Entry[Math.min(MAX_BATCH_ENTRIES, store.lastIndex() - previous)];
     Arrays.setAll(entries, i -> store.at(previous + 1 + i));
     long previousTerm = store.at(previous).term();
-    int committed = manager.committed();
+    int committed = manager.commitIndex();
     cluster.send(
         manager,
         peer,
@@ -106,82 +114,95 @@ final class SimLeader {
             follower.onAppend(manager.id, term, previous, previousTerm, entries, committed));
   }
 
-  void onRefused(int follower, int hint) {
-    next[follower] = Math.min(next[follower], hint + 1);
+  void onAppendRejected(int follower, int hint) {
+    nextIndex[follower] = Math.min(nextIndex[follower], hint + 1);
     send(follower);
   }
 
   void onAppended(int follower, int end) {
-    match[follower] = Math.max(match[follower], end);
-    next[follower] = Math.max(next[follower], end + 1);
-    if (next[follower] <= store.last()) {
+    matchIndex[follower] = Math.max(matchIndex[follower], end);
+    nextIndex[follower] = Math.max(nextIndex[follower], end + 1);
+    if (nextIndex[follower] <= store.lastIndex()) {
       send(follower);
     }
     commit();
   }
 
   private void commit() {
-    int index = store.last();
-    while (index > manager.committed() && store.at(index).term() == term) {
-      int holders = 0;
-      for (int peer = 0; peer < match.length; peer++) {
-        holders |= match[peer] >= index ? 1 << peer : 0;
+    int index = store.lastIndex();
+    while (index > manager.commitIndex() && store.at(index).term() == term) {
+      int replicatedOn = 0;
+      for (int peer = 0; peer < matchIndex.length; peer++) {
+        replicatedOn |= matchIndex[peer] >= index ? 1 << peer : 0;
       }
-      if (store.members().isMajority(holders)) {
+      if (store.members().isMajority(replicatedOn)) {
         manager.apply(index);
         cluster.ledger().acknowledge(index);
-        answerAskers();
+        processReadmissionRequests();
         return;
       }
       index--;
     }
   }
 
-  // Members.
+  // Membership.
 
   private boolean mayChangeMembers() {
-    return isReady() && store.membersIndex() <= manager.committed();
+    return isReady() && store.membersIndex() <= manager.commitIndex();
   }
 
-  private boolean change(Members changed) {
-    cluster.trace("%s changes the members to %s", manager, changed);
-    return propose(0, changed);
+  private boolean changeMembers(Members newMembers) {
+    cluster.trace("%s changes the configuration to %s", manager, newMembers);
+    return propose(0, newMembers);
   }
 
   void onJoin(int member) {
-    if (mayChangeMembers() && !store.members().has(member)) {
-      change(store.members().withLearner(member));
+    if (mayChangeMembers() && !store.members().contains(member)) {
+      changeMembers(store.members().withLearner(member));
     }
   }
 
-  /** One that has lost its files wants to be let in; the answer proves that this one leads. */
-  void onAsk(int member, int life) {
+  /**
+   * Handles a readmission request from a manager that has lost its files. The leader commits an
+   * entry before it responds, which proves that it is still the leader.
+   */
+  void onReadmissionRequest(int member, int incarnation) {
     if (isReady()
-        && askers.stream().noneMatch(asker -> asker.id == member && asker.life == life)
+        && readmissionRequests.stream()
+            .noneMatch(request -> request.id == member && request.incarnation == incarnation)
         && propose(0, Members.NONE)) {
-      askers.add(new Asker(member, life, store.last(), false));
+      readmissionRequests.add(
+          new ReadmissionRequest(member, incarnation, store.lastIndex(), false));
     }
   }
 
-  private void answerAskers() {
-    List<Asker> ready =
-        askers.stream().filter(asker -> asker.index <= manager.committed()).toList();
-    askers.removeAll(ready);
-    ready.forEach(this::answer);
+  private void processReadmissionRequests() {
+    List<ReadmissionRequest> ready =
+        readmissionRequests.stream()
+            .filter(request -> request.index <= manager.commitIndex())
+            .toList();
+    readmissionRequests.removeAll(ready);
+    ready.forEach(this::processReadmission);
   }
 
-  private void answer(Asker asker) {
+  private void processReadmission(ReadmissionRequest request) {
     Members members = store.members();
-    boolean committed = store.membersIndex() <= manager.committed();
-    switch (asker.removed ? Readmission.NOW : Readmission.of(committed, members.votes(asker.id))) {
-      case NOW -> {
-        int since = store.membersIndex();
-        cluster.answer(manager, asker.id, member -> member.onAdmitted(asker.life, term, since));
+    boolean committed = store.membersIndex() <= manager.commitIndex();
+    switch (request.removed
+        ? Readmission.IMMEDIATE
+        : Readmission.of(committed, members.isVoter(request.id))) {
+      case IMMEDIATE -> {
+        int configurationIndex = store.membersIndex();
+        cluster.respond(
+            manager,
+            request.id,
+            member -> member.onAdmitted(request.incarnation, term, configurationIndex));
       }
-      case LATER -> {}
+      case RETRY_LATER -> {}
       case AFTER_REMOVAL -> {
-        if (change(members.without(asker.id))) {
-          askers.add(new Asker(asker.id, asker.life, store.last(), true));
+        if (changeMembers(members.without(request.id))) {
+          readmissionRequests.add(
+              new ReadmissionRequest(request.id, request.incarnation, store.lastIndex(), true));
         }
       }
     }

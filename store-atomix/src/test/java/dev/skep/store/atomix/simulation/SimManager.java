@@ -3,28 +3,31 @@ package dev.skep.store.atomix.simulation;
 import dev.skep.store.atomix.log.LogPosition;
 import java.util.Optional;
 
-/** One manager: a small Raft, with the product's rules for what disks lose. */
+/**
+ * A simulated manager. It implements a minimal Raft and uses the production rules for recovery from
+ * data loss.
+ */
 final class SimManager {
   private static final int ELECTION_MILLIS = 300;
-  private static final int SETTLE_MILLIS = 500;
+  private static final int SYNC_INTERVAL_MILLIS = 500;
 
   final int id;
   final SimDisk disk;
   final SimStore store;
-  private final Cluster cluster;
+  private final SimCluster cluster;
   private final Decisions decisions;
 
-  private boolean on;
-  private int life;
+  private boolean running;
+  private int incarnation;
   private long term;
   private boolean candidate;
   private int votes;
   private Optional<SimLeader> leader = Optional.empty();
-  private int committed;
-  private long electionAt;
-  private long settleAt;
+  private int commitIndex;
+  private long electionDeadline;
+  private long nextSyncAt;
 
-  SimManager(int id, SimDisk disk, Cluster cluster, Decisions decisions) {
+  SimManager(int id, SimDisk disk, SimCluster cluster, Decisions decisions) {
     this.id = id;
     this.disk = disk;
     this.store = new SimStore(disk, name(id), decisions);
@@ -36,133 +39,140 @@ final class SimManager {
     return Character.toString('a' + id);
   }
 
-  // Life of a process.
+  // Process lifecycle.
 
   void start() {
-    on = true;
-    life++;
+    running = true;
+    incarnation++;
     term = store.open(Members.all(cluster.size()));
-    follow();
-    committed = 0;
-    waitForLeader();
-    cluster.ledger().opened(this);
+    stepDown();
+    commitIndex = 0;
+    resetElectionTimer();
+    cluster.ledger().onLogOpened(this);
     cluster.trace(
-        "%s starts in term %s with %s of %s: %s",
-        this, term, store.end(), store.members(), store.pledge());
+        "%s starts in term %s with log end %s and members %s: %s",
+        this, term, store.end(), store.members(), store.hardState());
   }
 
   void crash() {
-    on = false;
+    running = false;
     disk.crash();
-    store.closed();
+    store.onClosed();
   }
 
   void losePower() {
-    on = false;
+    running = false;
     disk.losePower();
-    store.closed();
+    store.onClosed();
   }
 
-  boolean isOn() {
-    return on;
+  boolean isRunning() {
+    return running;
   }
 
-  /** Counts the processes of this manager. */
-  int life() {
-    return life;
+  /** Returns the number of times that this manager has been started. */
+  int incarnation() {
+    return incarnation;
   }
 
   void tick() {
     if (!store.isAdmitted()) {
-      int asked = life;
+      int requestIncarnation = incarnation;
       cluster.send(
-          this, cluster.anyOther(id), peer -> peer.ready().ifPresent(l -> l.onAsk(id, asked)));
+          this,
+          cluster.randomPeerOf(id),
+          peer ->
+              peer.readyLeader().ifPresent(l -> l.onReadmissionRequest(id, requestIncarnation)));
       return;
     }
-    if (cluster.now() >= settleAt) {
-      settleAt = cluster.now() + SETTLE_MILLIS;
-      disk.settle();
+    if (cluster.now() >= nextSyncAt) {
+      nextSyncAt = cluster.now() + SYNC_INTERVAL_MILLIS;
+      disk.syncHardState();
     }
     if (leader.isPresent()) {
       leader.get().tick();
-    } else if (cluster.now() >= electionAt) {
-      waitForLeader();
-      // Its list of members may be one that was never committed.
-      cluster.send(this, cluster.anyOther(id), peer -> peer.ready().ifPresent(l -> l.onJoin(id)));
-      if (store.members().votes(id) && store.mayLead()) {
-        askForVotes();
+    } else if (cluster.now() >= electionDeadline) {
+      resetElectionTimer();
+      // This manager's configuration may never have been committed.
+      cluster.send(
+          this, cluster.randomPeerOf(id), peer -> peer.readyLeader().ifPresent(l -> l.onJoin(id)));
+      if (store.members().isVoter(id) && store.mayBecomeLeader()) {
+        startElection();
       }
     }
   }
 
-  private void waitForLeader() {
-    electionAt = cluster.now() + ELECTION_MILLIS + cluster.random(ELECTION_MILLIS);
+  private void resetElectionTimer() {
+    electionDeadline = cluster.now() + ELECTION_MILLIS + cluster.random(ELECTION_MILLIS);
   }
 
   // Elections.
 
-  boolean leads(long asked) {
-    return leader.isPresent() && term == asked;
+  boolean isLeaderIn(long expectedTerm) {
+    return leader.isPresent() && term == expectedTerm;
   }
 
-  /** A leader that takes writes; it may have been replaced without knowing. */
-  Optional<SimLeader> ready() {
-    return on ? leader.filter(SimLeader::isReady) : Optional.empty();
+  /**
+   * Returns this manager's leader role if it is ready for writes. A newer leader may already have
+   * been elected.
+   */
+  Optional<SimLeader> readyLeader() {
+    return running ? leader.filter(SimLeader::isReady) : Optional.empty();
   }
 
-  private void follow() {
+  private void stepDown() {
     candidate = false;
     leader = Optional.empty();
   }
 
-  private void follow(long newer) {
-    if (newer > term) {
-      term = newer;
-      follow();
+  private void stepDown(long observedTerm) {
+    if (observedTerm > term) {
+      term = observedTerm;
+      stepDown();
     }
   }
 
-  private void askForVotes() {
+  private void startElection() {
     term++;
     store.vote(term, name(id));
     candidate = true;
     votes = 1 << id;
-    cluster.trace("%s asks for votes in term %s with %s", this, term, store.end());
-    long asked = term;
+    cluster.trace("%s requests votes in term %s with log end %s", this, term, store.end());
+    long electionTerm = term;
     LogPosition end = store.end();
     for (int peer = 0; peer < cluster.size(); peer++) {
-      if (peer != id && store.members().votes(peer)) {
-        cluster.send(this, peer, voter -> voter.onVote(id, asked, end));
+      if (peer != id && store.members().isVoter(peer)) {
+        cluster.send(this, peer, voter -> voter.onVoteRequest(id, electionTerm, end));
       }
     }
   }
 
-  private void onVote(int asker, long asked, LogPosition theirs) {
+  private void onVoteRequest(int candidateId, long electionTerm, LogPosition candidateLogEnd) {
     if (!store.isAdmitted()
-        || !store.members().votes(id)
-        || !store.members().has(asker)
-        || asked < term
-        || !store.pledge().allows(asked, name(asker))
-        || !store.supports(theirs)) {
-      long mine = term;
-      cluster.answer(this, asker, refused -> refused.follow(mine));
+        || !store.members().isVoter(id)
+        || !store.members().contains(candidateId)
+        || electionTerm < term
+        || !store.hardState().canVoteFor(electionTerm, name(candidateId))
+        || !store.mayVoteFor(candidateLogEnd)) {
+      long currentTerm = term;
+      cluster.respond(this, candidateId, rejected -> rejected.stepDown(currentTerm));
       return;
     }
-    follow(asked);
-    if (theirs.reaches(store.end())) {
-      store.vote(asked, name(asker));
-      waitForLeader();
-      cluster.answer(this, asker, elected -> elected.onVoted(id, asked));
+    stepDown(electionTerm);
+    if (candidateLogEnd.isAtLeast(store.end())) {
+      store.vote(electionTerm, name(candidateId));
+      resetElectionTimer();
+      cluster.respond(this, candidateId, elected -> elected.onVoteGranted(id, electionTerm));
     }
   }
 
-  private void onVoted(int voter, long asked) {
-    if (candidate && term == asked) {
+  private void onVoteGranted(int voter, long electionTerm) {
+    if (candidate && term == electionTerm) {
       votes |= 1 << voter;
       if (store.members().isMajority(votes)) {
         candidate = false;
-        cluster.trace("%s leads term %s with %s", this, term, store.end());
-        cluster.ledger().elected(this, term);
+        cluster.trace("%s becomes the leader in term %s with log end %s", this, term, store.end());
+        cluster.ledger().onElected(this, term);
         SimLeader elected = new SimLeader(this, cluster, term);
         leader = Optional.of(elected);
         elected.tick();
@@ -172,76 +182,84 @@ final class SimManager {
 
   // Replication.
 
-  void onAppend(int sender, long theirs, int previous, long before, Entry[] entries, int known) {
-    if (!store.isAdmitted() || theirs < term) {
-      long mine = term;
-      cluster.answer(this, sender, deposed -> deposed.follow(mine));
+  void onAppend(
+      int sender,
+      long leaderTerm,
+      int previousIndex,
+      long previousTerm,
+      Entry[] entries,
+      int leaderCommit) {
+    if (!store.isAdmitted() || leaderTerm < term) {
+      long currentTerm = term;
+      cluster.respond(this, sender, deposed -> deposed.stepDown(currentTerm));
       return;
     }
-    follow(theirs);
+    stepDown(leaderTerm);
     candidate = false;
-    waitForLeader();
-    if (previous > store.last() || store.at(previous).term() != before) {
-      // In larger steps than one: what differs may be long.
-      int hint = Math.min(store.last(), previous - 1 - previous / 8);
-      cluster.answer(
-          this, sender, asker -> asker.asLeader(theirs).ifPresent(l -> l.onRefused(id, hint)));
+    resetElectionTimer();
+    if (previousIndex > store.lastIndex() || store.at(previousIndex).term() != previousTerm) {
+      // Step back by more than one entry, because the conflicting suffix may be long.
+      int hint = Math.min(store.lastIndex(), previousIndex - 1 - previousIndex / 8);
+      cluster.respond(
+          this,
+          sender,
+          source -> source.asLeader(leaderTerm).ifPresent(l -> l.onAppendRejected(id, hint)));
       return;
     }
     if (entries.length > 0) {
       if (!store.hasSpace()) {
         return;
       }
-      store.replace(previous, entries);
-      if (decisions.flushesFirst()) {
+      store.replace(previousIndex, entries);
+      if (decisions.flushesBeforeAck()) {
         store.flush();
       } else {
-        cluster.after(cluster.random(SETTLE_MILLIS), this, store::flush);
+        cluster.after(cluster.random(SYNC_INTERVAL_MILLIS), this, store::flush);
       }
     }
-    int end = previous + entries.length;
-    cluster.answer(
-        this, sender, asker -> asker.asLeader(theirs).ifPresent(l -> l.onAppended(id, end)));
-    apply(Math.min(known, end));
+    int end = previousIndex + entries.length;
+    cluster.respond(
+        this, sender, source -> source.asLeader(leaderTerm).ifPresent(l -> l.onAppended(id, end)));
+    apply(Math.min(leaderCommit, end));
   }
 
-  private Optional<SimLeader> asLeader(long asked) {
-    return leader.filter(present -> term == asked);
+  private Optional<SimLeader> asLeader(long expectedTerm) {
+    return leader.filter(role -> term == expectedTerm);
   }
 
-  int committed() {
-    return committed;
+  int commitIndex() {
+    return commitIndex;
   }
 
   void apply(int index) {
-    while (committed < index) {
-      committed++;
-      cluster.ledger().commit(this, committed, term);
-      store.commit(committed);
+    while (commitIndex < index) {
+      commitIndex++;
+      cluster.ledger().commit(this, commitIndex, term);
+      store.commit(commitIndex);
     }
   }
 
-  /** A leader has let it in anew, after it had lost its files. */
-  void onAdmitted(int asked, long theirs, int since) {
-    if (!store.isAdmitted() && asked == life) {
-      cluster.trace("%s is let in anew in term %s", this, theirs);
-      store.admit(theirs, since);
-      term = theirs;
+  /** Called when a leader readmits this manager after it has lost its files. */
+  void onAdmitted(int requestIncarnation, long leaderTerm, int configurationIndex) {
+    if (!store.isAdmitted() && requestIncarnation == incarnation) {
+      cluster.trace("%s is readmitted in term %s", this, leaderTerm);
+      store.admit(leaderTerm, configurationIndex);
+      term = leaderTerm;
     }
   }
 
-  // What the simulation knows.
+  // State that is known only to the simulation.
 
-  /** Whether it has all that it ever had, and a vote. */
-  boolean isSound() {
+  /** Returns whether this manager is a voter and is not missing any entries that it once had. */
+  boolean isIntact() {
     return store.isAdmitted()
-        && store.members().votes(id)
+        && store.members().isVoter(id)
         && store.missing().equals(LogPosition.NONE);
   }
 
-  /** The same, and it knows. */
-  boolean isWell() {
-    return isSound() && store.pledge().lost().equals(LogPosition.NONE);
+  /** Returns whether this manager is intact and its hard state no longer records any data loss. */
+  boolean isHealthy() {
+    return isIntact() && store.hardState().lost().equals(LogPosition.NONE);
   }
 
   @Override

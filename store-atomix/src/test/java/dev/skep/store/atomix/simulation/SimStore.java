@@ -1,177 +1,190 @@
 package dev.skep.store.atomix.simulation;
 
+import dev.skep.store.atomix.log.HardState;
 import dev.skep.store.atomix.log.LogPosition;
-import dev.skep.store.atomix.log.Pledge;
-import dev.skep.store.atomix.log.Remains;
-import dev.skep.store.atomix.log.Remains.Conclusion;
+import dev.skep.store.atomix.log.RecoveredState;
+import dev.skep.store.atomix.log.RecoveredState.StartupAction;
 import java.util.Optional;
 
-/** Log, promises and members of a manager, as its process sees them, kept on a {@link SimDisk}. */
+/**
+ * The in-process view of a simulated manager's Raft log, hard state and configuration, backed by a
+ * {@link SimDisk}.
+ */
 final class SimStore {
   private final SimDisk disk;
   private final Decisions decisions;
-  private final Pledge nothing;
-  private Pledge pledge;
-  private int last;
+  private final HardState initialHardState;
+  private HardState hardState;
+  private int lastIndex;
   private Members members = Members.NONE;
   private int membersIndex;
   private boolean admitted = true;
 
-  /** What the simulation knows, and no manager: up to where this one has acknowledged its log. */
+  /**
+   * The last log position that this manager has acknowledged. This value is tracked by the
+   * simulation and is not visible to the manager.
+   */
   private LogPosition acknowledged = LogPosition.NONE;
 
-  /** The same of what its disk has lost since, until it has it again. */
+  /**
+   * The last acknowledged log position that was lost from the disk and has not been recovered yet.
+   * This value is tracked by the simulation and is not visible to the manager.
+   */
   private LogPosition missing = LogPosition.NONE;
 
   SimStore(SimDisk disk, String node, Decisions decisions) {
     this.disk = disk;
     this.decisions = decisions;
-    this.nothing = Pledge.none(node);
-    this.pledge = nothing;
+    this.initialHardState = HardState.initial(node);
+    this.hardState = initialHardState;
   }
 
   /**
-   * A process begins with what is there.
+   * Recovers the state from the disk when a process starts.
    *
-   * @param founders who is a member without any list
-   * @return the newest term that it remembers
+   * @param initialMembers the initial members, used if no configuration is stored
+   * @return the highest term in the recovered state
    */
-  long open(Members founders) {
-    Optional<Pledge> recorded = disk.recorded(decisions.copies());
-    pledge = recorded.orElse(nothing);
-    last = disk.readable();
+  long open(Members initialMembers) {
+    Optional<HardState> recorded = disk.readHardState(decisions.hardStateCopies());
+    hardState = recorded.orElse(initialHardState);
+    lastIndex = disk.lastReadableIndex();
     if (recorded.isEmpty()) {
-      disk.forget();
-      last = 0;
+      disk.discardLog();
+      lastIndex = 0;
     } else {
-      keep(pledge);
+      persist(hardState);
     }
-    if (decisions.clearsRemains()) {
-      disk.clear(last + 1);
+    if (decisions.zeroesAfterLogEnd()) {
+      disk.clear(lastIndex + 1);
       disk.flush();
     }
-    if (pledge.misses(end())) {
-      keep(decisions.losing(pledge, end()));
+    if (hardState.isMissingEntries(end())) {
+      persist(decisions.afterDataLoss(hardState, end()));
     }
-    Remains remains = new Remains(recorded.isPresent(), pledge, end(), 0);
-    admitted = decisions.conclusion(remains) != Conclusion.MUST_BE_ADMITTED;
-    if (admitted && remains.isNew()) {
-      disk.keep(founders, 0);
+    RecoveredState recovered = new RecoveredState(recorded.isPresent(), hardState, end(), 0);
+    admitted = decisions.startupAction(recovered) != StartupAction.AWAIT_READMISSION;
+    if (admitted && recovered.isNew()) {
+      disk.saveMembers(initialMembers, 0);
     }
-    findMembers();
-    return remains.term();
+    loadMembers();
+    return recovered.term();
   }
 
-  /** A leader has said that nobody counts on what was lost. */
-  void admit(long term, int since) {
-    keep(pledge.admitted(term));
+  /**
+   * Readmits this manager after a leader has confirmed that the cluster no longer depends on its
+   * lost data.
+   */
+  void admit(long term, int configurationIndex) {
+    persist(hardState.withAdmission(term));
     admitted = true;
-    // Older lists, in which it has a vote, count no more when it reads them in the log.
-    disk.keep(members, since);
-    membersIndex = since;
+    // Older configurations in which this manager was a voter must be ignored when they are read
+    // from the log.
+    disk.saveMembers(members, configurationIndex);
+    membersIndex = configurationIndex;
   }
 
   boolean isAdmitted() {
     return admitted;
   }
 
-  // The log.
+  // Raft log.
 
-  int last() {
-    return last;
+  int lastIndex() {
+    return lastIndex;
   }
 
   LogPosition end() {
-    return new LogPosition(disk.at(last).term(), last);
+    return new LogPosition(disk.at(lastIndex).term(), lastIndex);
   }
 
   Entry at(int index) {
-    return index <= last ? disk.at(index) : Entry.ZEROS;
+    return index <= lastIndex ? disk.at(index) : Entry.ZEROS;
   }
 
   boolean hasSpace() {
-    return !disk.isFull() || !decisions.looksForSpace();
+    return !disk.isFull() || !decisions.checksFreeSpace();
   }
 
   void append(Entry entry) {
-    disk.write(last + 1, entry);
-    last++;
-    if (entry.isMembers() && last > membersIndex) {
+    disk.write(lastIndex + 1, entry);
+    lastIndex++;
+    if (entry.isConfiguration() && lastIndex > membersIndex) {
       members = entry.members();
-      membersIndex = last;
+      membersIndex = lastIndex;
     }
   }
 
-  /** Takes over what a leader sends, in place of what differs. */
+  /** Appends the leader's entries, replacing any conflicting ones. */
   void replace(int previous, Entry[] entries) {
-    int former = last;
+    int oldLastIndex = lastIndex;
     for (int i = 0; i < entries.length; i++) {
       int index = previous + 1 + i;
-      if (index <= last && disk.at(index).term() != entries[i].term()) {
+      if (index <= lastIndex && disk.at(index).term() != entries[i].term()) {
         truncate(index - 1);
       }
-      if (index > last) {
+      if (index > lastIndex) {
         append(entries[i]);
       }
     }
-    if (last < former && decisions.clearsRemains()) {
-      disk.clear(last + 1);
+    if (lastIndex < oldLastIndex && decisions.zeroesAfterLogEnd()) {
+      disk.clear(lastIndex + 1);
     }
   }
 
   private void truncate(int end) {
-    last = end;
-    if (acknowledged.reaches(end())) {
+    lastIndex = end;
+    if (acknowledged.isAtLeast(end())) {
       acknowledged = end();
     }
-    if (decisions.truncatesFirst()) {
-      hold();
-      disk.settle();
-      disk.clear(last + 1);
+    if (decisions.truncatesBeforeAppend()) {
+      recordAcknowledged();
+      disk.syncHardState();
+      disk.clear(lastIndex + 1);
       disk.flush();
     }
-    findMembers();
+    loadMembers();
   }
 
-  /** Puts the log on the disk, so that it may be acknowledged. */
+  /** Flushes the log to disk so that it can be acknowledged. */
   void flush() {
     disk.flush();
     acknowledged = end();
-    hold();
+    recordAcknowledged();
   }
 
-  private void hold() {
-    if (!end().equals(pledge.held())) {
-      pledge = pledge.holding(end());
-      disk.record(pledge);
+  private void recordAcknowledged() {
+    if (!end().equals(hardState.acknowledged())) {
+      hardState = hardState.withAcknowledged(end());
+      disk.writeHardState(hardState);
     }
   }
 
-  // Promises.
+  // Hard state.
 
-  Pledge pledge() {
-    return pledge;
+  HardState hardState() {
+    return hardState;
   }
 
   void vote(long term, String candidate) {
-    keep(pledge.voted(term, candidate));
+    persist(hardState.withVote(term, candidate));
   }
 
-  private void keep(Pledge promised) {
-    pledge = promised;
-    disk.record(promised);
-    disk.settle();
+  private void persist(HardState updated) {
+    hardState = updated;
+    disk.writeHardState(updated);
+    disk.syncHardState();
   }
 
-  boolean supports(LogPosition candidate) {
-    return decisions.supports(pledge, candidate, last == 0);
+  boolean mayVoteFor(LogPosition candidate) {
+    return decisions.mayVoteFor(hardState, candidate, lastIndex == 0);
   }
 
-  boolean mayLead() {
-    return decisions.mayLead(pledge, end());
+  boolean mayBecomeLeader() {
+    return decisions.mayBecomeLeader(hardState, end());
   }
 
-  // Members.
+  // Membership.
 
   Members members() {
     return members;
@@ -181,52 +194,55 @@ final class SimStore {
     return membersIndex;
   }
 
-  private void findMembers() {
+  private void loadMembers() {
     members = disk.members();
     membersIndex = disk.membersIndex();
-    for (int i = last; i > membersIndex; i--) {
-      if (disk.at(i).isMembers()) {
+    for (int i = lastIndex; i > membersIndex; i--) {
+      if (disk.at(i).isConfiguration()) {
         members = disk.at(i).members();
         membersIndex = i;
       }
     }
   }
 
-  /** An entry is committed. */
+  /** Called when an entry is committed. */
   void commit(int index) {
     Entry entry = disk.at(index);
-    if (entry.isMembers() && index > disk.membersIndex()) {
-      disk.keep(entry.members(), index);
+    if (entry.isConfiguration() && index > disk.membersIndex()) {
+      disk.saveMembers(entry.members(), index);
     }
   }
 
-  // What the simulation knows.
+  // State that is known only to the simulation.
 
   LogPosition acknowledged() {
     return acknowledged;
   }
 
   LogPosition missing() {
-    return end().reaches(missing) ? LogPosition.NONE : missing;
+    return end().isAtLeast(missing) ? LogPosition.NONE : missing;
   }
 
-  /** The process has ended, and the disk may have been damaged since. */
-  void closed() {
-    last = disk.readable();
+  /** Called when the process has exited. The disk may be damaged afterward. */
+  void onClosed() {
+    lastIndex = disk.lastReadableIndex();
   }
 
-  void damaged() {
-    last = disk.readable();
-    if (!end().reaches(acknowledged)) {
-      missing = acknowledged.reaches(missing()) ? acknowledged : missing;
+  void onDamaged() {
+    lastIndex = disk.lastReadableIndex();
+    if (!end().isAtLeast(acknowledged)) {
+      missing = acknowledged.isAtLeast(missing()) ? acknowledged : missing;
       acknowledged = end();
     }
   }
 
-  /** Its files are gone, or it will give them up: nobody may count on it any more. */
-  void emptied() {
+  /**
+   * Called when the manager's files were deleted or will be discarded, so that the cluster can no
+   * longer depend on them.
+   */
+  void onWiped() {
     admitted = false;
-    last = 0;
+    lastIndex = 0;
     acknowledged = LogPosition.NONE;
     missing = LogPosition.NONE;
   }

@@ -1,16 +1,18 @@
 /**
- * A cluster of managers whose disks forget, flip and fill, in one thread and from one seed.
+ * A deterministic, single-threaded simulation of a cluster of managers whose disks lose data,
+ * corrupt data and fill up. Each run is derived from one seed.
  *
- * <p>Raft itself, the network and the disks are small models. What a manager concludes from the
- * state of its disk, for whom it votes, whether it may lead and how one without files is let in
- * again are the product's own decisions, in {@link dev.skep.store.atomix.log.Pledge}, {@link
- * dev.skep.store.atomix.log.Remains} and {@link dev.skep.store.atomix.log.Readmission}. A {@link
- * dev.skep.store.atomix.simulation.PlantedBug} replaces one of them, and has to be found.
+ * <p>Raft, the network and the disks are simplified models. Production code decides how a manager
+ * recovers from the state of its disk, which candidates it votes for, whether it may become the
+ * leader, and how a manager without files is readmitted: see {@link
+ * dev.skep.store.atomix.log.HardState}, {@link dev.skep.store.atomix.log.RecoveredState} and {@link
+ * dev.skep.store.atomix.log.Readmission}. A {@link dev.skep.store.atomix.simulation.PlantedBug}
+ * replaces one of these decisions, and the simulation must detect it.
  *
- * <p>One fault is left out because no manager could notice it: when power fails, a manager may
- * forget up to where it has acknowledged in the last seconds. If the disk then also loses just
- * those entries, or if it brings back an older state of all its files together, nothing tells of
- * it.
+ * <p>One fault is not simulated because no manager could detect it. After a power loss, a manager
+ * may have no record of the entries that it acknowledged in the last few seconds. If the disk also
+ * loses exactly those entries, or reverts all files to an older state together, no evidence of the
+ * loss remains.
  */
 @org.jspecify.annotations.NullMarked
 package dev.skep.store.atomix.simulation;

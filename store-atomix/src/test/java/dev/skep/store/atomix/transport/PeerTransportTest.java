@@ -25,13 +25,13 @@ import org.junit.jupiter.api.Test;
 
 class PeerTransportTest {
   private static final byte ECHO = 1;
-  private static final byte SILENT = 2;
+  private static final byte NO_REPLY = 2;
   private static final byte FAILING = 3;
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final Map<String, InetSocketAddress> addresses = new ConcurrentHashMap<>();
   private final Set<String> banned = ConcurrentHashMap.newKeySet();
-  private final List<PeerTransport> open = new ArrayList<>();
+  private final List<PeerTransport> transports = new ArrayList<>();
   private final TestAuthority authority = newAuthority();
 
   private static TestAuthority newAuthority() {
@@ -44,10 +44,10 @@ class PeerTransportTest {
 
   @AfterEach
   void close() {
-    open.forEach(PeerTransport::close);
+    transports.forEach(PeerTransport::close);
   }
 
-  private PeerTransport transport(String id, TlsSource tls, int port) throws Exception {
+  private PeerTransport transport(String id, TlsContextProvider tls, int port) throws Exception {
     PeerVerifier verifier =
         chain -> {
           String name = TestAuthority.verifier().verify(chain);
@@ -64,16 +64,17 @@ class PeerTransportTest {
                 peer -> Optional.ofNullable(addresses.get(peer)),
                 tls,
                 verifier,
-                Refusals.logged()));
-    open.add(transport);
-    addresses.put(id, transport.boundTo());
-    transport.handle(
+                RejectionLogger.create()));
+    transports.add(transport);
+    addresses.put(id, transport.localAddress());
+    transport.registerHandler(
         ECHO,
         (peer, body) ->
             CompletableFuture.completedFuture((peer + ":" + text(body)).getBytes(UTF_8)));
-    transport.handle(SILENT, (peer, body) -> new CompletableFuture<>());
-    transport.handle(
-        FAILING, (peer, body) -> CompletableFuture.failedFuture(new IllegalStateException("no")));
+    transport.registerHandler(NO_REPLY, (peer, body) -> new CompletableFuture<>());
+    transport.registerHandler(
+        FAILING,
+        (peer, body) -> CompletableFuture.failedFuture(new IllegalStateException("handler error")));
     return transport;
   }
 
@@ -87,163 +88,171 @@ class PeerTransportTest {
     return transport(id, authority.manager(id), 0);
   }
 
-  private static String ask(PeerTransport from, String peer, byte kind, String text) {
+  private static String send(PeerTransport from, String peer, byte kind, String text) {
     return text(
-        from.request(peer, kind, text.getBytes(UTF_8), PATIENCE)
+        from.request(peer, kind, text.getBytes(UTF_8), TIMEOUT)
             .orTimeout(90, TimeUnit.SECONDS)
             .join());
   }
 
   private static void assertFails(
-      PeerTransport from, String peer, byte kind, PeerException.Reach reach, String message) {
-    assertThatThrownBy(() -> ask(from, peer, kind, "x"))
+      PeerTransport from,
+      String peer,
+      byte kind,
+      PeerException.DeliveryStatus expectedStatus,
+      String message) {
+    assertThatThrownBy(() -> send(from, peer, kind, "x"))
         .isInstanceOf(CompletionException.class)
         .cause()
-        .isInstanceOfSatisfying(PeerException.class, e -> assertThat(e.reach()).isEqualTo(reach))
+        .isInstanceOfSatisfying(
+            PeerException.class, e -> assertThat(e.deliveryStatus()).isEqualTo(expectedStatus))
         .hasMessageContaining(peer)
         .hasMessageContaining(message);
   }
 
   @Test
-  void answerComesFromThePeerAndNamesTheAskerByItsCertificate() throws Exception {
+  void handlerIdentifiesCallerByCertificate() throws Exception {
     PeerTransport a = manager("a");
     manager("b");
-    assertThat(ask(a, "b", ECHO, "hello")).isEqualTo("a:hello");
-    assertThat(a.connected("b")).isTrue();
+    assertThat(send(a, "b", ECHO, "hello")).isEqualTo("a:hello");
+    assertThat(a.isConnected("b")).isTrue();
   }
 
   @Test
-  void largeAndManyRequestsAreAnswered() throws Exception {
+  void handlesLargeAndConcurrentRequests() throws Exception {
     PeerTransport a = manager("a");
     manager("b");
     String large = "x".repeat(2 << 20);
-    assertThat(ask(a, "b", ECHO, large)).isEqualTo("a:" + large);
-    List<CompletableFuture<byte[]>> answers = new ArrayList<>();
+    assertThat(send(a, "b", ECHO, large)).isEqualTo("a:" + large);
+    List<CompletableFuture<byte[]>> responses = new ArrayList<>();
     for (int i = 0; i < 1000; i++) {
-      answers.add(a.request("b", ECHO, ("" + i).getBytes(UTF_8), PATIENCE));
+      responses.add(a.request("b", ECHO, ("" + i).getBytes(UTF_8), TIMEOUT));
     }
     for (int i = 0; i < 1000; i++) {
-      assertThat(text(answers.get(i).get(90, TimeUnit.SECONDS))).isEqualTo("a:" + i);
+      assertThat(text(responses.get(i).get(90, TimeUnit.SECONDS))).isEqualTo("a:" + i);
     }
   }
 
   @Test
-  void failureUnknownKindAndSilenceEndTheRequest() throws Exception {
+  void requestFailsOnHandlerErrorUnknownKindOrTimeout() throws Exception {
     PeerTransport a = manager("a");
     manager("b");
-    assertFails(a, "b", FAILING, PeerException.Reach.REFUSED, "no");
-    assertFails(a, "b", (byte) 99, PeerException.Reach.REFUSED, "not ready");
-    CompletableFuture<byte[]> silent = a.request("b", SILENT, new byte[0], Duration.ofMillis(100));
-    assertThatThrownBy(() -> silent.orTimeout(90, TimeUnit.SECONDS).join())
+    assertFails(a, "b", FAILING, PeerException.DeliveryStatus.REJECTED, "handler error");
+    assertFails(a, "b", (byte) 99, PeerException.DeliveryStatus.REJECTED, "not ready");
+    CompletableFuture<byte[]> unanswered =
+        a.request("b", NO_REPLY, new byte[0], Duration.ofMillis(100));
+    assertThatThrownBy(() -> unanswered.orTimeout(90, TimeUnit.SECONDS).join())
         .cause()
         .isInstanceOfSatisfying(
             PeerException.class,
-            e -> assertThat(e.reach()).isEqualTo(PeerException.Reach.UNANSWERED));
+            e ->
+                assertThat(e.deliveryStatus()).isEqualTo(PeerException.DeliveryStatus.NO_RESPONSE));
   }
 
   @Test
-  void workerIsRefusedByServerAndByClient() throws Exception {
+  void rejectsWorkerAsClientAndAsServer() throws Exception {
     PeerTransport worker = transport("w", authority.worker("w"), 0);
     PeerTransport b = manager("b");
-    assertThatThrownBy(() -> ask(worker, "b", ECHO, "x")).hasMessageContaining("b failed");
-    assertFails(b, "w", ECHO, PeerException.Reach.NOT_SENT, "a worker may not speak");
+    assertThatThrownBy(() -> send(worker, "b", ECHO, "x")).hasMessageContaining("b failed");
+    assertFails(
+        b, "w", ECHO, PeerException.DeliveryStatus.NOT_SENT, "a worker is not allowed to connect");
   }
 
   @Test
-  void certificateOfAnotherAuthorityOrAnotherNodeIsRefused() throws Exception {
+  void rejectsCertificateWithWrongIssuerOrNodeId() throws Exception {
     PeerTransport a = manager("a");
     PeerTransport b = manager("b");
-    PeerTransport stranger = transport("s", new TestAuthority().manager("s"), 0);
-    assertThatThrownBy(() -> ask(stranger, "b", ECHO, "x")).hasMessageContaining("b failed");
-    assertThatThrownBy(() -> ask(b, "s", ECHO, "x")).hasMessageContaining("s failed");
-    addresses.put("c", b.boundTo());
-    assertFails(a, "c", ECHO, PeerException.Reach.NOT_SENT, "names b, not c");
+    PeerTransport untrusted = transport("s", new TestAuthority().manager("s"), 0);
+    assertThatThrownBy(() -> send(untrusted, "b", ECHO, "x")).hasMessageContaining("b failed");
+    assertThatThrownBy(() -> send(b, "s", ECHO, "x")).hasMessageContaining("s failed");
+    addresses.put("c", b.localAddress());
+    assertFails(a, "c", ECHO, PeerException.DeliveryStatus.NOT_SENT, "issued to b, expected c");
   }
 
   @Test
-  void strangersWhoStayAreCutAndKeepNoManagerOut() throws Exception {
+  void idleUnauthenticatedConnectionsAreEvictedAndDoNotBlockManagers() throws Exception {
     PeerTransport a = manager("a");
     PeerTransport b = manager("b");
-    List<Socket> strangers = new ArrayList<>();
+    List<Socket> idleSockets = new ArrayList<>();
     try {
-      for (int i = 0; i <= PeerTransport.MOST_HANDSHAKES; i++) {
-        strangers.add(new Socket(b.boundTo().getAddress(), b.boundTo().getPort()));
+      for (int i = 0; i <= PeerTransport.MAX_PENDING_HANDSHAKES; i++) {
+        idleSockets.add(new Socket(b.localAddress().getAddress(), b.localAddress().getPort()));
       }
-      assertThat(ask(a, "b", ECHO, "hello")).isEqualTo("a:hello");
-      assertThat(strangers.getFirst().getInputStream().read()).isEqualTo(-1);
+      assertThat(send(a, "b", ECHO, "hello")).isEqualTo("a:hello");
+      assertThat(idleSockets.getFirst().getInputStream().read()).isEqualTo(-1);
     } finally {
-      for (Socket stranger : strangers) {
-        stranger.close();
+      for (Socket untrusted : idleSockets) {
+        untrusted.close();
       }
     }
   }
 
   @Test
-  void peerThatIsNoLongerAcceptedIsCut() throws Exception {
+  void disconnectsPeerThatIsNoLongerAccepted() throws Exception {
     PeerTransport a = manager("a");
     PeerTransport b = manager("b");
-    ask(a, "b", ECHO, "x");
+    send(a, "b", ECHO, "x");
     banned.add("a");
     b.recheckPeers();
     assertThatThrownBy(
             () -> {
               for (int i = 0; i < 1000; i++) {
-                ask(a, "b", ECHO, "x");
+                send(a, "b", ECHO, "x");
               }
             })
         .hasMessageContaining("b failed");
   }
 
   @Test
-  void peerIsFoundAgainAfterARestartAndAtAnotherAddress() throws Exception {
+  void reconnectsToPeerThatRestartsAtNewAddress() throws Exception {
     PeerTransport a = manager("a");
     PeerTransport b = manager("b");
-    ask(a, "b", ECHO, "x");
+    send(a, "b", ECHO, "x");
     b.close();
     assertThatThrownBy(
             () -> {
               while (true) {
-                ask(a, "b", ECHO, "x");
+                send(a, "b", ECHO, "x");
               }
             })
         .hasMessageContaining("b failed");
     manager("b");
-    long until = System.nanoTime() + PATIENCE.toNanos();
-    String answer = "";
-    while (answer.isEmpty()) {
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    String response = "";
+    while (response.isEmpty()) {
       try {
-        answer = ask(a, "b", ECHO, "again");
+        response = send(a, "b", ECHO, "again");
       } catch (CompletionException e) {
-        assertThat(System.nanoTime() - until).isNegative();
+        assertThat(System.nanoTime() - deadline).isNegative();
       }
     }
-    assertThat(answer).isEqualTo("a:again");
+    assertThat(response).isEqualTo("a:again");
   }
 
   @Test
   void renewedCertificateIsUsedByTheNextConnection() throws Exception {
-    AtomicReference<TlsSource> present = new AtomicReference<>(authority.worker("a"));
-    PeerTransport a = transport("a", () -> Objects.requireNonNull(present.get()).context(), 0);
+    AtomicReference<TlsContextProvider> currentTls = new AtomicReference<>(authority.worker("a"));
+    PeerTransport a = transport("a", () -> Objects.requireNonNull(currentTls.get()).context(), 0);
     manager("b");
-    assertThatThrownBy(() -> ask(a, "b", ECHO, "x")).hasMessageContaining("b failed");
-    present.set(authority.manager("a"));
-    long until = System.nanoTime() + PATIENCE.toNanos();
-    String answer = "";
-    while (answer.isEmpty()) {
+    assertThatThrownBy(() -> send(a, "b", ECHO, "x")).hasMessageContaining("b failed");
+    currentTls.set(authority.manager("a"));
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    String response = "";
+    while (response.isEmpty()) {
       try {
-        answer = ask(a, "b", ECHO, "renewed");
+        response = send(a, "b", ECHO, "renewed");
       } catch (CompletionException e) {
-        assertThat(System.nanoTime() - until).isNegative();
+        assertThat(System.nanoTime() - deadline).isNegative();
       }
     }
-    assertThat(answer).isEqualTo("a:renewed");
+    assertThat(response).isEqualTo("a:renewed");
   }
 
   @Test
   void unknownAndUnreachablePeersFailFast() throws Exception {
     PeerTransport a = manager("a");
-    assertFails(a, "nobody", ECHO, PeerException.Reach.NOT_SENT, "not known");
+    assertFails(a, "nobody", ECHO, PeerException.DeliveryStatus.NOT_SENT, "address is unknown");
     addresses.put("gone", new InetSocketAddress("127.0.0.1", 1));
-    assertFails(a, "gone", ECHO, PeerException.Reach.NOT_SENT, "refused");
+    assertFails(a, "gone", ECHO, PeerException.DeliveryStatus.NOT_SENT, "refused");
   }
 }

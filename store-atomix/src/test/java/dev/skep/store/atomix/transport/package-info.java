@@ -1,3 +1,3 @@
-/** Tests of the package of the same name. */
+/** Tests for the mutual TLS transport between managers. */
 @org.jspecify.annotations.NullMarked
 package dev.skep.store.atomix.transport;

@@ -1,5 +1,5 @@
 <?php
-// The variables of the public image.
+// Read the same environment variables as the official WordPress image.
 define('DB_HOST', getenv('WORDPRESS_DB_HOST'));
 define('DB_USER', getenv('WORDPRESS_DB_USER'));
 define('DB_PASSWORD', trim(file_get_contents(getenv('WORDPRESS_DB_PASSWORD_FILE'))));

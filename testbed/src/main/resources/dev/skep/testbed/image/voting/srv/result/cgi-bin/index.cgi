@@ -1,5 +1,5 @@
 #!/bin/sh
-# The page with the result. It is always there, with or without a database, so that it is healthy.
+# The results page. It responds even when the database is unavailable, so that the health check passes.
 printf 'Content-Type: text/html\r\n\r\n'
 result=$(skep-sql <<SQL
 SELECT format('Cats %s, dogs %s', count(*) FILTER (WHERE vote = 'a'), count(*) FILTER (WHERE vote = 'b')) FROM votes
@@ -9,5 +9,5 @@ cat <<HTML
 <!doctype html>
 <title>Cats or dogs?</title>
 <meta http-equiv="refresh" content="1">
-<p>${result:-The database has no votes, or does not answer.}</p>
+<p>${result:-There are no votes yet, or the database is unavailable.}</p>
 HTML

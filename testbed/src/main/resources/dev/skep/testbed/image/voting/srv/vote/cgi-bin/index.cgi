@@ -1,9 +1,9 @@
 #!/bin/sh
-# The page to vote on. POST with vote=a or vote=b puts a vote into the queue.
+# The voting page. A POST request with vote=a or vote=b adds a vote to the queue.
 voter=$(echo "$HTTP_COOKIE" | sed -n 's/.*voter_id=\([0-9a-f-]*\).*/\1/p')
 voter=${voter:-$(cat /proc/sys/kernel/random/uuid)}
 
-page() { # $1 = status, $2 = text
+page() { # Sends the page and exits. $1 = the HTTP status, $2 = the message.
   printf 'HTTP/1.0 %s\r\nContent-Type: text/html\r\nSet-Cookie: voter_id=%s\r\n\r\n' "$1" "$voter"
   cat <<HTML
 <!doctype html>
@@ -22,10 +22,10 @@ read -r -n "$CONTENT_LENGTH" form
 case $form in
   vote=a) choice=cats ;;
   vote=b) choice=dogs ;;
-  *) page '400 Bad Request' 'A vote is vote=a or vote=b.' ;;
+  *) page '400 Bad Request' 'Invalid vote: use vote=a or vote=b.' ;;
 esac
-waiting=$(timeout 30 redis-cli -h redis RPUSH votes "{\"voter_id\": \"$voter\", \"vote\": \"${form#vote=}\"}")
-case $waiting in
-  '' | *[!0-9]*) page '503 Service Unavailable' 'The queue takes no votes now: try again.' ;;
-  *) page '200 OK' "A vote for $choice: thank you." ;;
+queue_length=$(timeout 30 redis-cli -h redis RPUSH votes "{\"voter_id\": \"$voter\", \"vote\": \"${form#vote=}\"}")
+case $queue_length in
+  '' | *[!0-9]*) page '503 Service Unavailable' 'The vote queue is unavailable. Try again later.' ;;
+  *) page '200 OK' "Thank you for voting for $choice." ;;
 esac

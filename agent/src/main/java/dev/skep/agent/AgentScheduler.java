@@ -1,0 +1,66 @@
+package dev.skep.agent;
+
+import java.time.Duration;
+import java.time.Instant;
+
+/**
+ * Provides the clock, timers and background jobs of one agent. Pending callbacks do not run after
+ * the agent has stopped.
+ */
+final class AgentScheduler {
+  private final Agent.ExecutionContext context;
+  private volatile boolean stopped;
+
+  AgentScheduler(Agent.ExecutionContext context) {
+    this.context = context;
+  }
+
+  boolean isStopped() {
+    return stopped;
+  }
+
+  /** Stops the scheduler permanently. */
+  void stop() {
+    stopped = true;
+  }
+
+  Instant now() {
+    return context.clock().instant();
+  }
+
+  /**
+   * Wraps a job that may block, so that it runs on the executor and concurrent requests are
+   * coalesced.
+   */
+  CoalescingJob newJob(Runnable job) {
+    return new CoalescingJob(context.executor(), job);
+  }
+
+  /** Runs a non-blocking callback at the given time. */
+  void scheduleAt(Instant time, Runnable callback) {
+    context
+        .timers()
+        .scheduleAt(
+            time,
+            () -> {
+              if (!stopped) {
+                callback.run();
+              }
+            });
+  }
+
+  /** Runs a non-blocking callback after the given delay. */
+  void schedule(Duration delay, Runnable callback) {
+    scheduleAt(now().plus(delay), callback);
+  }
+
+  /** Runs a non-blocking callback periodically. */
+  void schedulePeriodically(Duration period, Runnable callback) {
+    schedule(
+        period,
+        () -> {
+          callback.run();
+          schedulePeriodically(period, callback);
+        });
+  }
+}

@@ -1,0 +1,197 @@
+package dev.skep.agent;
+
+import dev.skep.agent.runtime.ContainerHandle;
+import dev.skep.agent.runtime.ContainerRuntime;
+import dev.skep.agent.runtime.ContainerSummary;
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.task.ObservedContainer;
+import dev.skep.agent.task.TaskContext.Failure;
+import dev.skep.agent.task.TaskStateMachine;
+import dev.skep.api.Id;
+import dev.skep.api.model.EngineOptions.PullPolicy;
+import dev.skep.api.model.Node;
+import dev.skep.api.session.AssignedTask;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Executes task actions on the container runtime and supplies the secrets, configs and networks
+ * that containers need. A semaphore limits how many tasks are processed concurrently. An image pull
+ * can take minutes, so it releases its task permit and uses a separate semaphore.
+ */
+final class TaskExecutor {
+  private static final Logger LOG = LoggerFactory.getLogger(TaskExecutor.class);
+
+  private final ContainerRuntime runtime;
+  private final PayloadStore payloads;
+  private final NetworkReconciler networks;
+  private final Consumer<String> onImagePulled;
+  private final RuntimeReachability reachability = new RuntimeReachability();
+  private final Semaphore taskPermits;
+  private final Semaphore pullPermits;
+  private volatile Node.@Nullable Description lastDescription;
+
+  /**
+   * Creates an executor for the given runtime.
+   *
+   * @param payloads holds secret and config data
+   * @param networks tracks the cluster networks that are available on this node
+   * @param onImagePulled called with the name of each pulled image that was not already present
+   * @param settings the concurrency limits
+   */
+  TaskExecutor(
+      ContainerRuntime runtime,
+      PayloadStore payloads,
+      NetworkReconciler networks,
+      Consumer<String> onImagePulled,
+      Agent.Settings settings) {
+    this.runtime = runtime;
+    this.payloads = payloads;
+    this.networks = networks;
+    this.onImagePulled = onImagePulled;
+    this.taskPermits = new Semaphore(settings.parallelTasks());
+    this.pullPermits = new Semaphore(settings.parallelPulls());
+  }
+
+  /**
+   * Returns why the runtime is unavailable, including a suggested fix, or empty if it is available.
+   */
+  Optional<String> problem() {
+    return reachability.problem();
+  }
+
+  /** Records that the runtime did not respond or could not complete a request. */
+  void recordFailure(RuntimeFailure failure) {
+    reachability.recordFailure(failure);
+  }
+
+  /**
+   * Returns the node description. While the engine is unavailable, returns the last known
+   * description or one built from kernel information.
+   */
+  Node.Description describe() {
+    try {
+      Node.Description description = runtime.describe();
+      lastDescription = description;
+      reachability.recordSuccess();
+      return description;
+    } catch (RuntimeFailure e) {
+      recordFailure(e);
+      Node.Description last = lastDescription;
+      return last != null ? last : runtime.describeHost();
+    }
+  }
+
+  /** Returns all task containers, keyed by task ID. */
+  Map<Id, ContainerSummary> list() throws RuntimeFailure {
+    Map<Id, ContainerSummary> containers =
+        runtime.list().stream()
+            .collect(
+                Collectors.toMap(
+                    summary -> summary.handle().task(), Function.identity(), (a, b) -> a));
+    reachability.recordSuccess();
+    return containers;
+  }
+
+  /** Blocks until a task permit is available. Callers must hold a permit to run task operations. */
+  void acquirePermit() {
+    taskPermits.acquireUninterruptibly();
+  }
+
+  /** Releases the task permit. */
+  void releasePermit() {
+    taskPermits.release();
+  }
+
+  ObservedContainer observe(ContainerHandle handle) throws RuntimeFailure {
+    ObservedContainer observed = runtime.observe(handle);
+    reachability.recordSuccess();
+    return observed;
+  }
+
+  /**
+   * Describes the dependencies of a task's container that are not available on this node yet.
+   * Returns an empty string if none are missing.
+   */
+  String describeMissing(AssignedTask task) {
+    return Stream.of(payloads.describeMissing(task), networks.describeMissing(task))
+        .filter(description -> !description.isEmpty())
+        .collect(Collectors.joining(", "));
+  }
+
+  /**
+   * Returns whether the task's image is missing locally and may be pulled. A missing image is a
+   * possible cause of a failed container creation.
+   */
+  boolean needsPull(AssignedTask task) throws RuntimeFailure {
+    return task.spec().container().engine().pull() != PullPolicy.NEVER && !runtime.hasImage(task);
+  }
+
+  /** Pulls the task's image. Returns the error message, or an empty string on success. */
+  String pullImage(AssignedTask task) throws RuntimeFailure, InterruptedException {
+    taskPermits.release();
+    try {
+      pullPermits.acquire();
+      try {
+        boolean wasPresent = runtime.hasImage(task);
+        runtime.pullImage(task, payloads.credentialsFor(task));
+        if (!wasPresent) {
+          onImagePulled.accept(task.spec().container().image());
+        }
+        return "";
+      } catch (RuntimeFailure.Rejected e) {
+        // As in Swarm, a failed pull does not fail the task. The task fails only if its container
+        // cannot be created.
+        LOG.warn("task {}: {}", task.name(), e.message());
+        return e.message();
+      } finally {
+        pullPermits.release();
+      }
+    } finally {
+      taskPermits.acquireUninterruptibly();
+    }
+  }
+
+  /**
+   * Creates the task's container.
+   *
+   * @param note additional context to include in a failure, such as the error of an earlier pull
+   * @param onCreated receives the observed state of the new container
+   * @return the failure, or empty on success
+   */
+  Optional<Failure> create(AssignedTask task, String note, Consumer<ObservedContainer> onCreated)
+      throws RuntimeFailure {
+    try {
+      onCreated.accept(runtime.create(task, payloads.payloadsFor(task)));
+      return Optional.empty();
+    } catch (RuntimeFailure.Rejected e) {
+      return Optional.of(new Failure(e.message(), note, e.isConfigError()));
+    }
+  }
+
+  /** Starts the container. Returns the failure, or empty on success. */
+  Optional<Failure> start(ContainerHandle handle) throws RuntimeFailure {
+    try {
+      runtime.start(handle);
+      return Optional.empty();
+    } catch (RuntimeFailure.Rejected e) {
+      return Optional.of(TaskStateMachine.startFailure(e.message()));
+    }
+  }
+
+  /**
+   * Returns the underlying runtime. Direct calls bypass the concurrency limit and do not update the
+   * engine's reachability status.
+   */
+  ContainerRuntime runtime() {
+    return runtime;
+  }
+}

@@ -1,0 +1,61 @@
+package dev.skep.agent.docker;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.ContainerSpec.Dns;
+import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.session.AssignedTask;
+import dev.skep.api.value.Ipv4;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Generates a custom {@code /etc/resolv.conf} (see resolv.conf(5)) for a container, which is
+ * mounted like a config. It is needed when the task sets the {@code ndots} option, because the
+ * engine's resolver then stops forwarding single-label names, such as service names.
+ */
+final class ContainerResolvConf {
+  private static final String PATH = "/etc/resolv.conf";
+  private static final int FILE_MODE = 0444;
+
+  private ContainerResolvConf() {}
+
+  /** Returns whether the container needs this file instead of the one that the engine generates. */
+  static boolean isNeeded(Dns dns, Endpoints endpoints) {
+    return !endpoints.isEmpty()
+        && dns.options().stream().anyMatch(option -> option.startsWith("ndots"));
+  }
+
+  /** Returns a copy of the task with the file added to its configs. */
+  static AssignedTask addTo(AssignedTask task) {
+    ContainerSpec container = task.spec().container();
+    List<FileReference> configs = new ArrayList<>(container.configs());
+    configs.add(new FileReference(PATH, null, PATH, PATH, "0", "0", FILE_MODE, ""));
+    return task.withContainer(container.toBuilder().configs(configs).build());
+  }
+
+  /** Returns a copy of the task's payloads with the file's content added. */
+  static Map<String, Bytes> addTo(Map<String, Bytes> payloads, Dns dns, Endpoints endpoints) {
+    Map<String, Bytes> all = new HashMap<>(payloads);
+    all.put(PATH, Bytes.utf8(content(dns, endpoints.nameserver())));
+    return all;
+  }
+
+  static String content(Dns dns, Optional<Ipv4> host) {
+    StringBuilder content = new StringBuilder();
+    host.ifPresent(address -> content.append("nameserver ").append(address).append('\n'));
+    dns.nameservers()
+        .forEach(address -> content.append("nameserver ").append(address).append('\n'));
+    if (!dns.search().isEmpty()) {
+      content.append("search ").append(String.join(" ", dns.search())).append('\n');
+    }
+    return content
+        .append("options ")
+        .append(String.join(" ", dns.options()))
+        .append('\n')
+        .toString();
+  }
+}

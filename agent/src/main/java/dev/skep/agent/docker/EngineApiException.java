@@ -1,0 +1,47 @@
+package dev.skep.agent.docker;
+
+import static java.net.HttpURLConnection.HTTP_INTERNAL_ERROR;
+
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.tree.JsonReader;
+import dev.skep.api.tree.Tree;
+import dev.skep.api.value.MountCredentials;
+import java.io.IOException;
+import java.util.Optional;
+
+/**
+ * An error response from a Docker Engine. The exception message is the engine's error message, with
+ * credentials redacted.
+ */
+final class EngineApiException extends IOException {
+  private final int status;
+
+  EngineApiException(int status, String body) {
+    super(MountCredentials.redact(message(body).orElse("Status " + status + ": " + body).strip()));
+    this.status = status;
+  }
+
+  /**
+   * Returns the HTTP status that caused a failure, or 0 if the failure did not come from an engine
+   * response.
+   */
+  static int statusOf(RuntimeFailure.Rejected failure) {
+    return failure.getCause() instanceof EngineApiException apiError ? apiError.status : 0;
+  }
+
+  /** Returns whether the response is a server error (5xx). */
+  boolean isServerError() {
+    return status >= HTTP_INTERNAL_ERROR;
+  }
+
+  private static Optional<String> message(String body) {
+    try {
+      return Optional.of(JsonReader.read(body).at("message"))
+          .filter(Tree::isPresent)
+          .map(Tree::text);
+    } catch (IllegalArgumentException _) {
+      // A proxy in front of the engine may return a body that is not JSON.
+      return Optional.empty();
+    }
+  }
+}

@@ -1,0 +1,89 @@
+package dev.skep.agent.docker;
+
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.Bytes;
+import dev.skep.api.tree.Tree;
+import dev.skep.api.value.ImageName;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Pulls images through the engine, using either the cluster's registry credentials or the host's.
+ *
+ * @param stallTimeout how long a pull may go without progress before it is canceled
+ */
+record ImagePuller(
+    DockerEngine engine, HostRegistryCredentials hostCredentials, Duration stallTimeout) {
+  /** Time without progress after which a pull is considered stalled. */
+  private static final Duration STALL_TIMEOUT = Duration.ofMinutes(2);
+
+  ImagePuller(DockerEngine engine) {
+    this(engine, HostRegistryCredentials.forCurrentUser(), STALL_TIMEOUT);
+  }
+
+  /**
+   * Pulls an image.
+   *
+   * @param credentials the cluster's registry credentials, encoded as an {@code X-Registry-Auth}
+   *     header value
+   * @throws RuntimeFailure.Rejected if the pull fails; if credentials were given, it reports the
+   *     error from the attempt with those credentials
+   */
+  void pullImage(ImageName name, Optional<Bytes> credentials)
+      throws RuntimeFailure, InterruptedException {
+    String image = name.withDefaultTag();
+    if (credentials.isEmpty()) {
+      attemptPull(image, hostCredentials.authHeaderFor(name));
+      return;
+    }
+    try {
+      attemptPull(image, RegistryCredentials.fromClientHeader(credentials.get(), name));
+    } catch (RuntimeFailure.Rejected rejection) {
+      // The host may have valid credentials, or the image may be public.
+      try {
+        attemptPull(image, hostCredentials.authHeaderFor(name));
+      } catch (RuntimeFailure retryFailure) {
+        rejection.addSuppressed(retryFailure);
+        throw rejection;
+      }
+    }
+  }
+
+  /**
+   * Makes one pull attempt. The engine may reject the request immediately or report an error in the
+   * progress stream.
+   */
+  private void attemptPull(String image, String credentials)
+      throws RuntimeFailure, InterruptedException {
+    EngineRequest request =
+        EngineRequest.post("/images/create")
+            .withParameter("fromImage", image)
+            .withRegistryAuth(credentials);
+    AtomicReference<String> error = new AtomicReference<>();
+    Consumer<Tree> progress =
+        report -> {
+          Tree message = report.at("errorDetail").at("message");
+          if (message.isPresent()) {
+            error.set(message.text());
+          }
+        };
+    boolean completed;
+    try {
+      completed = engine.runWithProgress(request, stallTimeout, progress);
+    } catch (RuntimeFailure.Rejected rejection) {
+      throw pullFailed(image, rejection.message());
+    }
+    @Nullable String reason =
+        completed ? error.get() : "no progress for " + stallTimeout.toSeconds() + " s";
+    if (reason != null) {
+      throw pullFailed(image, reason);
+    }
+  }
+
+  private static RuntimeFailure.Rejected pullFailed(String image, String reason) {
+    return new RuntimeFailure.Rejected("failed to pull " + image + ": " + reason);
+  }
+}

@@ -1,0 +1,62 @@
+package dev.skep.agent.task;
+
+import dev.skep.api.model.Task;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The actual state of a task's container, as reported by the runtime. */
+public sealed interface ObservedContainer {
+  /** The container does not exist. */
+  record Absent() implements ObservedContainer {}
+
+  /** The container exists. */
+  sealed interface Present extends ObservedContainer permits Created, Running, Exited {
+    /** Returns the engine's ID for the container. */
+    String container();
+  }
+
+  /**
+   * A container that has never run.
+   *
+   * @param startError why the engine failed to start it, or an empty string if no start was
+   *     attempted
+   */
+  record Created(String container, String startError) implements Present {}
+
+  /**
+   * A container with a live process, which includes a paused container.
+   *
+   * @param pid the process ID on the host
+   * @param health the result of its health check
+   * @param ports the host ports that are published for it
+   */
+  record Running(String container, int pid, Health health, List<Task.HostPort> ports)
+      implements Present {
+    public Running {
+      ports = List.copyOf(ports);
+    }
+  }
+
+  /**
+   * A container whose process has exited.
+   *
+   * @param exitCode the exit code of the process
+   * @param health the last result of its health check
+   * @param cause the engine's explanation for the exit, or an empty string if there is none
+   * @param runDuration how long it ran according to the host's clock, or null if unknown
+   */
+  record Exited(
+      String container, int exitCode, Health health, String cause, @Nullable Duration runDuration)
+      implements Present {}
+
+  /** The result of a health check. */
+  enum Health {
+    /** The container has no health check. */
+    NONE,
+    /** The health check has not produced a result yet. */
+    STARTING,
+    HEALTHY,
+    UNHEALTHY
+  }
+}

@@ -1,0 +1,59 @@
+package dev.skep.agent.task;
+
+import dev.skep.api.model.Task;
+import java.time.Duration;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All inputs that determine the next action for a task.
+ *
+ * @param goal the outcome that the agent works toward
+ * @param lastStatus the last reported status, initially {@code assigned}
+ * @param observed the observed state of the container
+ * @param failure the error that prevents the task from continuing, or null if there is none
+ * @param waitingFor the dependencies that must arrive before the container can be created, or an
+ *     empty string if there are none
+ * @param signaledAt when the stop signal was sent, or null if it has not been sent; the process may
+ *     have exited since
+ * @param stopGracePeriod the time between the stop signal and the kill
+ * @param interrupted whether a host shutdown interrupted the task and it should run again; see
+ *     {@link TaskStateMachine}
+ * @param adopted whether the container has never started and may be incomplete, because it was
+ *     created by an earlier agent process or by a call whose response was lost
+ * @param filesRemoved whether the task's files are known to have been removed
+ * @param holdReason why the container must not be started yet, or an empty string if it may start
+ * @param fenceReason the user-facing reason why the task must stop even though it should be
+ *     running, or an empty string if it may continue
+ * @param killImmediately whether a fenced task must be killed without a grace period
+ */
+public record TaskContext(
+    TaskGoal goal,
+    Task.Status lastStatus,
+    ObservedContainer observed,
+    @Nullable Failure failure,
+    String waitingFor,
+    @Nullable Instant signaledAt,
+    Duration stopGracePeriod,
+    boolean interrupted,
+    boolean adopted,
+    boolean filesRemoved,
+    String holdReason,
+    String fenceReason,
+    boolean killImmediately) {
+
+  /**
+   * An error that prevents a task from continuing.
+   *
+   * @param error the user-facing error message
+   * @param note additional context, such as the error of a failed pull, or an empty string if there
+   *     is none
+   * @param misconfigured whether the error was caused by the task spec
+   */
+  public record Failure(String error, String note, boolean misconfigured) {
+    /** Creates a failure that may be transient. */
+    public Failure(String error, String note) {
+      this(error, note, false);
+    }
+  }
+}

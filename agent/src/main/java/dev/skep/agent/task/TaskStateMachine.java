@@ -1,0 +1,293 @@
+package dev.skep.agent.task;
+
+import dev.skep.agent.task.ObservedContainer.Absent;
+import dev.skep.agent.task.ObservedContainer.Created;
+import dev.skep.agent.task.ObservedContainer.Exited;
+import dev.skep.agent.task.ObservedContainer.Health;
+import dev.skep.agent.task.ObservedContainer.Running;
+import dev.skep.agent.task.TaskContext.Failure;
+import dev.skep.api.model.Task.ContainerStatus;
+import dev.skep.api.model.Task.HostPort;
+import dev.skep.api.model.Task.Status;
+import dev.skep.api.value.ContainerId;
+import dev.skep.api.value.TaskState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The task state machine: accepted → preparing → ready → starting → running → complete, failed or
+ * shutdown. An error before {@code starting} rejects the task, and a later error fails it. The
+ * states and messages match SwarmKit's {@code agent/exec}.
+ *
+ * <p>The observed container takes precedence over the reported status. A running container counts
+ * as running regardless of who started it, which is how tasks are adopted after an agent restart. A
+ * task that was reported as terminated stays terminated, and its container is stopped if it is
+ * still running.
+ *
+ * <p>There are two exceptions:
+ *
+ * <ul>
+ *   <li>An {@code interrupted} task starts again. Its host went down and no manager is reachable,
+ *       so nothing else would restart it.
+ *   <li>A container that has never started is used only if this agent process created it or its
+ *       task was reported as ready. Otherwise it is recreated, because creation can take several
+ *       engine calls and a partially created container could run without one of its networks.
+ * </ul>
+ */
+public final class TaskStateMachine {
+  private static final TaskAction IDLE = new TaskAction.Idle(null);
+
+  /**
+   * Delay before retrying the start of a task that is waiting for a lease. A lease grant usually
+   * wakes the task sooner.
+   */
+  private static final Duration HOLD_RETRY_DELAY = Duration.ofMillis(500);
+
+  /** The exit code of a process that was killed by SIGKILL. */
+  private static final int SIGKILL_EXIT_CODE = 137;
+
+  private static final String CONTAINER_REMOVED = "task: the container was removed externally";
+
+  private TaskStateMachine() {}
+
+  /**
+   * Returns the next action for a task. The caller executes it, observes the result and calls this
+   * method again until it returns {@link TaskAction.Idle}.
+   */
+  public static TaskAction next(TaskContext context, Instant time) {
+    if (context.observed() instanceof Running running) {
+      return whileRunning(context, running, time);
+    }
+    return switch (context.goal()) {
+      case DISCARD -> discard(context);
+      case STOP ->
+          context.lastStatus().state().isTerminal() ? cleanUp(context) : shutdown(context, time);
+      case PREPARE, RUN ->
+          context.lastStatus().state().isTerminal() ? cleanUp(context) : advance(context, time);
+    };
+  }
+
+  private static TaskAction whileRunning(TaskContext context, Running running, Instant time) {
+    if (!context.fenceReason().isEmpty() && context.killImmediately()) {
+      return new TaskAction.Kill();
+    }
+    boolean shouldRun =
+        (context.goal() == TaskGoal.RUN || context.goal() == TaskGoal.PREPARE)
+            && context.fenceReason().isEmpty();
+    boolean live = !context.lastStatus().state().isTerminal() && context.failure() == null;
+    if (!shouldRun || !live || running.health() == Health.UNHEALTHY) {
+      return stop(context, time);
+    }
+    boolean started =
+        running.health() != Health.STARTING || context.lastStatus().state() == TaskState.RUNNING;
+    return started
+        ? report(context, time, TaskState.RUNNING, "started", "")
+        : report(context, time, TaskState.STARTING, "starting", "");
+  }
+
+  /** Sends the stop signal first, and kills the container once the grace period has elapsed. */
+  private static TaskAction stop(TaskContext context, Instant time) {
+    if (context.signaledAt() == null) {
+      return new TaskAction.Signal();
+    }
+    Instant deadline = context.signaledAt().plus(context.stopGracePeriod());
+    return time.isBefore(deadline) ? new TaskAction.Idle(deadline) : new TaskAction.Kill();
+  }
+
+  private static TaskAction discard(TaskContext context) {
+    if (!(context.observed() instanceof Absent)) {
+      return new TaskAction.Remove();
+    }
+    return context.filesRemoved() ? new TaskAction.StopTracking() : new TaskAction.RemoveFiles();
+  }
+
+  private static TaskAction shutdown(TaskContext context, Instant time) {
+    return report(context, time, TaskState.SHUTDOWN, "shutdown", errorBeforeShutdown(context));
+  }
+
+  /**
+   * Returns the error that occurred before shutdown was requested, such as a host power loss or a
+   * failure while the agent was down. Returns an empty string if the task stopped as requested.
+   */
+  private static String errorBeforeShutdown(TaskContext context) {
+    if (context.failure() != null) {
+      return context.failure().error();
+    }
+    return switch (context.observed()) {
+      case Exited exited when !stoppedAsRequested(context, exited) -> errorOf(context, exited);
+      case Created created when !created.startError().isEmpty() ->
+          startFailure(created.startError()).error();
+      case Absent ignored when context.lastStatus().state().isAfter(TaskState.PREPARING) ->
+          CONTAINER_REMOVED;
+      default -> "";
+    };
+  }
+
+  /**
+   * Returns whether the container exited in response to a stop request. Any exit code is
+   * acceptable, unless the kernel killed the container for another reason.
+   */
+  private static boolean stoppedAsRequested(TaskContext context, Exited container) {
+    boolean killedByKernel =
+        container.exitCode() == SIGKILL_EXIT_CODE && !container.cause().isEmpty();
+    return context.signaledAt() != null && context.fenceReason().isEmpty() && !killedByKernel;
+  }
+
+  /** Returns the next cleanup action for a terminated task whose process has exited. */
+  private static TaskAction cleanUp(TaskContext context) {
+    return context.filesRemoved() ? IDLE : new TaskAction.RemoveFiles();
+  }
+
+  private static TaskAction advance(TaskContext context, Instant time) {
+    if (context.failure() != null) {
+      return fail(context, time, context.failure());
+    }
+    return switch (context.observed()) {
+      case Absent ignored -> whenAbsent(context, time);
+      case Created created when context.interrupted() || mayBeIncomplete(context, created) ->
+          new TaskAction.Remove();
+      case Created created -> whenCreated(context, time, created);
+      case Exited ignored when context.interrupted() -> new TaskAction.Remove();
+      case Exited exited -> whenExited(context, time, exited);
+      case Running running -> whileRunning(context, running, time);
+    };
+  }
+
+  /**
+   * Returns whether the container may be only partially created. A container with a start error
+   * must have been complete, because a start was attempted.
+   */
+  private static boolean mayBeIncomplete(TaskContext context, Created container) {
+    return context.adopted()
+        && TaskState.READY.isAfter(context.lastStatus().state())
+        && container.startError().isEmpty();
+  }
+
+  private static TaskAction whenAbsent(TaskContext context, Instant time) {
+    TaskState lastState = context.lastStatus().state();
+    if (lastState.isAfter(TaskState.PREPARING)) {
+      return fail(context, time, new Failure(CONTAINER_REMOVED, ""));
+    }
+    if (lastState == TaskState.PREPARING) {
+      String message = context.waitingFor().isEmpty() ? "" : "waiting for " + context.waitingFor();
+      return message.isEmpty()
+          ? new TaskAction.Create()
+          : report(context, time, lastState, message, "");
+    }
+    return lastState == TaskState.ACCEPTED
+        ? report(context, time, TaskState.PREPARING, "preparing", "")
+        : report(context, time, TaskState.ACCEPTED, "accepted", "");
+  }
+
+  private static TaskAction whenCreated(TaskContext context, Instant time, Created container) {
+    TaskState lastState = context.lastStatus().state();
+    if (!container.startError().isEmpty()) {
+      Failure failure = startFailure(container.startError());
+      return report(context, time, TaskState.FAILED, "starting", failure);
+    }
+    if (lastState == TaskState.RUNNING) {
+      return fail(context, time, new Failure("task: the container was replaced externally", ""));
+    }
+    if (TaskState.READY.isAfter(lastState)) {
+      return report(context, time, TaskState.READY, "prepared", "");
+    }
+    if (context.goal() == TaskGoal.PREPARE) {
+      return IDLE;
+    }
+    if (!context.holdReason().isEmpty()) {
+      return hold(context, time);
+    }
+    return lastState == TaskState.READY
+        ? report(context, time, TaskState.STARTING, "starting", "")
+        : new TaskAction.Start();
+  }
+
+  private static TaskAction hold(TaskContext context, Instant time) {
+    TaskAction action =
+        context.lastStatus().state() == TaskState.READY
+            ? report(context, time, TaskState.READY, context.holdReason(), "")
+            : IDLE;
+    return action == IDLE ? new TaskAction.Idle(time.plus(HOLD_RETRY_DELAY)) : action;
+  }
+
+  private static TaskAction whenExited(TaskContext context, Instant time, Exited container) {
+    // This agent may never have reported an adopted task as running, but a container that has
+    // exited must have started.
+    String message = context.lastStatus().state() == TaskState.STARTING ? "starting" : "started";
+    String error = errorOf(context, container);
+    return error.isEmpty()
+        ? report(context, time, TaskState.COMPLETE, "finished", "")
+        : report(context, time, TaskState.FAILED, message, error);
+  }
+
+  /** Returns the error of an exited container, or an empty string if it exited successfully. */
+  private static String errorOf(TaskContext context, Exited container) {
+    if (!context.fenceReason().isEmpty()) {
+      return "task: " + context.fenceReason();
+    }
+    if (container.health() == Health.UNHEALTHY) {
+      return "task: unhealthy container";
+    }
+    if (container.exitCode() == 0) {
+      return "";
+    }
+    String cause = container.cause().isEmpty() ? "" : ": " + container.cause();
+    return "task: non-zero exit (" + container.exitCode() + ")" + cause;
+  }
+
+  /** Returns the failure for a container that the engine could not start. */
+  public static Failure startFailure(String engineError) {
+    return new Failure(
+        "starting container failed: " + engineError,
+        "",
+        ConfigErrorClassifier.isConfigError(engineError));
+  }
+
+  private static TaskAction fail(TaskContext context, Instant time, Failure failure) {
+    TaskState state =
+        TaskState.STARTING.isAfter(context.lastStatus().state())
+            ? TaskState.REJECTED
+            : TaskState.FAILED;
+    String message = failure.note().isEmpty() ? context.lastStatus().message() : failure.note();
+    return report(context, time, state, message, failure);
+  }
+
+  private static TaskAction report(
+      TaskContext context, Instant time, TaskState state, String message, String error) {
+    return report(context, time, state, message, new Failure(error, ""));
+  }
+
+  /** Returns an action that reports the status, or the idle action if the status is unchanged. */
+  private static TaskAction report(
+      TaskContext context, Instant time, TaskState state, String message, Failure failure) {
+    Status status =
+        new Status(
+            state,
+            time,
+            message,
+            failure.error(),
+            container(context.observed()),
+            ports(context.observed()),
+            null,
+            failure.misconfigured());
+    boolean unchanged = status.equalsIgnoringTimestamps(context.lastStatus());
+    return unchanged ? IDLE : new TaskAction.Report(status);
+  }
+
+  private static @Nullable ContainerStatus container(ObservedContainer observed) {
+    return switch (observed) {
+      case Absent ignored -> null;
+      case Created created -> new ContainerStatus(created.container(), 0, 0);
+      case Running running -> new ContainerStatus(running.container(), running.pid(), 0);
+      case Exited exited ->
+          new ContainerStatus(
+              ContainerId.of(exited.container()), 0, exited.exitCode(), exited.runDuration());
+    };
+  }
+
+  private static List<HostPort> ports(ObservedContainer observed) {
+    return observed instanceof Running running ? running.ports() : List.of();
+  }
+}

@@ -1,0 +1,113 @@
+package dev.skep.agent.docker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.agent.task.ObservedContainer;
+import dev.skep.agent.task.ObservedContainer.Health;
+import dev.skep.api.model.Task.HostPort;
+import dev.skep.api.tree.JsonReader;
+import dev.skep.api.tree.Tree;
+import dev.skep.api.value.Protocol;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ContainerInspectionTest {
+  @Test
+  void createdContainerIncludesStartError() {
+    assertThat(observed("{'Status':'created','Error':''}"))
+        .isEqualTo(new ObservedContainer.Created("c1", ""));
+    assertThat(observed("{'Status':'created','ExitCode':127,'Error':'no such file'}"))
+        .isEqualTo(new ObservedContainer.Created("c1", "no such file"));
+  }
+
+  @Test
+  void toleratesNullsAndNumbersThatOverflowLong() {
+    assertThat(
+            observed(
+                "{'Status':'running','Pid':7,'Health':null,'Max':18446744073709551615}", "null"))
+        .isEqualTo(new ObservedContainer.Running("c1", 7, Health.NONE, List.of()));
+  }
+
+  @Test
+  void treatsPausedContainerAsRunning() {
+    assertThat(observed("{'Status':'paused','Running':true,'Paused':true,'Pid':7}"))
+        .isEqualTo(new ObservedContainer.Running("c1", 7, Health.NONE, List.of()));
+  }
+
+  @Test
+  void reportsHealthOfRunningAndExitedContainers() {
+    assertThat(observed("{'Status':'running','Pid':7,'Health':{'Status':'starting'}}"))
+        .isEqualTo(new ObservedContainer.Running("c1", 7, Health.STARTING, List.of()));
+    assertThat(observed("{'Status':'exited','ExitCode':0,'Health':{'Status':'unhealthy'}}"))
+        .isEqualTo(new ObservedContainer.Exited("c1", 0, Health.UNHEALTHY, "", null));
+  }
+
+  @Test
+  void reportsOutOfMemoryKill() {
+    assertThat(observed("{'Status':'exited','ExitCode':137,'OOMKilled':true}"))
+        .isEqualTo(new ObservedContainer.Exited("c1", 137, Health.NONE, "out of memory", null));
+  }
+
+  @Test
+  void reportsRunDurationUnlessClockMovedBackward() {
+    String ended = "{'Status':'exited','ExitCode':3,'StartedAt':'%s','FinishedAt':'%s'}";
+    String early = "2026-12-21T13:00:00.25Z";
+    String late = "2026-12-21T13:00:01.5Z";
+    assertThat(observed(ended.formatted(early, late)))
+        .isEqualTo(new ObservedContainer.Exited("c1", 3, Health.NONE, "", Duration.ofMillis(1250)));
+    assertThat(observed(ended.formatted(late, "2026-12-21T12:59:00Z")))
+        .isEqualTo(new ObservedContainer.Exited("c1", 3, Health.NONE, "", null));
+  }
+
+  @Test
+  void runDurationIsZeroWhenExitIsRecordedBeforeStart() {
+    String state =
+        "{'Status':'exited','ExitCode':3,'StartedAt':'2026-12-21T13:00:00.0004Z',"
+            + "'FinishedAt':'2026-12-21T13:00:00.0001Z'}";
+    assertThat(observed(state))
+        .isEqualTo(new ObservedContainer.Exited("c1", 3, Health.NONE, "", Duration.ZERO));
+  }
+
+  @Test
+  void treatsContainerBeingRemovedAsAbsent() {
+    assertThat(observed("{'Status':'removing'}")).isEqualTo(new ObservedContainer.Absent());
+  }
+
+  @Test
+  void reportsDualStackPortsOnce() {
+    String ports =
+        "{'80/tcp':[{'HostIp':'0.0.0.0','HostPort':'32768'},{'HostIp':'::','HostPort':'32769'}],"
+            + "'53/udp':[{'HostIp':'0.0.0.0','HostPort':'53'},{'HostIp':'::','HostPort':'53'}],"
+            + "'90/tcp':null}";
+
+    assertThat(observed("{'Status':'running','Pid':7}", ports))
+        .isEqualTo(
+            new ObservedContainer.Running(
+                "c1",
+                7,
+                Health.NONE,
+                List.of(
+                    new HostPort(Protocol.UDP, 53, 53), new HostPort(Protocol.TCP, 32768, 80))));
+  }
+
+  @Test
+  void readsStopSignalFromContainerConfig() {
+    assertThat(ContainerInspection.stopSignal(read("{'Config':{'StopSignal':'SIGUSR1'}}")))
+        .isEqualTo("SIGUSR1");
+    assertThat(ContainerInspection.stopSignal(read("{'Config':{}}"))).isEqualTo("SIGTERM");
+  }
+
+  private static ObservedContainer observed(String state) {
+    return observed(state, "{}");
+  }
+
+  private static ObservedContainer observed(String state, String ports) {
+    return ContainerInspection.observed(
+        read("{'Id':'c1','State':" + state + ",'NetworkSettings':{'Ports':" + ports + "}}"));
+  }
+
+  private static Tree read(String json) {
+    return JsonReader.read(json.replace('\'', '"'));
+  }
+}

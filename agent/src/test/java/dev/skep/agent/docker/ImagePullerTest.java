@@ -1,0 +1,58 @@
+package dev.skep.agent.docker;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.Bytes;
+import dev.skep.api.value.ImageName;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(120)
+class ImagePullerTest {
+  private static final ImageName APP = ImageName.of("registry.example:5000/team/app:1");
+  private static final Optional<Bytes> CREDENTIALS =
+      Optional.of(
+          Bytes.utf8(
+              Base64.getUrlEncoder()
+                  .encodeToString("{\"identitytoken\":\"old\"}".getBytes(StandardCharsets.UTF_8))));
+
+  @TempDir private Path directory;
+  private FakeEngine fake;
+  private DockerEngine engine;
+
+  @BeforeEach
+  void start() throws IOException {
+    fake = new FakeEngine(directory.resolve("docker.sock"));
+    engine = new DockerEngine(fake.address(), DockerEngine.Timeouts.defaults());
+    fake.stub("X-Registry-Auth", 404, "{\"message\":\"the login has expired\"}");
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    engine.close();
+    fake.close();
+  }
+
+  @Test
+  void retriesAnonymouslyWhenCredentialsAreRejected() throws Exception {
+    fake.stub("/create", 200, "{\"status\":\"Download complete\"}");
+    new ImagePuller(engine).pullImage(APP, CREDENTIALS);
+  }
+
+  @Test
+  void reportsFirstErrorWhenBothAttemptsFail() {
+    fake.stub("/create", 404, "{\"message\":\"no basic auth credentials\"}");
+    assertThatThrownBy(() -> new ImagePuller(engine).pullImage(APP, CREDENTIALS))
+        .isInstanceOf(RuntimeFailure.Rejected.class)
+        .hasMessageContaining("the login has expired");
+  }
+}

@@ -1,0 +1,75 @@
+package dev.skep.api.state;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.Task;
+import dev.skep.api.value.SlotKey;
+import dev.skep.api.value.TaskState;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Determines whether a service has converged, meaning that all tasks required by its current spec
+ * have been running for the monitoring period. The update status alone is not sufficient: a new
+ * service has none, and an update can complete while newly added replicas are still unscheduled.
+ */
+final class ServiceConvergence {
+  private final ServiceSpec spec;
+  private final Instant now;
+  private final Set<SlotKey> convergedSlots = new HashSet<>();
+  private final Set<SlotKey> desiredSlots = new HashSet<>();
+
+  private ServiceConvergence(ServiceSpec spec, Instant now) {
+    this.spec = spec;
+    this.now = now;
+  }
+
+  static boolean hasConverged(ClusterState state, Service service, Instant now) {
+    ServiceSpec spec = state.spec(service.id()).orElseThrow();
+    ServiceConvergence convergence = new ServiceConvergence(spec, now);
+    Set<Id> matchingRevisions =
+        state
+            .revisionsOf(service.id())
+            .filter(revision -> revision.spec().hasSameTaskConfig(spec))
+            .map(ServiceRevision::id)
+            .collect(Collectors.toSet());
+    state
+        .tasksOfService(service.id())
+        .forEach(task -> convergence.count(task, matchingRevisions.contains(task.revision())));
+    return convergence.isConverged();
+  }
+
+  private void count(Task task, boolean upToDate) {
+    if (task.shouldRun()) {
+      desiredSlots.add(task.slotKey());
+    }
+    if (upToDate && (task.state() == TaskState.COMPLETE || isStable(task))) {
+      convergedSlots.add(task.slotKey());
+    }
+  }
+
+  private boolean isStable(Task task) {
+    @Nullable Instant since = task.status().runningSince();
+    return !spec.isJob()
+        && task.shouldRun()
+        && task.state() == TaskState.RUNNING
+        && since != null
+        && !since.plus(spec.update().monitor()).isAfter(now);
+  }
+
+  private boolean isConverged() {
+    return switch (spec.mode()) {
+      case Mode.Replicated replicated -> convergedSlots.size() >= replicated.replicas();
+      case Mode.ReplicatedJob job -> convergedSlots.size() >= job.totalCompletions();
+      // For global modes, the set of eligible nodes is inferred from the nodes that have a task.
+      case Mode.Global _, Mode.GlobalJob _ ->
+          !convergedSlots.isEmpty() && convergedSlots.containsAll(desiredSlots);
+    };
+  }
+}

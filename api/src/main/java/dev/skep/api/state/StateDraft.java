@@ -1,0 +1,266 @@
+package dev.skep.api.state;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Event;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.index.Indexes;
+import dev.skep.api.state.index.NetworkAllocations;
+import dev.skep.api.state.index.NetworkIndex;
+import dev.skep.api.state.index.NodeReservations;
+import dev.skep.api.state.index.PersistentIterators;
+import dev.skep.api.value.Kind;
+import io.vavr.collection.Map;
+import io.vavr.collection.Queue;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The mutable working copy of a state while a {@link Commit} applies a transaction. It is discarded
+ * if the transaction is rejected. All modifications go through this class, which keeps the indexes
+ * and the change list in sync with the resources. Callers must validate a modification first.
+ */
+final class StateDraft {
+  private final ClusterState before;
+  private final List<Change> changes = new ArrayList<>();
+  private ResourceMaps resources;
+  private Map<Id, StateTables.WaitReasonEntry> waitReasons;
+  private Queue<Event> events;
+  private Indexes indexes;
+  private long term;
+  private @Nullable Id leader;
+  private int featureLevel;
+  private Revision revision;
+  private Instant time;
+
+  StateDraft(ClusterState before) {
+    this.before = before;
+    StateTables tables = before.tables();
+    resources = tables.resources();
+    waitReasons = tables.waitReasons();
+    events = tables.events();
+    indexes = before.indexes();
+    term = tables.term();
+    leader = tables.leader();
+    featureLevel = tables.featureLevel();
+    revision = tables.revision();
+    time = tables.time();
+  }
+
+  /**
+   * Starts a commit by assigning the next revision and a commit time that is not earlier than the
+   * previous one.
+   */
+  void begin(Instant proposedAt) {
+    revision = revision.next();
+    time = proposedAt.isAfter(time) ? proposedAt : time;
+  }
+
+  /**
+   * Builds the resulting state, with the transaction's outcome recorded in the deduplication
+   * window.
+   */
+  ClusterState finish(Id transaction, TransactionOutcome outcome) {
+    DeduplicationWindow window = before.tables().window().add(transaction, outcome);
+    return before.next(
+        new StateTables(
+            revision, term, leader, featureLevel, time, resources, waitReasons, events, window),
+        indexes);
+  }
+
+  Revision revision() {
+    return revision;
+  }
+
+  Instant time() {
+    return time;
+  }
+
+  List<Change> changes() {
+    return changes;
+  }
+
+  Optional<Resource> find(Kind kind, Id id) {
+    return Optional.ofNullable(resources.find(kind, id));
+  }
+
+  Optional<Task> findTask(Id id) {
+    return find(Kind.TASK, id).map(Task.class::cast);
+  }
+
+  Optional<Node> findNode(Id id) {
+    return find(Kind.NODE, id).map(Node.class::cast);
+  }
+
+  ServiceSpec specOf(Id serviceRevision) {
+    return revisionOf(serviceRevision).spec();
+  }
+
+  ServiceRevision revisionOf(Id id) {
+    @Nullable Resource found = resources.find(Kind.SERVICE_REVISION, id);
+    return (ServiceRevision)
+        Objects.requireNonNull(found, "a referenced service revision is missing");
+  }
+
+  Stream<Resource> all(Kind kind) {
+    return PersistentIterators.stream(resources.of(kind).valuesIterator());
+  }
+
+  Optional<Id> idByName(Kind kind, String name) {
+    return indexes.idByName(kind, name);
+  }
+
+  /**
+   * Returns the ID of the service that publishes the given port through the routing mesh, if any.
+   */
+  Optional<Id> ingressPortOwner(NodeReservations.HostPortKey port) {
+    return indexes.ports().ingress(port.protocol(), port.port());
+  }
+
+  Stream<Task> tasksOfService(Id service) {
+    return indexes.tasks().forService(service).flatMap(id -> findTask(id).stream());
+  }
+
+  Stream<Task> tasksOnNode(Id node) {
+    return indexes.tasks().byNode().get(node).flatMap(id -> findTask(id).stream());
+  }
+
+  NodeReservations reservations(Id node) {
+    return indexes.tasks().reservationsOf(node);
+  }
+
+  NetworkIndex networkIndex() {
+    return indexes.networks();
+  }
+
+  NetworkAllocations allocations() {
+    return indexes.allocations();
+  }
+
+  void insert(Resource created) {
+    Resource resource = created instanceof Task task ? withSharedIds(task) : created;
+    resources = resources.with(resource);
+    indexes = indexes.added(resource, this::specOf);
+    changes.add(new Change.Created(resource));
+  }
+
+  /**
+   * Replaces the ID instances of a deserialized task with those already in the state, to save
+   * memory.
+   */
+  private Task withSharedIds(Task task) {
+    @Nullable Resource revision = resources.find(Kind.SERVICE_REVISION, task.revision());
+    @Nullable Id id = task.node();
+    @Nullable Resource node = id == null ? null : resources.find(Kind.NODE, id);
+    return revision instanceof ServiceRevision serviceRevision
+        ? task.withSharedIds(
+            serviceRevision.service(), serviceRevision.id(), node == null ? id : node.id())
+        : task;
+  }
+
+  void replace(Resource old, Resource changed) {
+    resources = resources.with(changed);
+    indexes = indexes.replaced(old, changed, this::specOf);
+    changes.add(new Change.Updated(old, changed));
+    if (changed instanceof Task task && !task.holdsAddresses()) {
+      afterRelease(old);
+    }
+  }
+
+  void remove(Resource removed) {
+    indexes = indexes.removed(removed, this::specOf);
+    resources = resources.without(removed.kind(), removed.id());
+    changes.add(new Change.Deleted(removed));
+    setWaitReason(removed.kind(), removed.id(), "");
+    afterRelease(removed);
+  }
+
+  /**
+   * Re-evaluates network wait reasons, because removing a task or node may have unblocked a
+   * network.
+   */
+  private void afterRelease(Resource removed) {
+    if (removed instanceof Task task && task.holdsAddresses()) {
+      new Allocations(this).clearWaitReasons(specOf(task.revision()).addressedNetworks());
+    } else if (removed instanceof Node) {
+      new Allocations(this).clearWaitReasons();
+    }
+  }
+
+  void setWaitReason(Kind kind, Id object, String reason) {
+    String current = waitReasons.get(object).map(StateTables.WaitReasonEntry::reason).getOrElse("");
+    if (current.equals(reason)) {
+      return;
+    }
+    boolean exists = find(kind, object).isPresent();
+    if (reason.isEmpty()) {
+      waitReasons = waitReasons.remove(object);
+    } else if (exists) {
+      waitReasons = waitReasons.put(object, new StateTables.WaitReasonEntry(kind, reason));
+    } else {
+      return;
+    }
+    changes.add(new Change.WaitReasonChanged(kind, object, reason));
+  }
+
+  boolean isWaiting(Id object) {
+    return waitReasons.containsKey(object);
+  }
+
+  private long lastEventNumber() {
+    return events.isEmpty() ? 0 : events.last().number();
+  }
+
+  void emit(Event uncommitted) {
+    Event event = uncommitted.committed(lastEventNumber() + 1, revision.value(), time);
+    events = events.enqueue(event);
+    if (events.size() > ClusterState.MAX_EVENTS) {
+      events = events.tail();
+    }
+    changes.add(new Change.EventRecorded(event));
+  }
+
+  @Nullable String startTerm(Mutation.StartTerm start) {
+    if (start.term() < term) {
+      return "term " + start.term() + " is stale; the current term is " + term;
+    }
+    term = start.term();
+    leader = start.leader();
+    changes.add(new Change.TermStarted(term, start.leader()));
+    return null;
+  }
+
+  @Nullable String raiseFeatureLevel(int level) {
+    if (level > ClusterState.FEATURE_LEVEL) {
+      throw new UnknownFeatureException(
+          ("the cluster uses feature level %s, but this build supports only level %s")
+              .formatted(level, ClusterState.FEATURE_LEVEL));
+    }
+    featureLevel = Math.max(featureLevel, level);
+    return null;
+  }
+
+  /** Rebuilds a state, including its indexes, from the contents of a snapshot. */
+  static ClusterState restore(StateTables header, Iterable<Resource> all) {
+    StateDraft draft = new StateDraft(ClusterState.EMPTY);
+    // Insert revisions first because the task and service indexes look them up.
+    List<Resource> remaining = new ArrayList<>();
+    for (Resource resource : all) {
+      if (resource instanceof ServiceRevision) {
+        draft.insert(resource);
+      } else {
+        remaining.add(resource);
+      }
+    }
+    remaining.forEach(draft::insert);
+    return new ClusterState(header.withResources(draft.resources), draft.indexes);
+  }
+}

@@ -1,0 +1,78 @@
+package dev.skep.api.state;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.state.index.AddressBlock;
+import dev.skep.api.state.index.Indexes;
+import dev.skep.api.state.index.NodeReservations;
+import dev.skep.api.state.index.PortIndex;
+import dev.skep.api.value.Cidr;
+import dev.skep.api.value.Kind;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Enforces that names, routing mesh ports, and subnets each have a single owner. The methods return
+ * a description of the conflict, or null if there is none.
+ *
+ * @param draft the state to check against
+ */
+record UniquenessRules(StateDraft draft) {
+
+  /**
+   * Checks that no other resource uses this resource's name, ports, or subnets. Returns the
+   * conflict, or null if there is none.
+   */
+  @Nullable String check(Resource resource) {
+    Indexes.@Nullable NameKey key = Indexes.nameOf(resource);
+    if (key != null && isOwnedByOther(draft.idByName(key.kind(), key.name()), resource.id())) {
+      return "name conflicts with an existing object: %s %s already exists"
+          .formatted(key.kind().displayName(), key.name());
+    }
+    return switch (resource) {
+      case Service service when !service.isRemoving() ->
+          checkPorts(service, draft.specOf(service.revision()));
+      case Network network -> checkSubnets(network.meta().name(), network.cidrs());
+      default -> null;
+    };
+  }
+
+  /**
+   * Checks that no other service uses this service's routing mesh ports. Returns the conflict, or
+   * null if there is none.
+   */
+  @Nullable String checkPorts(Service service, ServiceSpec spec) {
+    return PortIndex.ingress(service, spec)
+        .filter(port -> isOwnedByOther(draft.ingressPortOwner(port), service.id()))
+        .findFirst()
+        .map(port -> "port '" + port.port() + "' is already in use by " + describeOwner(port))
+        .orElse(null);
+  }
+
+  /**
+   * Checks that a network's subnets do not overlap those of another network. Returns the conflict,
+   * or null if there is none.
+   */
+  @Nullable String checkSubnets(String network, List<Cidr> blocks) {
+    return blocks.stream()
+        .flatMap(block ->
+            draft.networkIndex().findOverlap(block, network).stream()
+                .map(other -> AddressBlock.overlapMessage(network, block, other)))
+        .findFirst()
+        .orElse(null);
+  }
+
+  private String describeOwner(NodeReservations.HostPortKey port) {
+    Id owner = draft.ingressPortOwner(port).orElseThrow();
+    String name = draft.find(Kind.SERVICE, owner).map(r -> r.meta().name()).orElse("");
+    return "service '" + name + "' (" + owner + ") as an ingress port";
+  }
+
+  private static boolean isOwnedByOther(Optional<Id> holder, Id self) {
+    return holder.isPresent() && !holder.get().equals(self);
+  }
+}

@@ -1,0 +1,94 @@
+package dev.skep.api.state.index;
+
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
+import dev.skep.api.model.TaskSpec;
+import dev.skep.api.value.Protocol;
+import io.vavr.collection.HashMap;
+import io.vavr.collection.Map;
+
+/**
+ * The resources and host ports reserved on a node, summed over its assigned, non-terminated tasks.
+ *
+ * @param activeTasks the number of those tasks that should keep running; the scheduler uses it to
+ *     spread tasks
+ * @param nanoCpus the reserved CPU, in billionths of a CPU
+ * @param memoryBytes the reserved memory, in bytes
+ * @param generic the reserved quantities of user-defined resources, by name
+ * @param hostPorts the number of tasks that hold each host port
+ */
+public record NodeReservations(
+    int activeTasks,
+    long nanoCpus,
+    long memoryBytes,
+    Map<String, Long> generic,
+    Map<HostPortKey, Integer> hostPorts) {
+  /** The reservations of a node that has no tasks. */
+  static final NodeReservations NONE =
+      new NodeReservations(0, 0, 0, HashMap.empty(), HashMap.empty());
+
+  /** Returns the reservations of a node that has no tasks. */
+  public static NodeReservations none() {
+    return NONE;
+  }
+
+  /** A protocol and port number on a host. */
+  public record HostPortKey(Protocol protocol, int port) {}
+
+  /** Returns a copy that includes one more task of the given spec. */
+  public NodeReservations plus(ServiceSpec spec) {
+    return with(spec, true, true);
+  }
+
+  NodeReservations with(ServiceSpec spec, boolean occupies, boolean shouldRun) {
+    return adjust(spec, occupies, shouldRun, 1);
+  }
+
+  NodeReservations without(ServiceSpec spec, boolean occupies, boolean shouldRun) {
+    return adjust(spec, occupies, shouldRun, -1);
+  }
+
+  private NodeReservations adjust(ServiceSpec spec, boolean occupies, boolean shouldRun, int sign) {
+    int active = activeTasks + (occupies && shouldRun ? sign : 0);
+    if (!occupies) {
+      return this;
+    }
+    TaskSpec.Amount reserved = spec.task().resources().reservations();
+    Map<String, Long> newGeneric = generic;
+    for (var entry : reserved.generic().entrySet()) {
+      newGeneric = newGeneric.put(entry.getKey(), entry.getValue() * sign, Long::sum);
+    }
+    Map<HostPortKey, Integer> ports = hostPorts;
+    for (ServiceSpec.PublishedPort port : spec.endpoint().ports()) {
+      if (port.mode() == PublishMode.HOST && port.published() != 0) {
+        HostPortKey key = new HostPortKey(port.protocol(), port.published());
+        int holders = ports.getOrElse(key, 0) + sign;
+        ports = holders == 0 ? ports.remove(key) : ports.put(key, holders);
+      }
+    }
+    return new NodeReservations(
+        active,
+        nanoCpus + sign * reserved.nanoCpus(),
+        memoryBytes + sign * reserved.memoryBytes(),
+        newGeneric,
+        ports);
+  }
+
+  /** Returns the reserved quantity of a user-defined resource. */
+  public long reserved(String name) {
+    return generic.getOrElse(name, 0L);
+  }
+
+  /** Returns whether the reservations exceed the node's capacity for any resource. */
+  public boolean exceeds(Node.Description capacity) {
+    return nanoCpus > capacity.nanoCpus()
+        || memoryBytes > capacity.memoryBytes()
+        || generic.exists(used -> used._2 > capacity.genericResources().getOrDefault(used._1, 0L));
+  }
+
+  /** Returns whether a host port is in use. */
+  public boolean hasPort(Protocol protocol, int port) {
+    return hostPorts.containsKey(new HostPortKey(protocol, port));
+  }
+}

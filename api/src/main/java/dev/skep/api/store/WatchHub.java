@@ -1,0 +1,247 @@
+package dev.skep.api.store;
+
+import dev.skep.api.state.Revision;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Retains recent commits and delivers them to watchers. Both store implementations use this class.
+ * Each watch holds only a cursor into the shared history, so a slow consumer uses no extra memory.
+ * A watch is terminated if its next commit is evicted from the history.
+ *
+ * <p>This class is thread-safe. Consumers are called on the executor and never while the lock is
+ * held.
+ */
+public final class WatchHub {
+  /**
+   * Maximum number of commits retained for watchers. Consecutive commits share most of their state.
+   * At 1,000 commits per second, a consumer can lag by ten seconds.
+   */
+  public static final int MAX_HISTORY = 10_000;
+
+  /**
+   * Maximum total number of changes retained for watchers, because each change keeps the previous
+   * version of its object in memory. Commits of entire stacks reach this limit first. The latest
+   * commit is always retained, regardless of its size.
+   */
+  public static final int MAX_HISTORY_CHANGES = 500_000;
+
+  /**
+   * Number of commits that are retained regardless of age, provided that they contain few changes.
+   */
+  static final int MAX_OLD_COMMITS = 1_000;
+
+  /** Maximum total number of changes in the commits that are retained regardless of age. */
+  static final int MAX_OLD_CHANGES = 20_000;
+
+  /**
+   * Age after which commits are evicted from the watch history, except for a small number that are
+   * always retained. The longer history is needed only to absorb bursts. Without this limit, a
+   * small cluster would eventually use several times more memory for history than for its current
+   * state.
+   */
+  static final Duration OLD_COMMIT_AGE = Duration.ofMinutes(10);
+
+  private final Executor executor;
+
+  /**
+   * Ring buffer of commits. Revisions are consecutive, so the index is the revision modulo the
+   * length.
+   */
+  private final @Nullable CommitResult[] ring;
+
+  private final List<Watch> watches = new ArrayList<>();
+  private Revision oldest;
+  private Revision newest;
+  private long changes;
+
+  /**
+   * Creates an instance with the default history capacity.
+   *
+   * @param start the revision at which the history starts
+   * @param executor the executor that calls consumers; a direct executor delivers commits within
+   *     {@link #publish}
+   */
+  public WatchHub(Revision start, Executor executor) {
+    this(start, executor, MAX_HISTORY);
+  }
+
+  /** Creates an instance that retains at most the given number of commits. */
+  public WatchHub(Revision start, Executor executor, int capacity) {
+    this.oldest = start;
+    this.newest = start;
+    this.executor = executor;
+    this.ring = new CommitResult[capacity];
+  }
+
+  /** Appends the next commit and notifies the watchers. */
+  public void publish(CommitResult committed) {
+    add(committed).run();
+  }
+
+  /**
+   * Appends the next commit to the history and lets the caller defer the notification of watchers.
+   *
+   * @return an action that notifies the watchers, which the caller should run soon
+   */
+  public Runnable add(CommitResult committed) {
+    List<Watch> toNotify;
+    synchronized (this) {
+      newest = committed.revision();
+      if (size() > ring.length) {
+        evictOldest();
+      }
+      ring[indexOf(newest)] = committed;
+      changes += committed.changes().size();
+      while ((changes > MAX_HISTORY_CHANGES && size() > 1)
+          || exceedsOldCommitLimits(committed.at())) {
+        evictOldest();
+      }
+      toNotify = List.copyOf(watches);
+    }
+    return () -> toNotify.forEach(Watch::wake);
+  }
+
+  private boolean exceedsOldCommitLimits(Instant now) {
+    @Nullable CommitResult first = ring[indexOf(oldest.next())];
+    return (size() > MAX_OLD_COMMITS || changes > MAX_OLD_CHANGES)
+        && first != null
+        && first.at().plus(OLD_COMMIT_AGE).isBefore(now);
+  }
+
+  private long size() {
+    return newest.value() - oldest.value();
+  }
+
+  private void evictOldest() {
+    oldest = oldest.next();
+    CommitResult evicted = ring[indexOf(oldest)];
+    if (evicted != null) {
+      changes -= evicted.changes().size();
+      ring[indexOf(oldest)] = null;
+    }
+  }
+
+  /**
+   * Clears the history and terminates all watches. Call this method when the state skips revisions,
+   * for example after installing a snapshot from the leader.
+   */
+  public void reset(Revision start) {
+    List<Watch> terminated;
+    synchronized (this) {
+      Arrays.fill(ring, null);
+      changes = 0;
+      oldest = start;
+      newest = start;
+      terminated = List.copyOf(watches);
+      watches.clear();
+    }
+    terminated.forEach(watch -> watch.fail(new StoreException.Compacted(start)));
+  }
+
+  /** Starts a watch. See {@link Store#watch}. */
+  public Subscription watch(Revision after, Consumer<CommitResult> consumer) {
+    Watch watch = new Watch(after, consumer);
+    synchronized (this) {
+      watches.add(watch);
+    }
+    watch.wake();
+    return watch;
+  }
+
+  /** Ends all watches normally. */
+  public void close() {
+    List<Watch> open;
+    synchronized (this) {
+      open = List.copyOf(watches);
+    }
+    open.forEach(Watch::close);
+  }
+
+  private synchronized void unregister(Watch watch) {
+    watches.remove(watch);
+  }
+
+  /** Returns the commit after the given revision, or null if there is none yet. */
+  private synchronized @Nullable CommitResult next(Revision after) {
+    if (after.compareTo(oldest) < 0 || after.compareTo(newest) > 0) {
+      throw new StoreException.Compacted(oldest);
+    }
+    return after.equals(newest) ? null : ring[indexOf(after.next())];
+  }
+
+  private int indexOf(Revision revision) {
+    return (int) (revision.value() % ring.length);
+  }
+
+  private final class Watch implements Subscription {
+    private final Consumer<CommitResult> consumer;
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private Revision position;
+    private boolean running;
+    private boolean signaled;
+
+    Watch(Revision after, Consumer<CommitResult> consumer) {
+      this.position = after;
+      this.consumer = consumer;
+    }
+
+    void wake() {
+      synchronized (this) {
+        signaled = true;
+        if (running) {
+          return;
+        }
+        running = true;
+      }
+      executor.execute(this::run);
+    }
+
+    private void run() {
+      while (shouldContinue()) {
+        try {
+          @Nullable CommitResult committed = next(position);
+          while (committed != null && !ended.isDone()) {
+            consumer.accept(committed);
+            position = committed.revision();
+            committed = next(position);
+          }
+        } catch (RuntimeException e) {
+          fail(e);
+        }
+      }
+    }
+
+    private synchronized boolean shouldContinue() {
+      running = signaled && !ended.isDone();
+      signaled = false;
+      return running;
+    }
+
+    void fail(RuntimeException cause) {
+      unregister(this);
+      ended.completeExceptionally(cause);
+    }
+
+    @Override
+    public CompletionStage<Void> completion() {
+      // Return the future itself, because a dependent stage would wrap the failure in a
+      // CompletionException.
+      return ended;
+    }
+
+    @Override
+    public void close() {
+      unregister(this);
+      ended.complete(null);
+    }
+  }
+}

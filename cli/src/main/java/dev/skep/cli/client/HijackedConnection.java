@@ -1,0 +1,45 @@
+package dev.skep.cli.client;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+
+/**
+ * A hijacked HTTP connection that carries a raw bidirectional stream through the daemon. One thread
+ * may read while another writes. Reads and writes have no timeout.
+ */
+public final class HijackedConnection implements Closeable {
+  private final DaemonChannel channel;
+  private final InputStream input;
+
+  HijackedConnection(DaemonChannel channel, InputStream input) {
+    this.channel = channel;
+    this.input = input;
+  }
+
+  /**
+   * Returns the stream of data from the remote side, which ends when that side closes its output.
+   */
+  public InputStream input() {
+    return input;
+  }
+
+  /** Sends the first {@code count} bytes of the array. */
+  public void send(byte[] bytes, int count) throws IOException {
+    channel.send(bytes, count);
+  }
+
+  /** Sends the entire stream and then half-closes the connection. */
+  public void sendAll(InputStream source) throws IOException {
+    byte[] buffer = new byte[DaemonChannel.BUFFER_BYTES];
+    for (int count = source.read(buffer); count >= 0; count = source.read(buffer)) {
+      channel.send(buffer, count);
+    }
+    channel.shutdownOutput();
+  }
+
+  @Override
+  public void close() throws IOException {
+    channel.close();
+  }
+}

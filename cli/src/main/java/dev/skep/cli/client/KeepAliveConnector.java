@@ -1,0 +1,47 @@
+package dev.skep.cli.client;
+
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A connector that keeps one connection to the local daemon open for the next request. Thread-safe.
+ */
+final class KeepAliveConnector implements Connector {
+  private final Connector delegate;
+  private final AtomicReference<@Nullable UnixChannel> idleChannel = new AtomicReference<>();
+
+  KeepAliveConnector(Connector delegate) {
+    this.delegate = delegate;
+  }
+
+  @Override
+  public DaemonChannel connect() {
+    @Nullable UnixChannel channel = idleChannel.getAndSet(null);
+    if (channel != null && channel.isIdle()) {
+      return channel;
+    }
+    close(channel);
+    return delegate.connect();
+  }
+
+  @Override
+  public boolean offerForReuse(DaemonChannel channel) {
+    return channel instanceof UnixChannel local && idleChannel.compareAndSet(null, local);
+  }
+
+  @Override
+  public void disconnect() {
+    close(idleChannel.getAndSet(null));
+  }
+
+  private static void close(@Nullable DaemonChannel channel) {
+    if (channel != null) {
+      channel.disconnect();
+    }
+  }
+
+  @Override
+  public String describeTarget() {
+    return delegate.describeTarget();
+  }
+}

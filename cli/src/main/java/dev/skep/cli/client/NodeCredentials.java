@@ -1,0 +1,141 @@
+package dev.skep.cli.client;
+
+import dev.skep.api.tree.JsonReader;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.KeyStore;
+import java.security.PrivateKey;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+
+/**
+ * The TLS credentials that this node uses to authenticate to other managers, together with those
+ * managers' addresses. skepd stores them in its root-only data directory and creates a symbolic
+ * link to them next to its socket.
+ *
+ * @param key the node's private key
+ * @param certificate the node's certificate
+ * @param root the CA certificate that signed all node certificates
+ * @param managers the last known list of all managers
+ */
+record NodeCredentials(
+    PrivateKey key, X509Certificate certificate, X509Certificate root, List<Manager> managers) {
+  /** Name of the symbolic link, next to the socket, that points to the credentials directory. */
+  private static final String LINK = "identity";
+
+  /** Matches a PEM block (RFC 7468). */
+  private static final Pattern BLOCK = Pattern.compile("-----BEGIN ([A-Z ]+)-----([^-]+)-----END ");
+
+  private static final String MANAGER = ",OU=swarm-manager,";
+
+  NodeCredentials {
+    managers = List.copyOf(managers);
+  }
+
+  /**
+   * A manager of the cluster.
+   *
+   * @param address the address of its API, as host:port
+   */
+  record Manager(String node, String address) {}
+
+  /**
+   * Reads the current credentials from disk. They are not cached, because certificates are renewed
+   * and the set of managers changes.
+   *
+   * @param socket the socket of the local skepd, which does not have to be running
+   * @throws IOException if this node is not in a cluster, or the files are unreadable or corrupt
+   */
+  static NodeCredentials load(Path socket) throws IOException {
+    Path directory = socket.toAbsolutePath().resolveSibling(LINK);
+    List<MatchResult> blocks =
+        BLOCK.matcher(Files.readString(directory.resolve("node.pem"))).results().toList();
+    try {
+      List<X509Certificate> chain = new ArrayList<>();
+      for (MatchResult block : blocks) {
+        if (block.group(1).equals("CERTIFICATE")) {
+          chain.add(parseCertificate(decodeBlock(block)));
+        }
+      }
+      return new NodeCredentials(
+          KeyFactory.getInstance("EC")
+              .generatePrivate(new PKCS8EncodedKeySpec(decodeBlock(blocks.getFirst()))),
+          chain.getFirst(),
+          chain.getLast(),
+          JsonReader.read(Files.readString(directory.resolve("node.json")))
+              .at("managers")
+              .items()
+              .stream()
+              .map(manager -> new Manager(manager.at("node").text(), manager.at("address").text()))
+              .toList());
+    } catch (GeneralSecurityException | RuntimeException e) {
+      // Drop the cause, because its message could contain the private key.
+      throw new IOException(directory + " does not contain a valid node key and certificates");
+    }
+  }
+
+  private static byte[] decodeBlock(MatchResult block) {
+    return Base64.getMimeDecoder().decode(block.group(2));
+  }
+
+  private static X509Certificate parseCertificate(byte[] encoded) throws GeneralSecurityException {
+    return (X509Certificate)
+        CertificateFactory.getInstance("X.509")
+            .generateCertificate(new ByteArrayInputStream(encoded));
+  }
+
+  /**
+   * Returns whether the certificate has the manager role. Managers serve cluster state only to
+   * other managers.
+   */
+  boolean isManager() {
+    return certificate.getSubjectX500Principal().getName().contains(MANAGER);
+  }
+
+  /** Returns all managers except this node. */
+  List<Manager> otherManagers() {
+    String self = certificate.getSubjectX500Principal().getName();
+    return managers.stream()
+        .filter(manager -> !self.startsWith("CN=" + manager.node() + ","))
+        .toList();
+  }
+
+  /**
+   * Creates a TLS context that presents this node's certificate and trusts only the managers of its
+   * cluster.
+   */
+  SSLContext createSslContext() throws GeneralSecurityException, IOException {
+    KeyStore keys = KeyStore.getInstance("PKCS12");
+    char[] password = new char[0];
+    keys.load(null, password);
+    keys.setKeyEntry("node", key, password, new Certificate[] {certificate, root});
+    KeyManagerFactory keyManagerFactory = KeyManagerFactory.getInstance("PKIX");
+    keyManagerFactory.init(keys, password);
+    SSLContext context = SSLContext.getInstance("TLSv1.3");
+    context.init(
+        keyManagerFactory.getKeyManagers(),
+        new TrustManager[] {new ManagerTrustManager(certificate, root)},
+        null);
+    return context;
+  }
+
+  /** Returns the certificate subject. The private key is never included. */
+  @Override
+  public String toString() {
+    return "NodeCredentials[" + certificate.getSubjectX500Principal() + "]";
+  }
+}

@@ -1,0 +1,72 @@
+package dev.skep.cli.client;
+
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+import javax.net.ssl.SSLContext;
+
+/**
+ * Connects to a manager on another host over TLS, authenticating as the local manager.
+ *
+ * @param tls the TLS context with this node's certificate
+ * @param address the remote manager's address, as host:port
+ * @param timeout the read timeout
+ */
+record TlsConnector(SSLContext tls, String address, Duration timeout) implements Connector {
+  /**
+   * Connect timeout. It is ample within a cluster, yet short enough not to keep the user waiting
+   * for an unreachable host.
+   */
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(4);
+
+  /**
+   * Returns connectors for all managers except the local one.
+   *
+   * @param socket the socket of the local skepd, which does not have to be running
+   * @return an empty list if this node is not in a cluster or is its only manager
+   * @throws DaemonException if this user or node is not allowed to connect to other managers
+   */
+  static List<Connector> forOtherManagers(Path socket, Duration timeout) {
+    try {
+      NodeCredentials credentials = NodeCredentials.load(socket);
+      if (!credentials.isManager()) {
+        throw DaemonException.unreachable(
+            "this node is a worker; run the command on a manager, such as "
+                + credentials.managers().stream()
+                    .map(NodeCredentials.Manager::address)
+                    .collect(Collectors.joining(" or ")));
+      }
+      SSLContext tls = credentials.createSslContext();
+      return credentials.otherManagers().stream()
+          .map(other -> (Connector) new TlsConnector(tls, other.address(), timeout))
+          .toList();
+    } catch (NoSuchFileException e) {
+      return List.of();
+    } catch (AccessDeniedException e) {
+      throw DaemonException.unreachable(
+          "failover to another manager requires root, because it uses this node's certificate");
+    } catch (IOException | GeneralSecurityException e) {
+      throw DaemonException.unreachable("cannot fail over to other managers: " + e.getMessage());
+    }
+  }
+
+  @Override
+  public DaemonChannel connect() {
+    try {
+      return TlsChannel.connect(tls, address, CONNECT_TIMEOUT, timeout);
+    } catch (IOException | RuntimeException e) {
+      throw DaemonException.unreachable(
+          "cannot connect to " + describeTarget() + ": " + e.getMessage());
+    }
+  }
+
+  @Override
+  public String describeTarget() {
+    return "skepd at " + address;
+  }
+}

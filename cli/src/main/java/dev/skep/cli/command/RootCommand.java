@@ -1,0 +1,203 @@
+package dev.skep.cli.command;
+
+import dev.skep.cli.command.base.CliVersion;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.ErrorHandler;
+import dev.skep.cli.command.base.ExitCode;
+import dev.skep.cli.command.base.Invocation;
+import dev.skep.cli.command.base.Suggestions;
+import dev.skep.cli.command.cluster.ConfigCommand;
+import dev.skep.cli.command.cluster.NetworkCommands;
+import dev.skep.cli.command.cluster.NodeCommands;
+import dev.skep.cli.command.cluster.SecretCommands;
+import dev.skep.cli.command.cluster.SwarmCommands;
+import dev.skep.cli.command.container.CopyCommand;
+import dev.skep.cli.command.container.ExecCommand;
+import dev.skep.cli.command.container.PortForwardCommand;
+import dev.skep.cli.command.dashboard.DashboardCommand;
+import dev.skep.cli.command.help.Completer;
+import dev.skep.cli.command.help.CompletionCommand;
+import dev.skep.cli.command.help.HelpPage;
+import dev.skep.cli.command.logs.LogsCommand;
+import dev.skep.cli.command.manifest.ApplyCommand;
+import dev.skep.cli.command.manifest.DiffCommand;
+import dev.skep.cli.command.manifest.ValidateCommand;
+import dev.skep.cli.command.migration.ImportCommands;
+import dev.skep.cli.command.registry.RegistryCommands;
+import dev.skep.cli.command.service.ServiceCommands;
+import dev.skep.cli.command.stack.DeleteCommand;
+import dev.skep.cli.command.stack.RollbackCommands;
+import dev.skep.cli.command.stack.StackCommands;
+import dev.skep.cli.command.top.TopCommand;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+
+/** The root command, which dispatches the arguments to a subcommand and returns its exit code. */
+@Command(
+    name = "skep",
+    description = "Run containers across a cluster of hosts from Compose files.")
+public final class RootCommand extends CommandGroup {
+  private final Invocation invocation;
+  private final Map<String, String> headings = new HashMap<>();
+  private String currentHeading = "";
+
+  @Option(
+      names = {"-v", "--version"},
+      versionHelp = true,
+      description = "Show the version of the CLI")
+  private boolean version;
+
+  RootCommand(Invocation invocation) {
+    this.invocation = invocation;
+    group("Deploy Commands");
+    add("apply", ApplyCommand::new);
+    add("diff", DiffCommand::new);
+    add("validate", ValidateCommand::new);
+    add("rollback", RollbackCommands::new);
+    add("delete", DeleteCommand::new);
+    add("import", ImportCommands::new);
+    group("Monitoring Commands");
+    add("get", GetCommand::new);
+    add("describe", DescribeCommand::new);
+    add("watch", WatchCommand::new);
+    add("logs", LogsCommand::new);
+    add("top", TopCommand::new);
+    add("dashboard", DashboardCommand::new);
+    group("Container Commands");
+    add("exec", ExecCommand::new);
+    add("cp", CopyCommand::new);
+    add("port-forward", PortForwardCommand::new);
+    group("Management Commands");
+    add("swarm", SwarmCommands::new);
+    add("node", NodeCommands::new);
+    add("stack", StackCommands::new);
+    add("service", ServiceCommands::new);
+    add("network", NetworkCommands::new);
+    add("secret", SecretCommands::new);
+    add("config", ConfigCommand::new);
+    add("registry", RegistryCommands::new);
+    group("Other Commands");
+    add("info", InfoCommand::new);
+    add("version", VersionCommand::new);
+    add("completion", CompletionCommand::new);
+    add("help", HelpCommand::new);
+  }
+
+  /**
+   * Starts a new section of the help output. Commands added after this call are listed under the
+   * given heading.
+   */
+  private void group(String heading) {
+    currentHeading = heading;
+  }
+
+  private void add(String name, Supplier<Object> factory) {
+    commands.put(name, factory);
+    headings.put(name, currentHeading);
+  }
+
+  /** Returns the heading under which the help lists a command. */
+  String heading(CommandSpec command) {
+    return command.parent().parent() == null
+        ? headings.getOrDefault(command.name(), "")
+        : "Commands";
+  }
+
+  @Override
+  public Invocation invocation() {
+    return invocation;
+  }
+
+  /** Runs a command and returns its exit code. */
+  public static int run(Invocation invocation, String... arguments) {
+    RootCommand root = new RootCommand(invocation);
+    if (arguments.length > 0 && arguments[0].equals(Completer.COMMAND)) {
+      return root.complete(List.of(arguments).subList(1, arguments.length));
+    }
+    String[] ordered = root.moveSocketAfterCommand(arguments);
+    CommandLine skep =
+        root.commandLine(ordered)
+            .setOut(new PrintWriter(invocation.out(), true))
+            .setErr(new PrintWriter(invocation.err(), true))
+            .setCaseInsensitiveEnumValuesAllowed(true)
+            // Treat an argument that starts with @ literally, not as the name of an argument file.
+            .setExpandAtFiles(false)
+            .setParameterExceptionHandler(
+                (error, args) -> ErrorHandler.reportUsageError(error, invocation))
+            .setExecutionExceptionHandler(
+                (failure, line, parsed) -> ErrorHandler.report(failure, invocation));
+    skep.getCommandSpec()
+        .versionProvider(() -> new String[] {"skep version " + CliVersion.CURRENT});
+    HelpPage.install(skep, root::heading);
+    try {
+      Suggestions.checkCommands(skep, ordered);
+      return skep.execute(ordered);
+    } catch (ParameterException unknownCommand) {
+      ErrorHandler.printUsageError(unknownCommand, invocation);
+      return ExitCode.USAGE.number();
+    } finally {
+      invocation.out().flush();
+      invocation.err().flush();
+      disconnect(skep);
+    }
+  }
+
+  /**
+   * Returns the leading words that name a command, for example {@code service create}. If a word is
+   * not a subcommand of the preceding group, the result ends with that word.
+   */
+  List<String> commandPath(List<String> words) {
+    CommandLine command = commandLine(words.toArray(String[]::new));
+    int length = 0;
+    while (command != null
+        && !command.getSubcommands().isEmpty()
+        && length < words.size()
+        && !words.get(length).startsWith("-")) {
+      command = command.getSubcommands().get(words.get(length++));
+    }
+    return words.subList(0, length);
+  }
+
+  /** Allows {@code --socket} before the command, where Docker users put {@code -H}. */
+  private String[] moveSocketAfterCommand(String... arguments) {
+    if (arguments.length < 2 || !arguments[0].matches("--socket(=.*)?")) {
+      return arguments;
+    }
+    int optionLength = arguments[0].contains("=") ? 1 : 2;
+    List<String> words =
+        new ArrayList<>(List.of(arguments).subList(optionLength, arguments.length));
+    words.addAll(
+        new RootCommand(invocation).commandPath(words).size(),
+        List.of(arguments).subList(0, optionLength));
+    return words.toArray(String[]::new);
+  }
+
+  private int complete(List<String> words) {
+    // Build only the commands that have been fully typed. "help" can be followed by any command.
+    String[] path =
+        words.stream()
+            .limit(Math.max(0, words.size() - 1))
+            .dropWhile("help"::equals)
+            .toArray(String[]::new);
+    Completer.complete(commandLine(path), invocation, words).forEach(invocation.out()::println);
+    invocation.out().flush();
+    return ExitCode.OK.number();
+  }
+
+  private static void disconnect(CommandLine line) {
+    if (line.getCommand() instanceof ClientCommand command) {
+      command.disconnect();
+    }
+    line.getSubcommands().values().forEach(RootCommand::disconnect);
+  }
+}

@@ -1,0 +1,44 @@
+package dev.skep.cli.command.base;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+/**
+ * A command that groups subcommands. Only the subcommands named in the arguments are instantiated,
+ * because introspecting all of them would take longer than running the command itself.
+ */
+@Command(synopsisSubcommandLabel = "COMMAND")
+public abstract class CommandGroup extends Subcommand {
+  /** Factories for the subcommands, keyed by name. */
+  protected final Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
+
+  /**
+   * Builds the picocli command line. It contains only the subcommand named in the arguments, or all
+   * subcommands if none is named.
+   */
+  public CommandLine commandLine(String... arguments) {
+    CommandLine commandLine = new CommandLine(this);
+    List<String> remaining =
+        List.of(arguments).subList(Math.min(1, arguments.length), arguments.length);
+    boolean named = arguments.length > 0 && commands.containsKey(arguments[0]);
+    commands.forEach((name, command) -> {
+      if (!named || name.equals(arguments[0])) {
+        commandLine.addSubcommand(
+            name, buildSubcommand(command.get(), remaining.toArray(String[]::new)));
+      }
+    });
+    return commandLine;
+  }
+
+  private static Object buildSubcommand(Object command, String... remaining) {
+    return switch (command) {
+      case CommandGroup group -> group.commandLine(remaining);
+      case DynamicOptions dynamic -> dynamic.commandLine();
+      default -> command;
+    };
+  }
+}

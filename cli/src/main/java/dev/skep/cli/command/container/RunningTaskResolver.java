@@ -1,0 +1,101 @@
+package dev.skep.cli.command.container;
+
+import dev.skep.api.http.ErrorResponse;
+import dev.skep.api.http.TaskView;
+import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.client.DaemonException;
+import dev.skep.cli.command.base.CliException;
+import java.io.PrintStream;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Resolves a command-line argument to a running task. The argument is a service name, a service and
+ * slot such as {@code web.2} (a service and node for a global service), or a task ID.
+ */
+final class RunningTaskResolver {
+  private static final String RUNNING = "running";
+
+  private RunningTaskResolver() {}
+
+  /**
+   * Returns the running task that the reference identifies.
+   *
+   * @param notices receives a notice about which task was chosen if several match
+   */
+  static TaskView find(DaemonClient daemon, String reference, PrintStream notices) {
+    String[] parts = reference.split("\\.", 3);
+    List<TaskView> tasks;
+    try {
+      tasks = daemon.list(DaemonClient.servicePath(parts[0]) + "/tasks", TaskView.class);
+    } catch (DaemonException e) {
+      if (parts.length > 1 || !e.hasCode(ErrorResponse.NOT_FOUND)) {
+        throw e;
+      }
+      return byId(daemon, reference);
+    }
+    List<TaskView> candidates = parts.length == 1 ? tasks : inSlot(tasks, parts[1]);
+    List<TaskView> running = running(candidates);
+    if (running.isEmpty()) {
+      throw noRunningTask(reference, parts[0], candidates);
+    }
+    TaskView selected = running.getFirst();
+    if (running.size() > 1) {
+      notices.println(
+          "%s has %d running tasks; using %s on %s"
+              .formatted(reference, running.size(), selected.name(), selected.node()));
+      notices.flush();
+    }
+    return selected;
+  }
+
+  private static TaskView byId(DaemonClient daemon, String id) {
+    TaskView task;
+    try {
+      task = daemon.get("/tasks/" + DaemonClient.encode(id), TaskView.class);
+    } catch (DaemonException e) {
+      throw e.hasCode(ErrorResponse.NOT_FOUND)
+          ? CliException.failed("no such service or task: " + id + "; see 'skep service ls'")
+          : e;
+    }
+    if (!task.state().equals(RUNNING)) {
+      throw noRunningTask(id, task.service(), List.of(task));
+    }
+    return task;
+  }
+
+  /**
+   * Returns the tasks in a slot. Global services have no slot numbers, so the node identifies the
+   * slot.
+   */
+  static List<TaskView> inSlot(List<TaskView> tasks, String slot) {
+    return tasks.stream()
+        .filter(task ->
+            task.slot() == 0
+                ? slot.equals(task.node()) || slot.equals(task.nodeId())
+                : slot.equals(String.valueOf(task.slot())))
+        .toList();
+  }
+
+  /** Returns the running tasks, sorted by slot. Tasks whose desired state is running come first. */
+  static List<TaskView> running(List<TaskView> tasks) {
+    return tasks.stream()
+        .filter(task -> task.state().equals(RUNNING))
+        .sorted(
+            Comparator.comparing((TaskView task) -> !task.desired().equals(RUNNING))
+                .thenComparing(TaskView::slot)
+                .thenComparing(TaskView::node))
+        .toList();
+  }
+
+  private static CliException noRunningTask(
+      String reference, String service, List<TaskView> tasks) {
+    String state =
+        tasks.stream()
+            .max(Comparator.comparing(TaskView::createdAt))
+            .map(task -> " (latest task state: " + task.state() + ")")
+            .orElse("");
+    return CliException.failed(
+        "%s has no running task%s; see 'skep service ps %s'".formatted(reference, state, service));
+  }
+}

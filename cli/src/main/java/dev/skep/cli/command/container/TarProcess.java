@@ -1,0 +1,107 @@
+package dev.skep.cli.command.container;
+
+import dev.skep.cli.command.base.CliException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Creates and extracts archives with the {@code tar} command, which is available everywhere and
+ * preserves links, modes and timestamps.
+ */
+final class TarProcess {
+  private TarProcess() {}
+
+  /** Consumes the archive that {@code tar} writes. */
+  interface ArchiveConsumer {
+    void read(InputStream archive) throws IOException;
+  }
+
+  /**
+   * Archives a file or a directory tree. The entries are owned by root.
+   *
+   * @param entryName the name of the top-level entry in the archive
+   */
+  static void pack(Path file, String entryName, ArchiveConsumer reader) throws IOException {
+    Path absolute = file.toAbsolutePath().normalize();
+    Path directory = absolute.getParent() == null ? absolute : absolute.getParent();
+    Path name = absolute.getParent() == null ? Path.of(".") : absolute.getFileName();
+    Process tar =
+        start(
+            "-c",
+            "--owner=0",
+            "--group=0",
+            "--numeric-owner",
+            "-C",
+            directory.toString(),
+            renameOption(entryName),
+            "--",
+            name.toString());
+    reader.read(tar.getInputStream());
+    awaitExit(tar);
+  }
+
+  /**
+   * Extracts one file or directory tree into a directory. The archive is not trusted, so the files
+   * are owned by the current user and lose their setuid and setgid bits.
+   *
+   * @param name the top-level entry to extract; if it is empty, {@code .} or {@code ..}, the whole
+   *     archive is extracted
+   */
+  static void unpack(InputStream archive, Path directory, String name) throws IOException {
+    boolean all = name.isEmpty() || name.equals(".") || name.equals("..");
+    unpack(archive, directory, all ? List.of() : List.of("--", name));
+  }
+
+  /**
+   * Extracts an archive like {@link #unpack}, but renames its top-level entry.
+   *
+   * @param entryName the new name of the top-level entry
+   */
+  static void unpackAs(InputStream archive, Path directory, String entryName) throws IOException {
+    unpack(archive, directory, List.of(renameOption(entryName)));
+  }
+
+  private static void unpack(InputStream archive, Path directory, List<String> extraArguments)
+      throws IOException {
+    List<String> arguments =
+        new ArrayList<>(
+            List.of("-x", "--no-same-owner", "--no-same-permissions", "-C", directory.toString()));
+    arguments.addAll(extraArguments);
+    Process tar = start(arguments.toArray(String[]::new));
+    try (OutputStream in = tar.getOutputStream()) {
+      archive.transferTo(in);
+    } finally {
+      awaitExit(tar);
+    }
+  }
+
+  /**
+   * Returns the {@code tar} option that replaces the first path element of every entry. Symbolic
+   * link targets are left unchanged.
+   */
+  static String renameOption(String name) {
+    return "--transform=flags=rh;s,^[^/]*," + name.replaceAll("([\\\\&,])", "\\\\$1") + ",";
+  }
+
+  private static Process start(String... arguments) throws IOException {
+    List<String> command = new ArrayList<>(List.of("tar"));
+    command.addAll(List.of(arguments));
+    return new ProcessBuilder(command).redirectError(Redirect.INHERIT).start();
+  }
+
+  private static void awaitExit(Process tar) {
+    try {
+      if (tar.waitFor() != 0) {
+        throw CliException.failed("tar failed; see its output above");
+      }
+    } catch (InterruptedException e) {
+      tar.destroy();
+      Thread.currentThread().interrupt();
+    }
+  }
+}

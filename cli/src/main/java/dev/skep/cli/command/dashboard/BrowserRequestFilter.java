@@ -1,0 +1,185 @@
+package dev.skep.cli.command.dashboard;
+
+import dev.skep.api.tree.JsonWriter;
+import dev.skep.api.tree.Tree;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Decides which browser requests are forwarded to the daemon. A valid session is not enough,
+ * because any open page can make the browser send requests. The request must also be addressed to
+ * this host (to prevent DNS rebinding) and come from the same origin.
+ *
+ * @param name the cookie name, which is also the subdomain of {@code localhost}. Browsers send a
+ *     host's cookies to all of its ports, including those published by services, so a random,
+ *     unguessable hostname keeps the cookie private
+ */
+record BrowserRequestFilter(SessionStore sessions, String name) {
+  static final String SIGN_IN = "/sign-in?link=";
+
+  /**
+   * Matches the port of a Host header. Any port is accepted, because the browser may connect
+   * through a tunnel.
+   */
+  private static final Pattern PORT = Pattern.compile("(:\\d{1,5})?$");
+
+  /** Fallback hostnames for browsers that do not resolve subdomains of {@code localhost}. */
+  private static final List<String> FALLBACK_HOSTS = List.of("localhost", "127.0.0.1", "[::1]");
+
+  /** Matches paths with dot segments, which the daemon would normalize to a different path. */
+  private static final Pattern DOT_SEGMENT =
+      Pattern.compile("(.*/)?(\\.|%2e){1,2}(/.*)?", Pattern.CASE_INSENSITIVE);
+
+  private static final List<String> ALLOWED_PREFIXES = List.of("/dashboard/", "/skep/v1/");
+
+  private static final String SIGNED_OUT =
+      "You are not signed in, or your session has expired. Open the link printed by 'skep"
+          + " dashboard'. Each link works only once; press Enter in the terminal to get a new one.";
+
+  /** The result of filtering a browser request: forward it to the daemon or respond directly. */
+  sealed interface Decision {
+    /**
+     * Forwards the request to the daemon.
+     *
+     * @param expiresAt the time at which the session expires and the connection must be closed
+     */
+    record Forward(Instant expiresAt) implements Decision {}
+
+    /** Responds directly and closes the connection. */
+    record Respond(int status, String type, String cookie, String body) implements Decision {
+      byte[] bytes() {
+        byte[] content = body.getBytes(StandardCharsets.UTF_8);
+        String head =
+            """
+            HTTP/1.1 %d %s
+            Content-Type: %s; charset=utf-8
+            Content-Length: %d
+            Connection: close
+            Cache-Control: no-store
+            Referrer-Policy: no-referrer
+            X-Content-Type-Options: nosniff
+            Content-Security-Policy: default-src 'none'; frame-ancestors 'none'
+            """
+                .formatted(status, status < 400 ? "OK" : "Rejected", type, content.length);
+        String headers = head + (cookie.isEmpty() ? "" : "Set-Cookie: " + cookie + "\n") + "\n";
+        byte[] headerBytes = headers.replace("\n", "\r\n").getBytes(StandardCharsets.US_ASCII);
+        byte[] response = new byte[headerBytes.length + content.length];
+        System.arraycopy(headerBytes, 0, response, 0, headerBytes.length);
+        System.arraycopy(content, 0, response, headerBytes.length, content.length);
+        return response;
+      }
+    }
+  }
+
+  /** Returns the hostname used in sign-in links. */
+  String host() {
+    return name + ".localhost";
+  }
+
+  private boolean isAllowedHost(String host) {
+    String hostname = PORT.matcher(host).replaceFirst("");
+    return hostname.equals(host()) || FALLBACK_HOSTS.contains(hostname);
+  }
+
+  Decision decide(RequestHead request) {
+    Optional<String> host = request.header("host").filter(this::isAllowedHost);
+    if (host.isEmpty()) {
+      return page(421, "The dashboard is not served under this hostname.");
+    }
+    Optional<Instant> expiresAt = request.cookie(name).flatMap(sessions::expiresAt);
+    if (request.path().equals("/sign-in")) {
+      return signIn(request, expiresAt.isPresent());
+    }
+    if (!isSameOrigin(request, host.get())) {
+      return errorResponse(403, "rejected", "Cross-origin requests are not allowed.");
+    }
+    boolean isPage = request.path().equals("/");
+    if (expiresAt.isEmpty()) {
+      return isPage ? page(401, SIGNED_OUT) : errorResponse(401, "signed-out", SIGNED_OUT);
+    }
+    boolean isAllowedPath =
+        ALLOWED_PREFIXES.stream().anyMatch(request.path()::startsWith)
+            && !DOT_SEGMENT.matcher(request.path()).matches();
+    return isPage || isAllowedPath
+        ? new Decision.Forward(expiresAt.get())
+        : page(404, "Page not found. The dashboard is at /.");
+  }
+
+  /**
+   * Returns whether the request is same-origin. Browsers send Origin or Sec-Fetch-Site. Requests
+   * without either header come from other clients, which are not subject to cross-site request
+   * forgery.
+   */
+  private static boolean isSameOrigin(RequestHead request, String host) {
+    boolean sameOrigin =
+        !request.hasHeader("origin")
+            || request.header("origin").filter(("http://" + host)::equals).isPresent();
+    boolean sameSite =
+        !request.hasHeader("sec-fetch-site")
+            || request
+                .header("sec-fetch-site")
+                .filter(List.of("same-origin", "none")::contains)
+                .isPresent();
+    // Navigating to the page from another site is safe, because it only displays the page.
+    boolean isNavigation =
+        request.path().equals("/")
+            && request.method().equals("GET")
+            && request.header("sec-fetch-dest").filter("document"::equals).isPresent();
+    return sameOrigin && (sameSite || isNavigation);
+  }
+
+  /**
+   * Handles a sign-in link. A link that has already been used still opens the dashboard for a
+   * browser that is signed in.
+   */
+  private Decision signIn(RequestHead request, boolean isSignedIn) {
+    String link =
+        request.target().startsWith(SIGN_IN) ? request.target().substring(SIGN_IN.length()) : "";
+    Optional<String> session =
+        request.method().equals("GET") ? sessions.signIn(link) : Optional.empty();
+    if (session.isEmpty() && !isSignedIn) {
+      return page(401, SIGNED_OUT);
+    }
+    String cookie =
+        session
+            .map(secret ->
+                "%s=%s; Path=/; Max-Age=%d; HttpOnly; SameSite=Strict"
+                    .formatted(name, secret, SessionStore.SESSION_TTL.toSeconds()))
+            .orElse("");
+    // An HTTP redirect would inherit the cross-site origin of the link, so the browser would not
+    // send the cookie.
+    String refreshTag = "<meta http-equiv=\"refresh\" content=\"0;url=/\">";
+    return new Decision.Respond(200, "text/html", cookie, html(refreshTag, "You are signed in."));
+  }
+
+  private static Decision page(int status, String message) {
+    return new Decision.Respond(status, "text/html", "", html("", message));
+  }
+
+  private static String html(String head, String message) {
+    return "<!doctype html><html lang=\"en\"><meta name=\"color-scheme\" content=\"light dark\">"
+        + "<meta name=\"viewport\" content=\"width=device-width\">"
+        + head
+        + "<title>skep</title><p>"
+        + message
+        + "</p></html>\n";
+  }
+
+  /** Creates an error response in the daemon's JSON error format. */
+  static Decision.Respond errorResponse(int status, String code, String message) {
+    Tree body =
+        Tree.of(
+            Map.of(
+                "code",
+                Tree.of(code),
+                "message",
+                Tree.of(message),
+                "problems",
+                Tree.of(List.of())));
+    return new Decision.Respond(status, "application/json", "", JsonWriter.compact(body));
+  }
+}

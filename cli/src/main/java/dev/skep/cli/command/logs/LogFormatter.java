@@ -1,0 +1,81 @@
+package dev.skep.cli.command.logs;
+
+import dev.skep.api.http.TaskLogLine;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Formats log lines for display. Each line is prefixed with its task and node, in a different color
+ * for each task.
+ */
+final class LogFormatter {
+  private static final String[] COLORS = {
+    "36", "33", "32", "35", "34", "96", "93", "92", "95", "94"
+  };
+  private static final String HIGHLIGHT = "\u001b[1;31m$0\u001b[0m";
+
+  private final boolean prefixed;
+  private final boolean showTimestamps;
+  private final boolean showDetails;
+  private final boolean colored;
+  private final Optional<Pattern> filter;
+  private final Map<String, String> colors = new HashMap<>();
+  private int width;
+
+  /**
+   * Creates a formatter.
+   *
+   * @param prefixed whether to prefix lines with the task and node names
+   * @param colored whether to use terminal colors
+   * @param filter a pattern that lines must contain to be shown
+   */
+  LogFormatter(
+      boolean prefixed,
+      boolean showTimestamps,
+      boolean showDetails,
+      boolean colored,
+      Optional<Pattern> filter) {
+    this.prefixed = prefixed;
+    this.showTimestamps = showTimestamps;
+    this.showDetails = showDetails;
+    this.colored = colored;
+    this.filter = filter;
+  }
+
+  /** Returns the formatted line without a line terminator, or empty if the filter excludes it. */
+  Optional<String> format(TaskLogLine line) {
+    if (filter.isPresent() && !filter.get().matcher(line.text()).find()) {
+      return Optional.empty();
+    }
+    StringBuilder text = new StringBuilder();
+    if (showTimestamps) {
+      text.append(line.time()).append(' ');
+    }
+    if (prefixed) {
+      text.append(prefix(line));
+    }
+    if (showDetails && !line.details().isEmpty()) {
+      text.append(line.details()).append(' ');
+    }
+    return Optional.of(
+        text.append(
+                colored && filter.isPresent()
+                    ? filter.get().matcher(line.text()).replaceAll(HIGHLIGHT)
+                    : line.text())
+            .toString());
+  }
+
+  /** Returns the line prefix, padded to the longest name seen so far. */
+  private String prefix(TaskLogLine line) {
+    String name = line.name() + "@" + line.node();
+    width = Math.max(width, name.length());
+    String padded = name + " ".repeat(width - name.length()) + " | ";
+    if (!colored) {
+      return padded;
+    }
+    String color = colors.computeIfAbsent(line.task(), _ -> COLORS[colors.size() % COLORS.length]);
+    return "\u001b[" + color + "m" + padded + "\u001b[0m";
+  }
+}

@@ -1,0 +1,108 @@
+package dev.skep.cli.command.manifest;
+
+import dev.skep.api.http.ChangeReport;
+import dev.skep.api.http.ChangeReport.FieldChange;
+import dev.skep.api.http.ChangeReport.ObjectChange;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** Formats planned changes as a diff of objects and their fields. */
+public final class DiffFormatter {
+  private static final String FIELD_INDENT = "    ";
+
+  private DiffFormatter() {}
+
+  /** Returns whether the plan contains no changes. */
+  static boolean isEmpty(ChangeReport plan) {
+    return plan.changes().stream().allMatch(change -> sign(change).isBlank());
+  }
+
+  /** Returns the formatted diff, ending with a newline. */
+  public static String format(ChangeReport plan) {
+    StringBuilder out = new StringBuilder();
+    for (ObjectChange change : plan.changes()) {
+      if (!change.action().equals("unchanged")) {
+        out.append(sign(change)).append(' ').append(heading(change)).append('\n');
+        change
+            .fields()
+            .forEach(field -> out.append(FIELD_INDENT).append(line(change, field)).append('\n'));
+      }
+    }
+    return out.append(summary(plan)).append('\n').toString();
+  }
+
+  private static String sign(ObjectChange change) {
+    return switch (change.action()) {
+      case "created" -> "+";
+      case "updated" -> "~";
+      case "removed" -> "-";
+      default -> " ";
+    };
+  }
+
+  private static String heading(ObjectChange change) {
+    String name = change.kind() + " " + change.name();
+    return switch (change.action()) {
+      case "updated" ->
+          change.replacesTasks()
+              ? name + " (tasks will be replaced)"
+              : change.kind().equals("service") ? name + " (in place)" : name;
+      case "kept" -> name + " is no longer in the files but will be kept";
+      default -> name;
+    };
+  }
+
+  private static String line(ObjectChange object, FieldChange field) {
+    if (object.action().equals("created")) {
+      return field.path() + ": " + field.after();
+    } else if (field.before().isEmpty()) {
+      return field.path() + ": (not set) → " + field.after() + driftNote(field);
+    } else if (field.after().isEmpty()) {
+      return field.path() + ": " + field.before() + " → (not set)" + driftNote(field);
+    }
+    return field.path() + ": " + field.before() + " → " + field.after() + driftNote(field);
+  }
+
+  /**
+   * Returns a drift note if the field was changed in the cluster rather than in the manifests.
+   * Applying the manifests reverts such a change.
+   */
+  private static String driftNote(FieldChange field) {
+    return switch (field.setBy()) {
+      case "" -> "";
+      case "manual" -> "   (changed manually since the last apply)";
+      case "scale" -> "   (set by 'service scale', not in the files)";
+      default -> "   (set by '" + field.setBy() + "', not in the files)";
+    };
+  }
+
+  private static String summary(ChangeReport plan) {
+    String subject = plan.set().isEmpty() ? "Stack " + plan.stack() : "Apply set " + plan.set();
+    if (isEmpty(plan)) {
+      return subject + " is up to date.";
+    }
+    List<String> counts = new ArrayList<>();
+    List<ObjectChange> changes = plan.changes();
+    count(changes, counts, "to create", change -> change.action().equals("created"));
+    count(
+        changes,
+        counts,
+        "to change in place",
+        change -> change.action().equals("updated") && !change.replacesTasks());
+    count(changes, counts, "to roll out", ObjectChange::replacesTasks);
+    count(changes, counts, "to remove", change -> change.action().equals("removed"));
+    return String.format(Locale.ROOT, "%s: %s.", subject, String.join(", ", counts));
+  }
+
+  private static void count(
+      List<ObjectChange> plan,
+      List<String> counts,
+      String label,
+      java.util.function.Predicate<ObjectChange> predicate) {
+    long number = plan.stream().filter(predicate).count();
+    if (number > 0) {
+      counts.add(number + " " + label);
+    }
+  }
+}

@@ -1,0 +1,202 @@
+package dev.skep.cli.command.manifest;
+
+import dev.skep.api.http.ApplyRequest;
+import dev.skep.api.http.ApplySetDeleteRequest;
+import dev.skep.api.http.ChangeReport;
+import dev.skep.api.http.ErrorResponse;
+import dev.skep.api.http.ManifestProblem;
+import dev.skep.api.intent.DesiredObjects;
+import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.tree.RecordMapper;
+import dev.skep.api.tree.Tree;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.NameRules;
+import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.client.DaemonException;
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.ImageOptions;
+import dev.skep.cli.command.base.Invocation;
+import dev.skep.cli.command.registry.DockerCredentialStore;
+import dev.skep.manifests.Inputs;
+import dev.skep.manifests.ReadOptions;
+import dev.skep.manifests.ReadResult;
+import dev.skep.manifests.kinds.ApplySetReader;
+import dev.skep.manifests.support.Feature;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Uploads manifests to the daemon, either the Compose files of one stack or an apply set. The
+ * manifests are first parsed locally, so that the request includes only the variables and files
+ * that they reference. The daemon then parses the manifests again.
+ */
+public final class ManifestUpload {
+  private final Invocation invocation;
+  private final ManifestFiles manifest;
+  private final ParseOptions options;
+  private final ImageOptions images;
+  private final ReadResult readResult;
+  private final DesiredObjects state;
+
+  public ManifestUpload(
+      Invocation invocation, ManifestFiles manifest, ParseOptions options, ImageOptions images) {
+    this(invocation, manifest, options, images, options.read(invocation, manifest, Feature.ALL));
+  }
+
+  private ManifestUpload(
+      Invocation invocation,
+      ManifestFiles manifest,
+      ParseOptions options,
+      ImageOptions images,
+      ReadResult readResult) {
+    this.invocation = invocation;
+    this.manifest = manifest;
+    this.options = options;
+    this.images = images;
+    this.readResult = readResult;
+    NameRules.validateObjectName(manifest.set())
+        .ifPresent(problem -> {
+          throw CliException.usage("invalid apply set: " + problem);
+        });
+    state =
+        switch (readResult) {
+          case ReadResult.Accepted accepted -> accepted.state();
+          case ReadResult.Rejected rejected -> {
+            report(rejected.problems().stream().map(ManifestProblem::of).toList());
+            throw rejected();
+          }
+        };
+  }
+
+  /**
+   * Reads only the resource names of an apply set, for deletion. Referenced files do not have to
+   * exist.
+   */
+  public static ManifestUpload forDeletion(Invocation invocation, ManifestFiles manifest) {
+    ReadResult names =
+        ApplySetReader.readNames(
+            manifest.collect(invocation),
+            manifest.environment(invocation),
+            new ReadOptions(manifest.stack(), "", Feature.ALL));
+    return new ManifestUpload(invocation, manifest, new ParseOptions(), new ImageOptions(), names);
+  }
+
+  /** Returns the names of the stacks that the manifests define. */
+  List<String> stacks() {
+    return state.stacks().stream().map(DesiredStack::name).toList();
+  }
+
+  /**
+   * Applies the manifests or performs a dry run. Warnings and errors are printed to standard error.
+   *
+   * @param prune whether to delete resources that are no longer in the manifests
+   * @return the {@link ChangeReport} as JSON
+   */
+  public Tree send(DaemonClient daemon, boolean dryRun, boolean prune) {
+    if (options.warningsAsErrors && !dryRun) {
+      // Do a dry run first, because warnings arrive with the response, after the change has been
+      // applied.
+      post(daemon, true, prune);
+    }
+    return post(daemon, dryRun, prune);
+  }
+
+  private Tree post(DaemonClient daemon, boolean dryRun, boolean prune) {
+    try {
+      Tree changes = daemon.post(path(), request(dryRun, prune));
+      List<ManifestProblem> warnings =
+          RecordMapper.readAll(changes.at("warnings"), ManifestProblem.class);
+      report(warnings);
+      if (options.warningsAsErrors && !warnings.isEmpty()) {
+        throw rejected();
+      }
+      return changes;
+    } catch (DaemonException e) {
+      if (!e.hasCode(ErrorResponse.INVALID_MANIFEST)) {
+        throw e;
+      }
+      report(e.error().problems());
+      throw rejected();
+    }
+  }
+
+  private ApplyRequest request(boolean dryRun, boolean prune) {
+    Inputs inputs = readResult.inputs();
+    List<ApplyRequest.ReferencedFile> referenced = new ArrayList<>();
+    inputs
+        .files()
+        .forEach((path, bytes) ->
+            referenced.add(
+                new ApplyRequest.ReferencedFile(
+                    path, Base64.getEncoder().encodeToString(bytes.toArray()))));
+    return new ApplyRequest(
+        manifest.collect(invocation).stream()
+            .map(file ->
+                new ApplyRequest.File(file.name(), file.text(), file.path(), file.explicit()))
+            .toList(),
+        manifest.directory(invocation).toString(),
+        manifest.stack(),
+        inputs.variables(),
+        referenced,
+        dryRun,
+        prune,
+        !prune,
+        options.strict,
+        options.profiles,
+        images.resolveMode(),
+        images.sendsRegistryAuth()
+            ? new DockerCredentialStore(invocation.environment())
+                .forImages(images(), invocation.err())
+            : List.of());
+  }
+
+  private Stream<String> images() {
+    return state.stacks().stream()
+        .flatMap(stack -> stack.services().stream())
+        .map(service -> service.task().container().image());
+  }
+
+  /** Deletes the resources that an apply set defines, or performs a dry run. */
+  public ChangeReport remove(DaemonClient daemon, boolean dryRun) {
+    List<ApplySetDeleteRequest.Item> items = new ArrayList<>();
+    if (state.cluster() != null) {
+      items.add(item(Kind.CLUSTER, Cluster.NAME));
+    }
+    state.nodes().forEach(node -> items.add(item(Kind.NODE, node.node())));
+    state.networks().forEach(network -> items.add(item(Kind.NETWORK, network.name())));
+    state.secrets().forEach(secret -> items.add(item(Kind.SECRET, secret.name())));
+    state.configs().forEach(config -> items.add(item(Kind.CONFIG, config.name())));
+    state.policies().forEach(policy -> items.add(item(Kind.POLICY, policy.name())));
+    state
+        .notifications()
+        .forEach(notification -> items.add(item(Kind.NOTIFICATION, notification.name())));
+    state.stacks().forEach(stack -> items.add(item(Kind.STACK, stack.name())));
+    return daemon.post(
+        path() + "/removal", new ApplySetDeleteRequest(items, dryRun), ChangeReport.class);
+  }
+
+  private static ApplySetDeleteRequest.Item item(Kind kind, String name) {
+    return new ApplySetDeleteRequest.Item(kind.displayName(), name);
+  }
+
+  private String path() {
+    return manifest.isApplySet(invocation)
+        ? "/sets/" + DaemonClient.encode(manifest.set())
+        : DaemonClient.stackPath(stacks().getFirst());
+  }
+
+  private void report(List<ManifestProblem> problems) {
+    ProblemFormatter formatter =
+        new ProblemFormatter(readResult.sources(), readResult.inputs().files());
+    problems.forEach(problem -> invocation.err().print(formatter.format(problem)));
+    invocation.err().flush();
+  }
+
+  /** Returns an exception without a message, because the problems have already been printed. */
+  private static CliException rejected() {
+    return CliException.failed("");
+  }
+}

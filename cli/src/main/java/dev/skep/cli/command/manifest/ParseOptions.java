@@ -1,0 +1,78 @@
+package dev.skep.cli.command.manifest;
+
+import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.Invocation;
+import dev.skep.manifests.ManifestReader;
+import dev.skep.manifests.ReadOptions;
+import dev.skep.manifests.ReadResult;
+import dev.skep.manifests.ReferencedFiles;
+import dev.skep.manifests.kinds.ApplySetReader;
+import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.tree.ParseMode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import picocli.CommandLine.Option;
+
+/** Options that select the parsing rules for manifests and how warnings are treated. */
+public final class ParseOptions {
+  @Option(
+      names = "--strict",
+      description =
+          "Parse files exactly as 'docker stack' does, with the same errors and no additional"
+              + " checks")
+  boolean strict;
+
+  @Option(
+      names = "--profile",
+      paramLabel = "NAME",
+      description = "Enable the services of a profile (can be repeated; '*' enables all)")
+  List<String> profiles = new ArrayList<>();
+
+  @Option(names = "--warnings-as-errors", description = "Treat warnings as errors")
+  boolean warningsAsErrors;
+
+  /** Returns whether files are parsed with the rules of {@code docker stack}. */
+  public boolean isStrict() {
+    return strict;
+  }
+
+  /** Returns whether warnings are treated as errors. */
+  public boolean treatsWarningsAsErrors() {
+    return warningsAsErrors;
+  }
+
+  /** Returns the options for reading a stack's files for a cluster with the given features. */
+  public ReadOptions toReadOptions(ManifestFiles.LoadedStack loaded, Set<Feature> features) {
+    return new ReadOptions(
+        loaded.stack(),
+        loaded.directory().toString(),
+        features,
+        strict ? ParseMode.STRICT : ParseMode.DEFAULT,
+        Set.copyOf(profiles));
+  }
+
+  /** Reads the files of a stack or an apply set, using the local environment and filesystem. */
+  ReadResult read(Invocation invocation, ManifestFiles manifest, Set<Feature> features) {
+    if (!manifest.isApplySet(invocation)) {
+      return read(manifest.load(invocation, ""), features);
+    }
+    if (strict) {
+      throw CliException.usage("--strict applies only to the Compose files of a single stack");
+    }
+    return ApplySetReader.read(
+        manifest.collect(invocation),
+        manifest.environment(invocation),
+        ReferencedFiles.onDisk(),
+        new ReadOptions(manifest.stack(), "", features, ParseMode.DEFAULT, Set.copyOf(profiles))
+            .withoutManifest());
+  }
+
+  private ReadResult read(ManifestFiles.LoadedStack loaded, Set<Feature> features) {
+    return ManifestReader.read(
+        loaded.sources(),
+        loaded.environment(),
+        ReferencedFiles.onDisk(),
+        toReadOptions(loaded, features).withoutManifest());
+  }
+}

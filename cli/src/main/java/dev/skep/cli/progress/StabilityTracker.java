@@ -1,0 +1,143 @@
+package dev.skep.cli.progress;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Determines after each poll whether services have converged. To converge, they must reach the
+ * desired state and stay in it for the update monitoring period. The tracker stores only the last
+ * observed progress and the times at which the services finished or became stuck.
+ */
+public final class StabilityTracker {
+  /**
+   * How long a slot must appear failed before it is considered stuck. A slot briefly appears failed
+   * between a task's failure and the creation of its replacement.
+   */
+  static final Duration STUCK_TIMEOUT = Duration.ofSeconds(2);
+
+  /**
+   * How long to wait without any progress before pending tasks are considered unschedulable. This
+   * exceeds both the controllers' reaction time and the usual stop grace period, after which a
+   * stopping task may free capacity.
+   */
+  static final Duration IDLE_TIMEOUT = Duration.ofSeconds(15);
+
+  /**
+   * How long to tolerate task rejections by the Docker Engine before giving up. With the default
+   * restart delay this allows three attempts, one of which may land on a node that can run the
+   * service.
+   */
+  static final Duration REJECTION_TIMEOUT = Duration.ofSeconds(15);
+
+  /**
+   * The timeout used instead of {@link #IDLE_TIMEOUT} while a task is stopping. It is one minute
+   * longer, which is how long the cluster waits for a stopping task.
+   */
+  static final Duration STOPPING_TIMEOUT = IDLE_TIMEOUT.plusMinutes(1);
+
+  private List<ServiceProgress> previous = List.of();
+  private @Nullable Instant idleSince;
+  private @Nullable Instant doneSince;
+  private @Nullable Instant stuckSince;
+  private @Nullable Instant rejectedSince;
+
+  /** The result of evaluating one poll. */
+  public sealed interface Status {
+    /** The services have not reached the desired state yet. */
+    record InProgress() implements Status {}
+
+    /** The services are in the desired state and are monitored for the remaining time. */
+    record Verifying(Duration remaining) implements Status {}
+
+    /** The services are in the desired state and stable. */
+    record Converged() implements Status {}
+
+    /** A service cannot converge, so the wait should be aborted. */
+    record Stuck(ServiceProgress cause) implements Status {}
+
+    /**
+     * Tasks of these services cannot be scheduled, and nothing is in progress that could free
+     * capacity.
+     */
+    record NoProgress(List<ServiceProgress> cause) implements Status {}
+  }
+
+  /**
+   * Evaluates the latest poll.
+   *
+   * @param services the services that converge together
+   * @param allServices all awaited services, including these; changes to the others may free
+   *     capacity
+   */
+  public Status evaluate(
+      List<ServiceProgress> services, List<ServiceProgress> allServices, Instant now) {
+    Optional<ServiceProgress> abandoned =
+        services.stream().filter(service -> service.changeOutcome().isAbandoned()).findFirst();
+    if (abandoned.isPresent()) {
+      return new Status.Stuck(abandoned.get());
+    }
+    if (services.stream().allMatch(ServiceProgress::isDone)) {
+      Instant since = doneSince == null ? now : doneSince;
+      doneSince = since;
+      stuckSince = null;
+      rejectedSince = null;
+      Duration remaining = monitor(services).minus(Duration.between(since, now));
+      return remaining.isPositive() ? new Status.Verifying(remaining) : new Status.Converged();
+    }
+    doneSince = null;
+    ServiceProgress stuck =
+        services.stream().filter(ServiceProgress::isStuck).findFirst().orElse(null);
+    Instant since = stuckSince == null ? now : stuckSince;
+    stuckSince = stuck == null ? null : since;
+    if (stuck != null && Duration.between(since, now).compareTo(STUCK_TIMEOUT) >= 0) {
+      return new Status.Stuck(stuck);
+    }
+    ServiceProgress rejected =
+        services.stream().filter(ServiceProgress::isRejected).findFirst().orElse(null);
+    Instant firstRejection = rejectedSince == null ? now : rejectedSince;
+    rejectedSince = rejected == null ? null : firstRejection;
+    if (rejected != null
+        && Duration.between(firstRejection, now).compareTo(REJECTION_TIMEOUT) >= 0) {
+      return new Status.Stuck(rejected);
+    }
+    return checkIdle(services, allServices, now);
+  }
+
+  /**
+   * Detects that tasks are unscheduled and that no task has been created, scheduled, started or
+   * stopped for some time.
+   */
+  private Status checkIdle(
+      List<ServiceProgress> services, List<ServiceProgress> allServices, Instant now) {
+    boolean idle =
+        allServices.equals(previous)
+            && allServices.stream().allMatch(ServiceProgress::isIdle)
+            && services.stream().anyMatch(ServiceProgress::hasUnplaced);
+    previous = allServices;
+    Instant since = idle && idleSince != null ? idleSince : now;
+    idleSince = since;
+    boolean stopping = allServices.stream().anyMatch(ServiceProgress::stopping);
+    Duration timeout = stopping ? STOPPING_TIMEOUT : IDLE_TIMEOUT;
+    return idle && Duration.between(since, now).compareTo(timeout) >= 0
+        ? new Status.NoProgress(services.stream().filter(ServiceProgress::hasUnplaced).toList())
+        : new Status.InProgress();
+  }
+
+  /**
+   * Returns the longest monitoring period. Services without tasks or with a finished change need no
+   * monitoring.
+   */
+  private static Duration monitor(List<ServiceProgress> services) {
+    return services.stream()
+        .filter(service ->
+            service.total() > 0
+                && service.changeOutcome().equals(ServiceProgress.ChangeOutcome.OPEN))
+        .map(ServiceProgress::monitor)
+        .max(Comparator.naturalOrder())
+        .orElse(Duration.ZERO);
+  }
+}

@@ -1,0 +1,219 @@
+package dev.skep.cli.text;
+
+import dev.skep.api.http.ApplySetView;
+import dev.skep.api.http.ClusterView;
+import dev.skep.api.http.NetworkView;
+import dev.skep.api.http.NodeView;
+import dev.skep.api.http.NotificationView;
+import dev.skep.api.http.PolicyView;
+import dev.skep.api.http.ServiceView;
+import dev.skep.api.http.StackView;
+import dev.skep.api.http.TaskView;
+import dev.skep.api.http.WatchEntry;
+import dev.skep.api.tree.RecordMapper;
+import dev.skep.api.tree.Tree;
+import dev.skep.manifests.yaml.YamlWriter;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Formats the output of {@code skep describe}: an object's details, its pending reasons and its
+ * events.
+ */
+public final class DescribeFormatter {
+  private final Tree description;
+  private final Instant now;
+  private final LineBuilder out = new LineBuilder();
+
+  private DescribeFormatter(Tree description, Instant now) {
+    this.description = description;
+    this.now = now;
+  }
+
+  /**
+   * Returns the formatted description.
+   *
+   * @param description the object and its related objects, as printed by {@code describe -o json}
+   */
+  public static String format(Tree description, Instant now) {
+    return new DescribeFormatter(description, now).render();
+  }
+
+  private String render() {
+    Tree object = description.at("object");
+    switch (description.at("kind").text()) {
+      case "service" ->
+          out.add(
+              ServicePrettyPrinter.format(RecordMapper.read(object, ServiceView.Detail.class), now)
+                  .strip());
+      case "node" ->
+          out.add(
+              NodePrettyPrinter.format(RecordMapper.read(object, NodeView.Detail.class)).strip());
+      case "stack" -> stack(RecordMapper.read(object.at("stack"), StackView.class));
+      case "task" -> task(RecordMapper.read(object, TaskView.class));
+      case "network" ->
+          out.add(NetworkFormatter.pretty(RecordMapper.read(object, NetworkView.class)).strip());
+      case "policy" -> policy(RecordMapper.read(object, PolicyView.class));
+      case "notification" -> notification(RecordMapper.read(object, NotificationView.class));
+      case "set" -> set(RecordMapper.read(object, ApplySetView.class));
+      case "cluster" -> cluster(RecordMapper.read(object, ClusterView.class));
+      case "secret" -> out.add(PayloadFormatter.pretty(object, true).strip());
+      case "config" -> out.add(PayloadFormatter.pretty(object, false).strip());
+      default -> throw new IllegalArgumentException("unsupported object kind");
+    }
+    services(RecordMapper.readAll(description.at("services"), ServiceView.class));
+    tasks(RecordMapper.readAll(description.at("tasks"), TaskView.class));
+    if (description.at("revisions").isPresent()) {
+      out.add("\nRevisions:");
+      List<StackView.Revision> revisions =
+          RecordMapper.readAll(description.at("revisions"), StackView.Revision.class);
+      out.add(HistoryTable.of(revisions, now, false).toString().stripTrailing());
+    }
+    events(RecordMapper.readAll(description.at("events"), WatchEntry.class));
+    return out.text();
+  }
+
+  private void stack(StackView stack) {
+    out.add("Name:\t\t" + stack.name());
+    out.add("ID:\t\t" + stack.id());
+    out.add("Revision:\t" + stack.revision());
+    out.add("Applied:\t" + HumanDuration.since(stack.appliedAt(), now));
+    out.add("Created:\t" + HumanDuration.since(stack.createdAt(), now));
+  }
+
+  private void policy(PolicyView policy) {
+    out.add("Name:\t\t" + policy.name());
+    out.add("ID:\t\t" + policy.id());
+    out.add("Enforce:\t" + policy.enforce());
+    out.addIf(
+        !policy.appliesTo().isEmpty(), "Applies to:\t" + ObjectTables.labels(policy.appliesTo()));
+    out.add("Message:\t" + policy.message());
+    out.add("Created:\t" + HumanDuration.since(policy.createdAt(), now));
+    out.add("\nSchema:");
+    out.add(YamlWriter.write(policy.schema()).indent(2).stripTrailing());
+    if (policy.violations().isEmpty()) {
+      out.add("\nViolations: none");
+    } else {
+      out.add("\nViolations:");
+      TextTable table = TextTable.of("SERVICE", "PATH", "PROBLEM");
+      policy
+          .violations()
+          .forEach(violation ->
+              table.addRow(violation.service(), violation.path(), violation.problem()));
+      out.add(table.toString().stripTrailing());
+    }
+  }
+
+  private void notification(NotificationView notification) {
+    out.add("Name:\t\t" + notification.name());
+    out.add("ID:\t\t" + notification.id());
+    out.add("URL:\t\t" + notification.url());
+    out.addIf(!notification.signingKey().isEmpty(), "Signing key:\t" + notification.signingKey());
+    out.addIf(!notification.ca().isEmpty(), "CA:\t\tcustom (set in the manifest)");
+    out.add("Status:\t\t" + (notification.problem().isEmpty() ? "ok" : notification.problem()));
+    out.add("Created:\t" + HumanDuration.since(notification.createdAt(), now));
+    out.add("\nBody:");
+    out.add(YamlWriter.write(notification.body()).indent(2).stripTrailing());
+  }
+
+  private void set(ApplySetView set) {
+    out.add("Name:\t\t" + set.name());
+    out.add("Applied:\t" + HumanDuration.since(set.updatedAt(), now));
+    out.add("Created:\t" + HumanDuration.since(set.createdAt(), now));
+    out.add("\nObjects:");
+    TextTable table = TextTable.of("KIND", "NAME", "FIELDS");
+    for (ApplySetView.Member member : set.members()) {
+      String fields = member.fields().isEmpty() ? "all" : String.join(", ", member.fields());
+      table.addRow(
+          member.kind(),
+          member.name(),
+          member.pendingDeletion() ? "pending deletion (still in use)" : fields);
+    }
+    out.add(table.toString().stripTrailing());
+  }
+
+  private void cluster(ClusterView cluster) {
+    out.add("Name:\t\t" + cluster.name());
+    out.add("ID:\t\t" + cluster.id());
+    out.addLabels("Labels:", cluster.labels());
+    out.add(
+        "Heartbeat:\tevery %s (node is down after %s missed)"
+            .formatted(cluster.heartbeatPeriod(), cluster.missedHeartbeats()));
+    out.add("Task history:\t" + cluster.taskHistoryLimit());
+    out.add("Address pool:\t" + cluster.addressPool() + ", subnet size /" + cluster.subnetSize());
+    out.add("Data path port:\t" + cluster.dataPathPort());
+    out.add("Cert expiry:\t" + cluster.certificateExpiry());
+    out.add("Created:\t" + HumanDuration.since(cluster.createdAt(), now));
+  }
+
+  private void task(TaskView task) {
+    out.add("Name:\t\t" + task.name());
+    out.add("ID:\t\t" + task.id());
+    out.add("Service:\t" + task.service());
+    out.addIf(!task.node().isEmpty(), "Node:\t\t" + task.node());
+    out.add("Image:\t\t" + task.image());
+    out.add("Desired state:\t" + DockerFormat.capitalize(task.desired()));
+    out.add("Current state:\t" + TaskTable.currentState(task, now));
+    out.addIf(!task.message().isEmpty(), "Message:\t" + task.message());
+    out.addIf(!task.error().isEmpty(), "Error:\t\t" + task.error());
+    out.addIf(!task.waitingOn().isEmpty(), "Waiting on:\t" + task.waitingOn());
+    out.addIf(!task.containerId().isEmpty(), "Container:\t" + task.containerId());
+    out.addIf(task.exitCode() != 0, "Exit code:\t" + task.exitCode());
+    out.addIf(!task.ports().isEmpty(), "Ports:\t\t" + PortsFormatter.formatTaskPorts(task.ports()));
+    out.add("Up to date:\t" + (task.upToDate() ? "yes" : "no"));
+    out.add("Created:\t" + HumanDuration.since(task.createdAt(), now));
+  }
+
+  private void services(List<ServiceView> services) {
+    if (!services.isEmpty()) {
+      out.add("\nServices:");
+      out.add(ServiceTable.of(services, false).toString().stripTrailing());
+    }
+  }
+
+  private void tasks(List<TaskView> tasks) {
+    if (!description.at("tasks").isPresent()) {
+      return;
+    }
+    out.add("\nTasks:");
+    out.add(TaskTable.of(tasks, now, false).toString().stripTrailing());
+    Map<String, String> reasons = new LinkedHashMap<>();
+    for (ServiceView service :
+        RecordMapper.readAll(description.at("services"), ServiceView.class)) {
+      addWaitReason(reasons, service.waitingOn(), service.name());
+    }
+    for (TaskView task : TaskTable.sorted(tasks)) {
+      addWaitReason(reasons, task.waitingOn(), task.name());
+    }
+    out.addIf(!reasons.isEmpty(), "\nWaiting:");
+    reasons.forEach((reason, names) -> out.add(" " + names + ": " + reason));
+  }
+
+  /**
+   * Records why a task or service is waiting. Names are grouped by reason, so that a shared reason
+   * is printed only once.
+   */
+  private static void addWaitReason(Map<String, String> reasons, String reason, String name) {
+    if (!reason.isEmpty()) {
+      reasons.merge(reason, name, (names, another) -> names + ", " + another);
+    }
+  }
+
+  private void events(List<WatchEntry> events) {
+    out.add("\nEvents:" + (events.isEmpty() ? " none" : ""));
+    if (!events.isEmpty()) {
+      TextTable table = TextTable.of("TIME", "OBJECT", "REASON", "SOURCE", "MESSAGE");
+      for (WatchEntry event : events) {
+        table.addRow(
+            HumanDuration.since(event.at(), now),
+            event.kind() + " " + event.name(),
+            event.summary(),
+            event.source(),
+            event.reason().replace('\n', ' '));
+      }
+      out.add(table.toString().stripTrailing());
+    }
+  }
+}

@@ -1,0 +1,37 @@
+package dev.skep.cli.text;
+
+import dev.skep.api.http.PayloadView;
+import dev.skep.api.tree.RecordMapper;
+import dev.skep.api.tree.Tree;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+
+/** Formats a secret or config for {@code inspect --pretty}, from the daemon's JSON response. */
+public final class PayloadFormatter {
+  private PayloadFormatter() {}
+
+  /**
+   * Returns the human-readable description. For a config, the response wraps the metadata and also
+   * contains the content.
+   */
+  public static String pretty(Tree detail, boolean secret) {
+    Tree metadata = detail.at("config").isPresent() ? detail.at("config") : detail;
+    PayloadView object = RecordMapper.read(metadata, PayloadView.class);
+    LineBuilder out = new LineBuilder();
+    String gap = secret ? "              " : "\t\t\t";
+    out.add("ID:" + gap + object.id());
+    out.add("Name:" + gap + object.name());
+    out.addLabels("Labels:", object.labels());
+    out.addIf(secret, "Driver:            ");
+    out.addIf(!object.templateDriver().isEmpty(), "Template driver:\t" + object.templateDriver());
+    String space = secret ? "        " : "            \t";
+    out.add("Created at:" + space + NodePrettyPrinter.TIME.format(object.createdAt()));
+    out.add("Updated at:" + space + NodePrettyPrinter.TIME.format(object.updatedAt()));
+    if (detail.at("content").isPresent()) {
+      out.add("Data:");
+      byte[] content = Base64.getDecoder().decode(detail.at("content").text());
+      out.add(new String(content, StandardCharsets.UTF_8));
+    }
+    return out.text();
+  }
+}

@@ -1,0 +1,695 @@
+package dev.skep.cli.progress;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.skep.api.http.ErrorResponse;
+import dev.skep.api.http.ServiceView;
+import dev.skep.api.http.TaskView;
+import dev.skep.cli.client.DaemonException;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ServiceProgressTest {
+  private static final Instant START = Instant.parse("2026-11-20T12:00:00Z");
+
+  private static ServiceView service(String mode, long desired, long completed) {
+    return new ServiceView(
+        "s1", "web", "", mode, 0, desired, completed, 4, 0, 0, 0, "web:1", List.of(), Map.of(), 1,
+        5_000, "", null, null, false, 1, START, START);
+  }
+
+  /** Returns the progress of a single-replica service whose update is in the given state. */
+  private static ServiceProgress updated(String state, String message, TaskView... tasks) {
+    return updated(state, message, null, tasks);
+  }
+
+  /**
+   * Returns the progress of a single-replica service with the given update state and change
+   * outcome.
+   */
+  private static ServiceProgress updated(
+      String state, String message, ServiceView.@Nullable Outcome outcome, TaskView... tasks) {
+    ServiceView view =
+        new ServiceView(
+            "s1",
+            "web",
+            "",
+            "replicated",
+            0,
+            1,
+            0,
+            0,
+            0,
+            0,
+            0,
+            "web:1",
+            List.of(),
+            Map.of(),
+            1,
+            5_000,
+            "",
+            new ServiceView.Update(state, START, null, message),
+            outcome,
+            false,
+            1,
+            START,
+            START);
+    return ServiceProgress.of(view, List.of(tasks));
+  }
+
+  @Test
+  void showsRollbackAndItsReason() {
+    ServiceProgress progress =
+        updated(
+            "rollback_started",
+            "manually requested rollback",
+            task("web.1", 1, "running", "starting", ""));
+    assertThat(ProgressFormatter.format(progress, "", ""))
+        .containsExactly(
+            "rollback: manually requested rollback",
+            "overall progress: rolling back update: 0 out of 1 tasks",
+            "1/1: starting");
+  }
+
+  @Test
+  void showsWaitReasonOfUpdateThatHasNotStarted() {
+    ServiceView view =
+        new ServiceView(
+            "s1",
+            "web",
+            "",
+            "replicated",
+            0,
+            1,
+            0,
+            0,
+            0,
+            0,
+            0,
+            "web:1",
+            List.of(),
+            Map.of(),
+            1,
+            5_000,
+            "update: waiting for service db to start (0 of 1 tasks started)",
+            null,
+            null,
+            false,
+            1,
+            START,
+            START);
+    assertThat(ProgressFormatter.format(ServiceProgress.of(view, List.of(stale("web.1"))), "", ""))
+        .containsExactly(
+            "overall progress: 0 out of 1 tasks",
+            "update: waiting for service db to start (0 of 1 tasks started)");
+  }
+
+  private static TaskView task(String name, int age, String desired, String state, String error) {
+    return new TaskView(
+        name + "-" + age,
+        name,
+        "s1",
+        "web",
+        "",
+        1,
+        "n1",
+        "node-1",
+        "web:1",
+        desired,
+        state,
+        START,
+        "",
+        error,
+        "",
+        List.of(),
+        "",
+        0,
+        true,
+        START.minusSeconds(age),
+        false);
+  }
+
+  private static TaskView stale(String name) {
+    TaskView task = task(name, 50, "running", "running", "");
+    return new TaskView(
+        task.id(),
+        name,
+        "s1",
+        "web",
+        "",
+        1,
+        "n1",
+        "node-1",
+        "web:0",
+        "running",
+        "running",
+        START,
+        "",
+        "",
+        "",
+        List.of(),
+        "",
+        0,
+        false,
+        task.createdAt(),
+        false);
+  }
+
+  private static ServiceProgress of(long desired, TaskView... tasks) {
+    return ServiceProgress.of(service("replicated", desired, 0), List.of(tasks));
+  }
+
+  @Test
+  void countsRunningSlotsAndShowsMissingSlotsAsEmpty() {
+    ServiceProgress progress =
+        of(
+            3,
+            task("web.1", 1, "running", "running", ""),
+            task("web.4", 1, "running", "preparing", ""));
+    assertThat(progress.done()).isEqualTo(1);
+    assertThat(ProgressFormatter.format(progress, "", ""))
+        .containsExactly(
+            "overall progress: 1 out of 3 tasks",
+            "1/3: running   node-1",
+            "2/3: preparing",
+            "3/3:");
+  }
+
+  @Test
+  void omitsExcessTasksDuringScaleDown() {
+    ServiceProgress progress =
+        of(
+            1,
+            task("web.1", 1, "running", "running", ""),
+            task("web.2", 2, "running", "running", ""));
+    assertThat(ProgressFormatter.format(progress, "", ""))
+        .containsExactly("overall progress: 1 out of 1 tasks", "1/1: running   node-1");
+  }
+
+  @Test
+  void ignoresTaskWithOutdatedSpec() {
+    ServiceProgress progress = of(1, stale("web.1"));
+    assertThat(progress.isDone()).isFalse();
+    assertThat(progress.isStuck()).isFalse();
+    assertThat(ProgressFormatter.format(progress, "", "")).contains("1/1:");
+  }
+
+  @Test
+  void showsPreviousFailureWhileReplacementStarts() {
+    ServiceProgress progress =
+        of(
+            1,
+            task("web.1", 9, "shutdown", "failed", "task: non-zero exit (3)"),
+            task("web.1", 1, "ready", "ready", ""));
+    assertThat(ProgressFormatter.format(progress, "", ""))
+        .contains("1/1: ready     task: non-zero exit (3)");
+    assertThat(progress.isStuck()).isFalse();
+  }
+
+  @Test
+  void slotWithoutReplacementIsStuckUnlessCompleted() {
+    assertThat(of(1, task("web.1", 1, "shutdown", "failed", "exit (1)")).isStuck()).isTrue();
+    ServiceProgress completed = of(1, task("web.1", 1, "shutdown", "complete", ""));
+    assertThat(completed.isStuck()).isFalse();
+    assertThat(completed.isDone()).isTrue();
+  }
+
+  @Test
+  void ignoresTasksBeingRemoved() {
+    ServiceProgress progress =
+        of(
+            1,
+            task("web.1", 1, "running", "running", ""),
+            task("web.2", 1, "remove", "running", ""));
+    assertThat(progress.isDone()).isTrue();
+    assertThat(progress.slots()).hasSize(1);
+  }
+
+  @Test
+  void jobIsDoneWhenAllCompletionsAreReached() {
+    ServiceProgress progress = ServiceProgress.of(service("replicated-job", 2, 3), List.of());
+    assertThat(ProgressFormatter.format(progress, "", ""))
+        .containsExactly("job progress: 3 out of 4 complete");
+    assertThat(ServiceProgress.of(service("replicated-job", 2, 4), List.of()).isDone()).isTrue();
+  }
+
+  @Test
+  void labelsGlobalServiceSlotsByNode() {
+    ServiceProgress progress =
+        ServiceProgress.of(
+            service("global", 1, 0), List.of(task("web.n1", 1, "running", "starting", "")));
+    assertThat(ProgressFormatter.format(progress, "", ""))
+        .containsExactly("overall progress: 0 out of 1 tasks", "node-1: starting");
+  }
+
+  /** A fake clock that advances only when the waiter sleeps. */
+  private static final class FakeClock {
+    Instant now = START;
+
+    void advance(Duration duration) {
+      now = now.plus(duration);
+    }
+  }
+
+  private static final ServiceProgress RUNNING = of(1, task("web.1", 1, "running", "running", ""));
+  private static final ServiceProgress STARTING =
+      of(1, task("web.1", 1, "running", "starting", ""));
+  private static final ServiceProgress FAILED =
+      of(1, task("web.1", 1, "shutdown", "failed", "task: non-zero exit (1)"));
+
+  private final ByteArrayOutputStream output = new ByteArrayOutputStream();
+  private final FakeClock clock = new FakeClock();
+
+  private ConvergenceWaiter.Result wait(Supplier<List<ServiceProgress>> poll, Duration timeout)
+      throws InterruptedException {
+    ProgressDisplay display =
+        new PlainDisplay(new PrintStream(output, false, StandardCharsets.UTF_8));
+    return new ConvergenceWaiter(List.of(poll), display, () -> clock.now, clock::advance)
+        .run(timeout);
+  }
+
+  private String output() {
+    return output.toString(StandardCharsets.UTF_8);
+  }
+
+  /**
+   * Returns a supplier that yields the given poll results in order and then repeats the last one.
+   */
+  @SafeVarargs
+  private static Supplier<List<ServiceProgress>> polls(Supplier<ServiceProgress>... polls) {
+    Queue<Supplier<ServiceProgress>> remaining = new ArrayDeque<>(List.of(polls));
+    return () -> List.of((remaining.size() > 1 ? remaining.remove() : remaining.element()).get());
+  }
+
+  @Test
+  void convergesAfterMonitorPeriod() throws InterruptedException {
+    assertThat(wait(polls(() -> STARTING, () -> RUNNING), Duration.ofMinutes(1)))
+        .isEqualTo(new ConvergenceWaiter.Result.Converged());
+    assertThat(Duration.between(START, clock.now))
+        .isBetween(Duration.ofSeconds(5), Duration.ofMillis(5_300));
+    assertThat(output())
+        .isEqualTo(
+            """
+            overall progress: 0 out of 1 tasks
+            1/1: starting
+            overall progress: 1 out of 1 tasks
+            1/1: running   node-1
+            verify: Waiting 5 seconds to verify that tasks are stable...
+            verify: Waiting 4 seconds to verify that tasks are stable...
+            verify: Waiting 3 seconds to verify that tasks are stable...
+            verify: Waiting 2 seconds to verify that tasks are stable...
+            verify: Waiting 1 second to verify that tasks are stable...
+            verify: Service converged
+            """);
+  }
+
+  @Test
+  void taskFailureRestartsMonitorPeriod() throws InterruptedException {
+    wait(polls(() -> RUNNING, () -> STARTING, () -> RUNNING), Duration.ofMinutes(1));
+    assertThat(output().split("Waiting 5 seconds", -1)).hasSize(3);
+  }
+
+  @Test
+  void reportsUnconvergedSlotOnTimeout() throws InterruptedException {
+    assertThat(wait(polls(() -> STARTING), Duration.ofSeconds(3)))
+        .isEqualTo(
+            new ConvergenceWaiter.Result.NotConverged(
+                "service web did not converge within 3 s: 0 out of 1 tasks are in the desired"
+                    + " state; 1/1 is starting",
+                true));
+  }
+
+  @Test
+  void stopsWaitingWhenServiceCannotConverge() throws InterruptedException {
+    assertThat(wait(polls(() -> STARTING, () -> FAILED), Duration.ofHours(1)))
+        .isEqualTo(
+            new ConvergenceWaiter.Result.NotConverged(
+                "service web cannot converge: 0 out of 1 tasks are in the desired state; 1/1 is"
+                    + " failed: task: non-zero exit (1)",
+                true));
+    assertThat(Duration.between(START, clock.now)).isLessThan(Duration.ofSeconds(3));
+  }
+
+  @Test
+  void keepsWaitingThroughTransientDaemonError() throws InterruptedException {
+    Supplier<ServiceProgress> noQuorum =
+        () -> {
+          throw new DaemonException(ErrorResponse.of(ErrorResponse.NO_QUORUM, "no leader"));
+        };
+    assertThat(wait(polls(noQuorum, noQuorum, () -> RUNNING), Duration.ofMinutes(1)))
+        .isEqualTo(new ConvergenceWaiter.Result.Converged());
+    assertThat(output()).containsOnlyOnce("no leader (retrying)");
+  }
+
+  @Test
+  void stopsWaitingOnPermanentError() {
+    Supplier<ServiceProgress> notFound =
+        () -> {
+          throw new DaemonException(ErrorResponse.of(ErrorResponse.NOT_FOUND, "stack x not found"));
+        };
+    assertThatThrownBy(() -> wait(polls(notFound), Duration.ofMinutes(1)))
+        .hasMessageContaining("not found");
+  }
+
+  @Test
+  void redrawsTerminalInPlace() {
+    TerminalDisplay display =
+        new TerminalDisplay(new PrintStream(output, false, StandardCharsets.UTF_8));
+    display.show(List.of(STARTING));
+    output.reset();
+    display.showVerifying(List.of(RUNNING), 5);
+    assertThat(output())
+        .isEqualTo(
+            "\u001b[?7l\u001b[2A"
+                + "\r\u001b[2Koverall progress: 1 out of 1 tasks\n"
+                + "\r\u001b[2K1/1: running   node-1\n"
+                + "\r\u001b[2Kverify: Waiting 5 seconds to verify that tasks are stable...\n"
+                + "\u001b[?7h");
+    output.reset();
+    display.show(List.of(RUNNING));
+    assertThat(output())
+        .startsWith("\u001b[?7l\u001b[3A")
+        .endsWith("\r\u001b[2K\n\u001b[1A\u001b[?7h");
+  }
+
+  /** The outcome of the change determines the result, not the current state of the service. */
+  @ParameterizedTest
+  @CsvSource({
+    "failed, update rolled back, service web cannot converge: update rolled back",
+    "paused, update paused, service web cannot converge: update paused (retry with 'skep service"
+        + " update web')",
+    "superseded, superseded by revision 3, service web did not finish this change: superseded by"
+        + " revision 3"
+  })
+  void failedOrSupersededChangeDoesNotConvergeEvenIfTasksRun(
+      String state, String message, String reason) throws InterruptedException {
+    TaskView running = task("web.1", 1, "running", "running", "");
+    ServiceView.Outcome outcome = new ServiceView.Outcome(state, message, true);
+    ServiceProgress progress = updated("completed", "rollback completed", outcome, running);
+    assertThat(wait(polls(() -> progress), Duration.ofHours(1)))
+        .isEqualTo(new ConvergenceWaiter.Result.NotConverged(reason, false));
+  }
+
+  @Test
+  void completedChangeConvergesDespiteLaterUpdate() throws InterruptedException {
+    ServiceView.Outcome outcome = new ServiceView.Outcome("completed", "", true);
+    ServiceProgress done = updated("updating", "update in progress", outcome, stale("web.1"));
+    assertThat(wait(polls(() -> done), Duration.ofHours(1)))
+        .isEqualTo(new ConvergenceWaiter.Result.Converged());
+    assertThat(clock.now).isEqualTo(START);
+  }
+
+  /** While an update is paused, some tasks may run the new spec and others the old one. */
+  @Test
+  void countsOldAndNewTasksWhenScalingDuringPausedUpdate() throws InterruptedException {
+    ServiceView.Outcome scaled = new ServiceView.Outcome("current", "", false);
+    ServiceProgress progress = updated("paused", "update paused due to x", scaled, stale("web.1"));
+    assertThat(wait(polls(() -> progress), Duration.ofHours(1)))
+        .isEqualTo(new ConvergenceWaiter.Result.Converged());
+  }
+
+  @Test
+  void stopsWaitingWhenServiceIsRemoved() throws InterruptedException {
+    assertThat(wait(polls(() -> ServiceProgress.removed("web")), Duration.ofHours(1)))
+        .isEqualTo(
+            new ConvergenceWaiter.Result.NotConverged(
+                "service web did not finish this change: the service was removed", false));
+  }
+
+  @Test
+  void waitsForManualRollback() throws InterruptedException {
+    ServiceProgress rollingBack =
+        updated(
+            "rollback_started",
+            "manually requested rollback",
+            task("web.1", 1, "running", "running", ""));
+    assertThat(wait(polls(() -> rollingBack), Duration.ofMinutes(1)))
+        .isEqualTo(new ConvergenceWaiter.Result.Converged());
+  }
+
+  /** Returns an unassigned task with the given pending reason. */
+  private static TaskView unplaced(String name, String reason) {
+    return waiting(name, "", reason);
+  }
+
+  private static TaskView waiting(String name, String node, String reason) {
+    return new TaskView(
+        name + "-w",
+        name,
+        "s1",
+        "web",
+        "",
+        1,
+        node,
+        node,
+        "web:1",
+        "running",
+        "pending",
+        START,
+        "",
+        "",
+        reason,
+        List.of(),
+        "",
+        0,
+        true,
+        START,
+        false);
+  }
+
+  private static final String NO_SUITABLE_NODE =
+      "no suitable node (insufficient resources on 3 nodes)";
+
+  @Test
+  void stopsWaitingForUnschedulableTaskAfterIdleTimeout() throws InterruptedException {
+    ServiceProgress stuck =
+        of(2, task("web.1", 1, "running", "running", ""), unplaced("web.2", NO_SUITABLE_NODE));
+    assertThat(wait(polls(() -> STARTING, () -> stuck), Duration.ofHours(1)))
+        .isEqualTo(
+            new ConvergenceWaiter.Result.NotConverged(
+                "service web is not making progress: 1 out of 2 tasks are in the desired state; 2/2"
+                    + " is pending: "
+                    + NO_SUITABLE_NODE,
+                true));
+    assertThat(Duration.between(START, clock.now))
+        .isBetween(StabilityTracker.IDLE_TIMEOUT, StabilityTracker.IDLE_TIMEOUT.plusMillis(300));
+  }
+
+  private static TaskView rejected(String name, int age) {
+    TaskView task = task(name, age, "shutdown", "rejected", "no such user: www");
+    return new TaskView(
+        task.id(),
+        name,
+        "s1",
+        "web",
+        "",
+        1,
+        "n1",
+        "node-1",
+        "web:1",
+        "shutdown",
+        "rejected",
+        START,
+        "preparing",
+        task.error(),
+        "",
+        List.of(),
+        "",
+        0,
+        true,
+        task.createdAt(),
+        true);
+  }
+
+  /**
+   * A rejected task is retried indefinitely because it could succeed on another node, so the CLI
+   * needs a separate timeout for rejections.
+   */
+  @Test
+  void stopsWaitingAfterRepeatedRejections() throws InterruptedException {
+    ServiceProgress next =
+        of(1, rejected("web.1", 9), task("web.1", 1, "running", "preparing", ""));
+    ServiceProgress rejectedAgain =
+        of(1, rejected("web.1", 9), rejected("web.1", 5), unplaced("web.1", ""));
+    assertThat(wait(polls(() -> next, () -> rejectedAgain, () -> next), Duration.ofHours(1)))
+        .isEqualTo(
+            new ConvergenceWaiter.Result.NotConverged(
+                "service web cannot converge: 0 out of 1 tasks are in the desired state; 1/1 is"
+                    + " preparing: no such user: www",
+                true));
+    assertThat(Duration.between(START, clock.now))
+        .isBetween(
+            StabilityTracker.REJECTION_TIMEOUT, StabilityTracker.REJECTION_TIMEOUT.plusMillis(300));
+  }
+
+  @Test
+  void convergesWhenReplacementOfRejectedTaskRuns() throws InterruptedException {
+    ServiceProgress rejected =
+        of(1, rejected("web.1", 9), task("web.1", 1, "running", "preparing", ""));
+    ServiceProgress running =
+        of(1, rejected("web.1", 9), task("web.1", 1, "running", "running", ""));
+    assertThat(wait(polls(() -> rejected, () -> running), Duration.ofHours(1)))
+        .isEqualTo(new ConvergenceWaiter.Result.Converged());
+  }
+
+  /** An update that tolerates failures has finished, and the slot still runs its previous task. */
+  @Test
+  void doesNotWaitForSlotAbandonedByUpdate() throws InterruptedException {
+    ServiceProgress abandoned =
+        of(1, stale("web.1"), task("web.1", 1, "shutdown", "failed", "task: non-zero exit (3)"));
+    assertThat(wait(polls(() -> abandoned), Duration.ofHours(1)))
+        .isEqualTo(
+            new ConvergenceWaiter.Result.NotConverged(
+                "service web cannot converge: 0 out of 1 tasks are in the desired state; 1/1 is"
+                    + " failed: task: non-zero exit (3)",
+                true));
+  }
+
+  @Test
+  void doesNotWaitForSlotsQueuedBehindUnschedulableTask() throws InterruptedException {
+    ServiceProgress stuck =
+        of(3, unplaced("web.1", NO_SUITABLE_NODE), stale("web.2"), stale("web.3"));
+    assertThat(wait(polls(() -> stuck), Duration.ofHours(1)))
+        .isInstanceOf(ConvergenceWaiter.Result.NotConverged.class);
+    assertThat(Duration.between(START, clock.now)).isLessThan(Duration.ofSeconds(20));
+  }
+
+  @Test
+  void waitsLongerWhileStoppingTaskMayFreeCapacity() throws InterruptedException {
+    ServiceProgress stopping =
+        of(1, task("web.1", 9, "shutdown", "running", ""), unplaced("web.1", NO_SUITABLE_NODE));
+    wait(polls(() -> stopping), Duration.ofHours(1));
+    assertThat(Duration.between(START, clock.now))
+        .isBetween(
+            StabilityTracker.STOPPING_TIMEOUT, StabilityTracker.STOPPING_TIMEOUT.plusSeconds(1));
+  }
+
+  @Test
+  void keepsWaitingWhileTasksStartOrAwaitDependencies() throws InterruptedException {
+    ServiceProgress inProgress =
+        of(2, task("web.1", 1, "running", "preparing", ""), unplaced("web.2", NO_SUITABLE_NODE));
+    assertThat(wait(polls(() -> inProgress), Duration.ofMinutes(2)))
+        .isInstanceOfSatisfying(
+            ConvergenceWaiter.Result.NotConverged.class,
+            result ->
+                assertThat(result.reason()).startsWith("service web did not converge within"));
+    ServiceProgress gated = of(1, waiting("web.1", "node-1", "waiting for service db"));
+    assertThat(wait(polls(() -> gated), Duration.ofMinutes(2)))
+        .isInstanceOfSatisfying(
+            ConvergenceWaiter.Result.NotConverged.class,
+            result ->
+                assertThat(result.reason()).startsWith("service web did not converge within"));
+  }
+
+  @Test
+  void resetsIdleTimeoutWhenPendingReasonChanges() throws InterruptedException {
+    ServiceProgress one = of(1, unplaced("web.1", NO_SUITABLE_NODE));
+    ServiceProgress other = of(1, unplaced("web.1", "no suitable node"));
+    int[] polls = {0};
+    Supplier<List<ServiceProgress>> changing =
+        () -> List.of(polls[0]++ / 100 % 2 == 0 ? one : other);
+    assertThat(wait(changing, Duration.ofMinutes(1)))
+        .isInstanceOfSatisfying(
+            ConvergenceWaiter.Result.NotConverged.class,
+            result ->
+                assertThat(result.reason()).startsWith("service web did not converge within"));
+  }
+
+  private static TaskView slotlessTask(String name, int age, String desired, String state) {
+    TaskView task = task(name, age, desired, state, state.equals("failed") ? "exit (3)" : "");
+    return new TaskView(
+        task.id(),
+        name,
+        "s1",
+        "web",
+        "",
+        0,
+        "n1",
+        "node-1",
+        "web:1",
+        desired,
+        state,
+        START,
+        "",
+        task.error(),
+        "",
+        List.of(),
+        "",
+        0,
+        true,
+        task.createdAt(),
+        false);
+  }
+
+  @Test
+  void completedJobIsDoneDespiteEarlierFailures() {
+    ServiceProgress progress =
+        ServiceProgress.of(
+            service("replicated-job", 2, 4),
+            List.of(
+                slotlessTask("web.n2", 5, "shutdown", "failed"),
+                slotlessTask("web.n1", 1, "complete", "complete"),
+                task("web.1", 1, "complete", "complete", "")));
+    assertThat(progress.isDone()).isTrue();
+    assertThat(progress.slots())
+        .hasSize(2)
+        .allMatch(s -> s.termination() == ServiceProgress.Slot.Termination.COMPLETED);
+    assertThat(new StabilityTracker().evaluate(List.of(progress), List.of(progress), START))
+        .isEqualTo(new StabilityTracker.Status.Converged());
+  }
+
+  @Test
+  void jobIsStuckWhenRemainingTasksAreNotRetried() {
+    ServiceProgress progress =
+        ServiceProgress.of(
+            service("replicated-job", 2, 3),
+            List.of(
+                task("web.1", 1, "complete", "complete", ""),
+                slotlessTask("web.n1", 1, "shutdown", "failed")));
+    assertThat(progress.isStuck()).isTrue();
+    assertThat(progress.firstUnconvergedSlot().orElseThrow().detail()).isEqualTo("exit (3)");
+  }
+
+  @Test
+  void jobIsNotStuckWhileOtherSlotsAreRunning() {
+    ServiceProgress progress =
+        ServiceProgress.of(
+            service("replicated-job", 1, 2),
+            List.of(
+                slotlessTask("web.n1", 1, "shutdown", "failed"),
+                task("web.1", 1, "complete", "running", "")));
+    assertThat(progress.isStuck()).isFalse();
+  }
+
+  @Test
+  void globalServiceIgnoresDrainedNodes() {
+    ServiceProgress progress =
+        ServiceProgress.of(
+            service("global", 1, 0),
+            List.of(
+                slotlessTask("web.n1", 1, "running", "running"),
+                slotlessTask("web.n2", 1, "shutdown", "shutdown"),
+                slotlessTask("web.n3", 1, "shutdown", "running")));
+    assertThat(progress.isDone()).isTrue();
+    assertThat(progress.total()).isEqualTo(1);
+  }
+
+  @Test
+  void globalServiceIsNotDoneUntilTasksExist() {
+    assertThat(ServiceProgress.of(service("global", 3, 0), List.of()).isDone()).isFalse();
+    assertThat(ServiceProgress.of(service("global-job", 3, 0), List.of()).isDone()).isFalse();
+  }
+}

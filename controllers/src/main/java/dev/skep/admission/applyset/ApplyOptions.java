@@ -1,0 +1,43 @@
+package dev.skep.admission.applyset;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Options for applying manifests.
+ *
+ * @param set the name of the apply set that tracks the applied objects; empty if only stacks are
+ *     applied
+ * @param prune whether to delete objects that are no longer in the manifests: the former members of
+ *     the apply set, or the former objects of a standalone stack. Stacks in an apply set are always
+ *     pruned
+ * @param files the file names to record in the stack history
+ */
+public record ApplyOptions(Optional<String> set, boolean prune, List<String> files) {
+  /** Maximum number of file names to record. Additional names are dropped. */
+  private static final int MAX_FILES = 20;
+
+  /**
+   * Maximum length of a recorded file name. This is greater than the file name length limit on
+   * Linux.
+   */
+  private static final int MAX_FILE_NAME_LENGTH = 256;
+
+  public ApplyOptions {
+    files =
+        files.stream()
+            .limit(MAX_FILES)
+            .map(name -> name.substring(0, Math.min(MAX_FILE_NAME_LENGTH, name.length())))
+            .toList();
+  }
+
+  /** Returns the default options: no apply set, no file names, and pruning enabled. */
+  public static ApplyOptions defaults() {
+    return new ApplyOptions(Optional.empty(), true, List.of());
+  }
+
+  /** Returns whether objects that were removed from a stack's files are deleted. */
+  boolean prunesStacks() {
+    return prune || set.isPresent();
+  }
+}

@@ -1,0 +1,207 @@
+package dev.skep.admission.applyset;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectChange;
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.admission.network.IpCapacityCheck;
+import dev.skep.admission.payload.StagedPayloads;
+import dev.skep.admission.service.PortTransfers;
+import dev.skep.admission.stack.StackAdmission;
+import dev.skep.admission.stack.StackTransition;
+import dev.skep.api.intent.DesiredObjects;
+import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.ApplySet;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.Stack;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.ResourceReferences;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.NameRules;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Admission rules for applying and deleting a set of manifests. Dependencies are applied first, so
+ * that a stack can use the networks, secrets and configs in the same set. Deletions come last.
+ */
+public final class ApplySetAdmission {
+  private final ClusterState state;
+  private final TransactionBuilder tx;
+  private final ApplySetMembers members;
+  private final NodeSettings nodes;
+  private final ClusterSettings cluster;
+  private final ApplySetObjects objects;
+
+  private ApplySetAdmission(ClusterState state, TransactionBuilder tx, String set) {
+    Rejection.check(NameRules.validateObjectName(set).map("set "::concat));
+    this.state = state;
+    this.tx = tx;
+    members = new ApplySetMembers(state, tx, set);
+    nodes = new NodeSettings(state, tx, members);
+    cluster = new ClusterSettings(tx, members);
+    objects = new ApplySetObjects(state, tx, members);
+  }
+
+  /**
+   * Applies manifests. Objects other than stacks require a named apply set, and membership is
+   * recorded only for named sets.
+   */
+  public static AdmittedRequest apply(
+      ClusterState state,
+      Request request,
+      DesiredObjects desired,
+      StagedPayloads staged,
+      ApplyOptions options) {
+    TransactionBuilder tx = new TransactionBuilder(request, "apply");
+    Optional<ApplySetAdmission> set =
+        options.set().map(name -> new ApplySetAdmission(state, tx, name));
+    set.ifPresent(admission -> admission.applyObjects(desired, staged));
+    for (DesiredStack stack : desired.stacks()) {
+      new StackTransition(state, tx, stack, options.prunesStacks(), options.files()).apply(staged);
+      set.ifPresent(admission -> admission.claimStack(stack.name()));
+    }
+    set.filter(_ -> options.prune()).ifPresent(ApplySetAdmission::prune);
+    PortTransfers.checkAndReorder(state, tx);
+    IpCapacityCheck.check(state, tx);
+    set.ifPresent(admission -> admission.write("SetApplied"));
+    return tx.build();
+  }
+
+  /**
+   * Removes objects that an apply set created. If terminating services still use an object, its
+   * deletion is deferred until they have been deleted. For nodes and the cluster, only the labels
+   * that the set owns are removed.
+   *
+   * @param toRemove the objects to remove; objects that do not exist are ignored
+   */
+  public static AdmittedRequest remove(
+      ClusterState state, Request request, String set, List<ObjectName> toRemove) {
+    TransactionBuilder tx = new TransactionBuilder(request, "delete");
+    ApplySetAdmission admission = new ApplySetAdmission(state, tx, set);
+    admission.remove(toRemove);
+    admission.write("SetRemoved");
+    return tx.build();
+  }
+
+  private void applyObjects(DesiredObjects desired, StagedPayloads staged) {
+    if (desired.cluster() != null) {
+      cluster.apply(state, desired.cluster());
+    }
+    desired.nodes().forEach(nodes::apply);
+    desired.networks().forEach(objects::apply);
+    desired
+        .secrets()
+        .forEach(secret -> objects.apply(Kind.SECRET, secret, staged.secrets().get(secret.name())));
+    desired
+        .configs()
+        .forEach(config -> objects.apply(Kind.CONFIG, config, staged.configs().get(config.name())));
+    desired.policies().forEach(objects::apply);
+    desired.notifications().forEach(objects::apply);
+  }
+
+  private void claimStack(String name) {
+    tx.written(Kind.STACK, name)
+        .or(() -> find(new ObjectName(Kind.STACK, name)))
+        .ifPresent(members::claim);
+  }
+
+  /**
+   * Finds the object that a manifest refers to. Returns empty if it does not exist, and rejects an
+   * ambiguous reference.
+   */
+  private Optional<Resource> find(ObjectName object) {
+    return switch (object.kind()) {
+      case NODE -> ObjectLookup.findNodeForManifest(state, object.name()).map(Resource.class::cast);
+      case CLUSTER -> state.cluster().map(Resource.class::cast);
+      default ->
+          state
+              .idByName(object.kind(), object.name())
+              .flatMap(id -> state.resource(object.kind(), id));
+    };
+  }
+
+  private void prune() {
+    removeAll(
+        members.unmentioned().stream()
+            .flatMap(member -> state.resource(member.kind(), member.object()).stream())
+            .toList());
+  }
+
+  private void remove(List<ObjectName> toRemove) {
+    List<Resource> found = toRemove.stream().flatMap(object -> find(object).stream()).toList();
+    found.stream()
+        .filter(resource -> !(resource instanceof Node || resource instanceof Cluster))
+        .forEach(resource -> {
+          ApplySetObjects.checkNotOwnedByStack(resource);
+          members.checkNotOwnedByOtherSet(resource);
+        });
+    removeAll(found);
+  }
+
+  /** Removes members of the set. Stacks are removed first, because they use the other objects. */
+  private void removeAll(List<Resource> toRemove) {
+    List<Resource> ordered = new ArrayList<>(toRemove);
+    ordered.sort(
+        Comparator.comparing((Resource resource) -> resource.kind() != Kind.STACK)
+            .thenComparing(Resource::kind)
+            .thenComparing(resource -> resource.meta().name()));
+    for (Resource resource : ordered) {
+      switch (resource) {
+        case Node node -> nodes.release(node);
+        case Cluster settings -> cluster.release(settings);
+        case Resource foreign when members.isOwnedByOtherSet(foreign) -> members.drop(foreign);
+        case Stack stack -> {
+          members.drop(stack);
+          if (!stack.isRemoving()) {
+            StackAdmission.remove(state, tx, stack.meta().name());
+          }
+        }
+        default -> deleteWhenUnused(resource);
+      }
+    }
+  }
+
+  /**
+   * Deletes an object immediately if it is unused, or otherwise marks it for deletion when it
+   * becomes unused.
+   */
+  private void deleteWhenUnused(Resource resource) {
+    List<ResourceReferences.Reference> uses =
+        ResourceConsumers.after(state, tx).blockingGc(resource);
+    uses.stream()
+        .filter(use ->
+            use.active() && use.retentionReason() == ResourceReferences.RetentionReason.CURRENT)
+        .findFirst()
+        .ifPresent(activeUse -> {
+          throw Rejection.failedPrecondition(
+              "%s '%s' is in use by the following service: %s"
+                  .formatted(
+                      resource.kind().displayName(), resource.meta().name(), activeUse.name()));
+        });
+    if (uses.isEmpty()) {
+      tx.delete(resource);
+      members.drop(resource);
+    } else {
+      tx.requireUnchanged(resource);
+      members.markForDeletion(resource);
+      tx.reportChange(resource, ObjectChange.Action.REMOVED);
+    }
+  }
+
+  private void write(String reason) {
+    members.checkSize();
+    Optional<ApplySet> set = members.write();
+    if (set.isPresent() && !tx.changesNothing()) {
+      long changed = tx.changes().stream().filter(ObjectChange::isChange).count();
+      tx.event(
+          set.get(), reason, changed + (changed == 1 ? " object changed" : " objects changed"));
+    }
+  }
+}

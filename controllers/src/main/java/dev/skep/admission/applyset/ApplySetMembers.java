@@ -1,0 +1,228 @@
+package dev.skep.admission.applyset;
+
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.Id;
+import dev.skep.api.model.ApplySet;
+import dev.skep.api.model.ApplySet.Member;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Resource;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.value.Kind;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * Tracks the members of one apply set before and after a request, and checks them against the
+ * members of other sets.
+ */
+final class ApplySetMembers {
+  private static final Comparator<Key> ORDER =
+      Comparator.comparing(Key::kind).thenComparing(Key::object);
+
+  private final ClusterState state;
+  private final TransactionBuilder tx;
+  private final String name;
+  private final Optional<ApplySet> before;
+  private final List<ApplySet> others;
+  private final Map<Key, Member> after = new TreeMap<>(ORDER);
+  private final Set<Key> processed = new HashSet<>();
+
+  private record Key(Kind kind, Id object) {}
+
+  ApplySetMembers(ClusterState state, TransactionBuilder tx, String name) {
+    this.state = state;
+    this.tx = tx;
+    this.name = name;
+    before = state.idByName(Kind.SET, name).flatMap(state::applySet);
+    others =
+        state
+            .resources(Kind.SET)
+            .map(ApplySet.class::cast)
+            .filter(set -> !set.meta().name().equals(name))
+            .sorted(Comparator.comparing(set -> set.meta().name()))
+            .toList();
+    before.ifPresent(set ->
+        set.members().stream()
+            .filter(this::exists)
+            .forEach(member -> after.put(key(member), member)));
+  }
+
+  private static Key key(Member member) {
+    return new Key(member.kind(), member.object());
+  }
+
+  private static Key key(Resource resource) {
+    return new Key(resource.kind(), resource.id());
+  }
+
+  private boolean exists(Member member) {
+    return state.resource(member.kind(), member.object()).isPresent();
+  }
+
+  /**
+   * Returns the apply set, other than this one, that owns the entire object rather than individual
+   * fields, if any.
+   */
+  private Optional<ApplySet> otherOwner(Resource resource) {
+    return others.stream()
+        .filter(set ->
+            set.member(resource.kind(), resource.id())
+                .filter(member -> !member.pendingDeletion())
+                .isPresent())
+        .findFirst();
+  }
+
+  /** Rejects an object that another apply set owns. */
+  void checkNotOwnedByOtherSet(Resource resource) {
+    otherOwner(resource)
+        .ifPresent(set -> {
+          throw Rejection.alreadyExists(
+              ("%s %s belongs to set %s; apply with --set %s, or remove it from that set's"
+                      + " manifests first")
+                  .formatted(
+                      resource.kind().displayName(),
+                      resource.meta().name(),
+                      set.meta().name(),
+                      set.meta().name()));
+        });
+  }
+
+  /** Adds an object to the set. The request is rejected if another set owns the object. */
+  void claim(Resource resource) {
+    checkNotOwnedByOtherSet(resource);
+    processed.add(key(resource));
+    after.put(key(resource), Member.of(resource));
+  }
+
+  /**
+   * Sets the fields of an object that this apply set owns, replacing any previously owned fields.
+   */
+  void claimFields(Resource resource, Collection<String> fields) {
+    processed.add(key(resource));
+    if (fields.isEmpty()) {
+      after.remove(key(resource));
+    } else {
+      after.put(
+          key(resource),
+          new Member(resource.kind(), resource.id(), fields.stream().sorted().toList(), false));
+    }
+  }
+
+  /** Returns whether this request has already processed the object. */
+  boolean isProcessed(Resource resource) {
+    return processed.contains(key(resource));
+  }
+
+  /** Returns the name of the other apply set that owns a field, if there is one. */
+  Optional<String> ownerOf(Resource resource, String field) {
+    return others.stream()
+        .filter(set ->
+            set.member(resource.kind(), resource.id())
+                .filter(member -> member.fields().contains(field))
+                .isPresent())
+        .map(set -> set.meta().name())
+        .findFirst();
+  }
+
+  /** Returns the fields of an object that the set owned before this request. */
+  List<String> fieldsOf(Resource resource) {
+    return before
+        .flatMap(set -> set.member(resource.kind(), resource.id()))
+        .map(Member::fields)
+        .orElse(List.of());
+  }
+
+  /** Returns the existing members of the apply set that are not included in this request. */
+  List<Member> unmentioned() {
+    return after.values().stream()
+        .filter(member -> !member.pendingDeletion() && !processed.contains(key(member)))
+        .toList();
+  }
+
+  /** Removes an object from the set. */
+  void drop(Resource resource) {
+    processed.add(key(resource));
+    after.remove(key(resource));
+  }
+
+  /** Marks a member for deletion as soon as it is no longer in use. */
+  void markForDeletion(Resource resource) {
+    processed.add(key(resource));
+    after.put(key(resource), Member.of(resource).withPendingDeletion(true));
+  }
+
+  /** Rejects the request if the set would have too many members. */
+  void checkSize() {
+    if (after.size() > ApplySet.MAX_MEMBERS) {
+      throw Rejection.invalid(
+          ("set %s would have %s objects, but the limit is %s; split the manifests and apply each"
+                  + " part with a different --set name")
+              .formatted(name, after.size(), ApplySet.MAX_MEMBERS));
+    }
+  }
+
+  /** Returns whether another set owns the object, in which case this set must not delete it. */
+  boolean isOwnedByOtherSet(Resource resource) {
+    return otherOwner(resource).isPresent();
+  }
+
+  /**
+   * Rewrites newly claimed objects even if they are unchanged. If two sets claim the same object
+   * concurrently, this causes a write conflict, and the later request is retried against the new
+   * state.
+   */
+  private void touchNewMembers() {
+    Set<Key> written = tx.written().map(ApplySetMembers::key).collect(Collectors.toSet());
+    for (Member member : after.values()) {
+      if (!member.pendingDeletion() && isNew(member) && !written.contains(key(member))) {
+        state
+            .resource(member.kind(), member.object())
+            .ifPresent(resource -> {
+              tx.requireUnchanged(resource);
+              tx.mutate(new Mutation.Put(resource));
+            });
+      }
+    }
+  }
+
+  private boolean isNew(Member member) {
+    return before
+        .flatMap(set -> set.member(member.kind(), member.object()))
+        .filter(known -> !known.pendingDeletion() && known.fields().containsAll(member.fields()))
+        .isEmpty();
+  }
+
+  /** Writes the apply set if its members changed. */
+  Optional<ApplySet> write() {
+    touchNewMembers();
+    List<Member> members = new ArrayList<>(after.values());
+    if (before.isEmpty()) {
+      if (members.isEmpty()) {
+        return Optional.empty();
+      }
+      ApplySet created =
+          new ApplySet(Metadata.of(tx.newId(Kind.SET, name), name, Map.of()), members);
+      tx.mutate(new Mutation.Put(created));
+      return Optional.of(created);
+    }
+    ApplySet set = before.get().withMembers(members);
+    if (members.isEmpty()) {
+      tx.requireUnchanged(before.get());
+      tx.mutate(new Mutation.Delete(Kind.SET, set.id()));
+    } else if (!set.equals(before.get())) {
+      tx.requireUnchanged(before.get());
+      tx.mutate(new Mutation.Put(set));
+    }
+    return Optional.of(set);
+  }
+}

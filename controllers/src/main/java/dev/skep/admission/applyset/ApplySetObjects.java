@@ -1,0 +1,143 @@
+package dev.skep.admission.applyset;
+
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.admission.diff.FieldDiff;
+import dev.skep.admission.network.StackNetworks;
+import dev.skep.admission.payload.StackPayloads;
+import dev.skep.api.Id;
+import dev.skep.api.intent.DesiredNetwork;
+import dev.skep.api.intent.DesiredNotification;
+import dev.skep.api.intent.DesiredPayload;
+import dev.skep.api.intent.DesiredPolicy;
+import dev.skep.api.model.Event;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.Notification;
+import dev.skep.api.model.Payload;
+import dev.skep.api.model.Policy;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.Stack;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.tree.JsonWriter;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.PayloadVersion;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the networks, secrets, configs, policies and notifications that do not belong to a stack.
+ */
+record ApplySetObjects(ClusterState state, TransactionBuilder tx, ApplySetMembers members) {
+  /** Creates or updates a network. */
+  void apply(DesiredNetwork desired) {
+    Optional<Network> existing = state.networkByName(desired.name());
+    if (existing.isEmpty()) {
+      members.claim(StackNetworks.create(state, tx, desired));
+      return;
+    }
+    StackNetworks.checkSpecUnchanged(existing.get(), desired, "it");
+    checkNotOwnedByStack(existing.get());
+    members.claim(existing.get());
+    StackNetworks.relabel(tx, existing.get(), desired.labels());
+  }
+
+  /** Creates or updates a policy. */
+  void apply(DesiredPolicy desired) {
+    Optional<Policy> existing =
+        state
+            .idByName(Kind.POLICY, desired.name())
+            .flatMap(id -> state.resource(Kind.POLICY, id))
+            .map(Policy.class::cast);
+    Metadata meta =
+        existing
+            .map(policy -> policy.meta().withLabels(desired.labels()))
+            .orElseGet(() ->
+                Metadata.of(
+                    tx.newId(Kind.POLICY, desired.name()), desired.name(), desired.labels()));
+    Policy policy =
+        new Policy(
+            meta,
+            JsonWriter.compact(desired.schema()),
+            desired.message(),
+            desired.enforce(),
+            desired.appliesTo());
+    members.claim(policy);
+    if (existing.isEmpty()) {
+      tx.create(policy, FieldDiff.created(policy));
+    } else if (existing.get().equals(policy)) {
+      tx.keepUnchanged(policy);
+    } else {
+      tx.update(existing.get(), policy, false, FieldDiff.changed(existing.get(), policy));
+    }
+  }
+
+  /**
+   * Creates or updates a notification. A new notification receives only events that occur after its
+   * creation.
+   */
+  void apply(DesiredNotification desired) {
+    Optional<Notification> existing =
+        state
+            .idByName(Kind.NOTIFICATION, desired.name())
+            .flatMap(id -> state.resource(Kind.NOTIFICATION, id))
+            .map(Notification.class::cast);
+    if (existing.isEmpty()) {
+      Id id = tx.newId(Kind.NOTIFICATION, desired.name());
+      long lastEvent = state.events().mapToLong(Event::number).max().orElse(0);
+      Notification created =
+          new Notification(
+              Metadata.of(id, desired.name(), desired.labels()), desired.spec(), lastEvent, "");
+      members.claim(created);
+      tx.create(created, FieldDiff.created(created));
+      return;
+    }
+    Notification before = existing.get();
+    Notification after =
+        before.withMeta(before.meta().withLabels(desired.labels())).withSpec(desired.spec());
+    members.claim(after);
+    if (before.equals(after)) {
+      tx.keepUnchanged(after);
+    } else {
+      boolean sameSpec = before.spec().equals(after.spec());
+      tx.update(
+          before,
+          sameSpec ? after : after.withProblem(""),
+          false,
+          FieldDiff.changed(before, after));
+    }
+  }
+
+  /** Rejects an object that belongs to a stack. */
+  static void checkNotOwnedByStack(Resource resource) {
+    String stack = resource.meta().labels().get(Stack.NAMESPACE_LABEL);
+    if (stack != null) {
+      throw Rejection.alreadyExists(
+          "%s %s belongs to stack %s; manage it in that stack's files"
+              .formatted(resource.kind().displayName(), resource.meta().name(), stack));
+    }
+  }
+
+  /**
+   * Creates or updates a secret or config.
+   *
+   * @param version the staged content, or null to keep the current content
+   */
+  void apply(Kind kind, DesiredPayload desired, @Nullable PayloadVersion version) {
+    StackPayloads.checkName(kind, desired.name());
+    Optional<Payload> existing =
+        state.idByName(kind, desired.name()).flatMap(id -> state.payload(kind, id));
+    if (existing.isPresent()) {
+      checkNotOwnedByStack(existing.get());
+      members.claim(existing.get());
+      PayloadVersion target = version == null ? existing.get().versions().getLast() : version;
+      StackPayloads.update(tx, existing.get(), desired.labels(), target);
+    } else if (version != null) {
+      members.claim(StackPayloads.create(tx, kind, desired.name(), desired.labels(), version));
+    } else {
+      throw Rejection.invalid(
+          "%s %s does not exist, so its manifest must include the content"
+              .formatted(kind.displayName(), desired.name()));
+    }
+  }
+}

@@ -1,0 +1,144 @@
+package dev.skep.admission.applyset;
+
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.intent.DesiredCluster;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.state.ClusterState;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Applies the cluster settings that manifests specify. */
+final class ClusterSettings {
+  private final TransactionBuilder tx;
+  private final FieldOwnership ownership;
+
+  ClusterSettings(TransactionBuilder tx, ApplySetMembers members) {
+    this.tx = tx;
+    ownership = new FieldOwnership(members);
+  }
+
+  /** Updates the settings and labels that differ from the manifest. */
+  void apply(ClusterState state, DesiredCluster desired) {
+    Cluster cluster =
+        state
+            .cluster()
+            .orElseThrow(() ->
+                Rejection.failedPrecondition(
+                    "the cluster does not exist yet; initialize it first"));
+    // As in Swarm, the address pool is immutable, because network subnets are allocated from it.
+    checkImmutable("addressPool", cluster.spec().addressPool(), desired.addressPool());
+    checkImmutable("subnetSize", cluster.spec().subnetSize(), desired.subnetSize());
+    apply(cluster, desired);
+  }
+
+  private static <T> void checkImmutable(String field, T current, @Nullable T desired) {
+    if (desired != null && !desired.equals(current)) {
+      throw Rejection.failedPrecondition(
+          field
+              + " cannot be changed after the cluster is initialized; the current value is "
+              + current);
+    }
+  }
+
+  private void apply(Cluster cluster, DesiredCluster desired) {
+    Cluster.Spec current = cluster.spec();
+    Cluster.Spec spec =
+        current
+            .withHeartbeatPeriod(orDefault(desired.heartbeatPeriod(), current.heartbeatPeriod()))
+            .withMissedHeartbeats(orDefault(desired.missedHeartbeats(), current.missedHeartbeats()))
+            .withTaskHistoryLimit(orDefault(desired.taskHistoryLimit(), current.taskHistoryLimit()))
+            .withCertificateExpiry(
+                orDefault(desired.certificateExpiry(), current.certificateExpiry()));
+    change(cluster, desired.labels(), specifiedFields(desired), spec);
+  }
+
+  private static <T> T orDefault(@Nullable T desired, T fallback) {
+    return desired == null ? fallback : desired;
+  }
+
+  private static Map<String, String> specifiedFields(DesiredCluster desired) {
+    Map<String, String> fields = new LinkedHashMap<>();
+    put(fields, "heartbeatPeriod", formatNullable(desired.heartbeatPeriod()));
+    put(fields, "missedHeartbeats", desired.missedHeartbeats());
+    put(fields, "taskHistoryLimit", desired.taskHistoryLimit());
+    put(fields, "addressPool", desired.addressPool());
+    put(fields, "subnetSize", desired.subnetSize());
+    put(fields, "certificateExpiry", formatNullable(desired.certificateExpiry()));
+    return fields;
+  }
+
+  private static void put(Map<String, String> fields, String field, @Nullable Object value) {
+    if (value != null) {
+      fields.put(field, value.toString());
+    }
+  }
+
+  /** Formats a duration in manifest syntax, for example {@code 1m30s}. */
+  private static @Nullable String formatNullable(@Nullable Duration duration) {
+    return duration == null ? null : format(duration);
+  }
+
+  private static String format(Duration duration) {
+    return duration.toString().substring("PT".length()).toLowerCase(Locale.ROOT);
+  }
+
+  /**
+   * Releases the cluster from the apply set. The labels that the set owns are removed; all other
+   * settings are kept.
+   */
+  void release(Cluster cluster) {
+    change(cluster, Map.of(), Map.of(), cluster.spec());
+  }
+
+  private void change(
+      Cluster cluster,
+      Map<String, String> labels,
+      Map<String, String> specified,
+      Cluster.Spec spec) {
+    Cluster updated =
+        cluster
+            .withMeta(cluster.meta().withLabels(ownership.labels(cluster, labels)))
+            .withSpec(spec);
+    ownership.claim(cluster, fields(cluster), FieldOwnership.fields(labels, specified));
+    if (updated.equals(cluster)) {
+      tx.reportUnchanged(cluster);
+    } else {
+      var changes = FieldOwnership.between(fields(cluster), fields(updated));
+      tx.update(cluster, updated, false, changes);
+      tx.event(
+          cluster,
+          "ClusterUpdated",
+          String.join(
+              ", ",
+              changes.stream()
+                  .map(fieldChange ->
+                      fieldChange.path().startsWith("labels.")
+                          ? fieldChange.summary()
+                          : fieldChange.describeWithValues())
+                  .toList()));
+    }
+  }
+
+  private static Map<String, String> fields(Cluster cluster) {
+    Cluster.Spec spec = cluster.spec();
+    return FieldOwnership.fields(
+        cluster.meta().labels(),
+        Map.of(
+            "heartbeatPeriod",
+            format(spec.heartbeatPeriod()),
+            "missedHeartbeats",
+            "" + spec.missedHeartbeats(),
+            "taskHistoryLimit",
+            "" + spec.taskHistoryLimit(),
+            "addressPool",
+            spec.addressPool(),
+            "subnetSize",
+            "" + spec.subnetSize(),
+            "certificateExpiry",
+            format(spec.certificateExpiry())));
+  }
+}

@@ -1,0 +1,154 @@
+package dev.skep.admission.decision;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Config;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Notification;
+import dev.skep.api.model.Policy;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.Secret;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.Stack;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * Looks up objects in the same order as Docker Swarm: by full ID, then by exact name, then by ID
+ * prefix. A reference that matches no object or several objects is rejected with a {@link
+ * RejectedException}.
+ */
+public final class ObjectLookup {
+  private ObjectLookup() {}
+
+  /** Returns the node with the given ID, hostname or unique ID prefix. */
+  public static Node node(ClusterState state, String reference) {
+    return require(state.nodes().toList(), Kind.NODE, reference);
+  }
+
+  /**
+   * Finds the node that a manifest refers to by hostname or full ID. ID prefixes are not accepted,
+   * because a prefix could match a different node after a new one joins.
+   *
+   * @return the node, or empty if none matches
+   * @throws RejectedException if several nodes match
+   */
+  public static Optional<Node> findNodeForManifest(ClusterState state, String reference) {
+    List<Node> matches =
+        state
+            .nodes()
+            .filter(node ->
+                node.meta().name().equals(reference)
+                    || node.id().toString().equalsIgnoreCase(reference))
+            .toList();
+    return find(matches, Kind.NODE, reference);
+  }
+
+  /**
+   * Returns the service with the given ID, name or unique ID prefix. Services that are being
+   * removed are ignored.
+   */
+  public static Service service(ClusterState state, String reference) {
+    // Fast path: only a full ID takes precedence over an exact name, and names are indexed.
+    return Optional.of(reference)
+        .filter(name -> name.length() != Id.TEXT_LENGTH)
+        .flatMap(state::serviceByName)
+        .orElseGet(() -> require(state.activeServices().toList(), Kind.SERVICE, reference));
+  }
+
+  /** Returns the stack with the given name. Stacks that are being removed are ignored. */
+  public static Stack stack(ClusterState state, String name) {
+    return state
+        .stackByName(name)
+        .filter(stack -> !stack.isRemoving())
+        .orElseThrow(() -> stackNotFound(name));
+  }
+
+  /** Returns the network with the given ID, name or unique ID prefix. */
+  public static Network network(ClusterState state, String reference) {
+    return named(state, Kind.NETWORK, Network.class, reference);
+  }
+
+  /** Returns the secret with the given ID, name or unique ID prefix. */
+  public static Secret secret(ClusterState state, String reference) {
+    return named(state, Kind.SECRET, Secret.class, reference);
+  }
+
+  /** Returns the config with the given ID, name or unique ID prefix. */
+  public static Config config(ClusterState state, String reference) {
+    return named(state, Kind.CONFIG, Config.class, reference);
+  }
+
+  /** Returns the policy with the given ID, name or unique ID prefix. */
+  public static Policy policy(ClusterState state, String reference) {
+    return named(state, Kind.POLICY, Policy.class, reference);
+  }
+
+  /** Returns the notification with the given ID, name or unique ID prefix. */
+  public static Notification notification(ClusterState state, String reference) {
+    return named(state, Kind.NOTIFICATION, Notification.class, reference);
+  }
+
+  /**
+   * Returns the object with the given ID, name or unique ID prefix. Names must be unique within the
+   * kind.
+   */
+  public static <T extends Resource> T named(
+      ClusterState state, Kind kind, Class<T> type, String reference) {
+    return require(state.resources(kind).map(type::cast).toList(), kind, reference);
+  }
+
+  /** Returns the rejection for an unknown stack, with the same message as the Docker CLI. */
+  public static RejectedException stackNotFound(String name) {
+    return Rejection.notFound("Nothing found in stack: " + name);
+  }
+
+  /** Returns the rejection for an unknown object, with the same message as Docker Swarm. */
+  public static RejectedException notFound(Kind kind, String reference) {
+    return Rejection.notFound(kind.displayName() + " " + reference + " not found");
+  }
+
+  private static <T extends Resource> T require(List<T> candidates, Kind kind, String reference) {
+    return find(candidates, kind, reference).orElseThrow(() -> notFound(kind, reference));
+  }
+
+  private static <T extends Resource> Optional<T> find(
+      List<T> candidates, Kind kind, String reference) {
+    if (reference.isEmpty()) {
+      return Optional.empty();
+    }
+    String lowerCase = reference.toLowerCase(Locale.ROOT);
+    List<Predicate<T>> rules =
+        List.of(
+            candidate -> reference.length() == Id.TEXT_LENGTH && hasIdPrefix(candidate, lowerCase),
+            candidate -> candidate.meta().name().equals(reference),
+            candidate -> hasIdPrefix(candidate, lowerCase));
+    for (Predicate<T> rule : rules) {
+      List<T> matches = candidates.stream().filter(rule).toList();
+      if (matches.size() > 1) {
+        throw Rejection.ambiguous(
+            kind.displayName()
+                + " "
+                + reference
+                + " is ambiguous ("
+                + matches.size()
+                + " matches found)",
+            kind == Kind.NODE
+                ? "Use the node's ID instead. To find it, run 'skep node ls'."
+                : "Use the full ID instead.");
+      }
+      if (!matches.isEmpty()) {
+        return Optional.of(matches.getFirst());
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static boolean hasIdPrefix(Resource candidate, String prefix) {
+    return candidate.id().toString().startsWith(prefix);
+  }
+}

@@ -1,0 +1,149 @@
+package dev.skep.admission.network;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Ownership;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.Id;
+import dev.skep.api.intent.DesiredNetwork;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.rules.NetworkRules;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.ResourceReferences;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.NameRules;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Admission rules for networks that are created or removed individually instead of through a stack
+ * file. The rules and messages follow Docker Swarm.
+ */
+public final class NetworkAdmission {
+  private NetworkAdmission() {}
+
+  /** Creates a network that does not belong to a stack. */
+  public static AdmittedRequest create(
+      ClusterState state, Request request, DesiredNetwork desired) {
+    checkName(state, desired.name());
+    checkDriver(desired);
+    checkIngress(desired);
+    TransactionBuilder tx = new TransactionBuilder(request, "network create");
+    SubnetRules.check(state, tx, desired.name(), desired.spec());
+    Id id = tx.newId(Kind.NETWORK, desired.name());
+    Network network =
+        new Network(Metadata.of(id, desired.name(), desired.labels()), desired.spec());
+    tx.create(network);
+    return tx.event(network, "NetworkCreated", "created").build();
+  }
+
+  private static void checkName(ClusterState state, String name) {
+    Rejection.check(NameRules.validateObjectName(name).map("network "::concat));
+    if (name.equals(Network.INGRESS)) {
+      state
+          .idByName(Kind.NETWORK, name)
+          .ifPresent(id -> {
+            throw Rejection.alreadyExists("ingress network (" + id + ") is already present");
+          });
+    }
+    if (Network.PREDEFINED.contains(name) || state.idByName(Kind.NETWORK, name).isPresent()) {
+      throw Rejection.networkExists(name);
+    }
+  }
+
+  /**
+   * Validates the ingress network. The cluster normally creates it automatically; users create it
+   * only to choose its subnet.
+   */
+  private static void checkIngress(DesiredNetwork desired) {
+    if (desired.name().equals(Network.INGRESS)
+        && (desired.spec().attachable() || desired.spec().internal())) {
+      throw Rejection.invalid(
+          "network ingress is reserved for published ports and cannot be attachable or internal");
+    }
+  }
+
+  private static void checkDriver(DesiredNetwork desired) {
+    String driver = desired.spec().driver();
+    if (!driver.equals(NetworkRules.OVERLAY)) {
+      throw Rejection.unsupported(
+          "driver %s is not supported; cluster networks must use the %s driver"
+              .formatted(driver, NetworkRules.OVERLAY));
+    }
+  }
+
+  /** Removes a network. The request is rejected if the network is in use. */
+  public static AdmittedRequest remove(ClusterState state, Request request, Network network) {
+    findServiceUsage(state, network)
+        .ifPresent(message -> {
+          throw Rejection.failedPrecondition(message, usageHint(state, network));
+        });
+    findTaskUsage(state, network)
+        .or(() -> ResourceReferences.in(state).checkDeletion(network))
+        .ifPresent(message -> {
+          throw ResourceReferences.in(state).isBeingReleased(network)
+              ? Rejection.temporary(message)
+              : Rejection.failedPrecondition(message);
+        });
+    Ownership.checkNotOwned(state, network);
+    TransactionBuilder tx = new TransactionBuilder(request, "network rm");
+    tx.delete(network);
+    return tx.event(network, "NetworkRemoved", "removed").build();
+  }
+
+  /**
+   * Returns Swarm's error message if the network is used by a service, ignoring services that are
+   * being removed.
+   */
+  private static Optional<String> findServiceUsage(ClusterState state, Network network) {
+    String name = network.meta().name();
+    return attachedServices(state, name)
+        .map(Service::id)
+        .min(Comparator.naturalOrder())
+        .map(id ->
+            name.equals(Network.INGRESS)
+                ? "ingress network cannot be removed because service " + id + " depends on it"
+                : "network " + network.id() + " is in use by service " + id);
+  }
+
+  private static Stream<Service> attachedServices(ClusterState state, String network) {
+    return state
+        .activeServices()
+        .filter(service ->
+            state.spec(service.id()).filter(spec -> isAttachedTo(spec, network)).isPresent());
+  }
+
+  private static String usageHint(ClusterState state, Network network) {
+    String name = network.meta().name();
+    List<String> services =
+        attachedServices(state, name).map(service -> service.meta().name()).sorted().toList();
+    return "To remove network %s, first remove or update the services that use it: %s."
+        .formatted(name, String.join(", ", services));
+  }
+
+  /** Returns Swarm's error message if the network is used by a non-terminated task. */
+  private static Optional<String> findTaskUsage(ClusterState state, Network network) {
+    return state
+        .tasks()
+        .filter(task -> !task.state().isTerminal())
+        .filter(task ->
+            state
+                .serviceRevision(task.revision())
+                .filter(revision -> isAttachedTo(revision.spec(), network.meta().name()))
+                .isPresent())
+        .map(Task::id)
+        .min(Comparator.naturalOrder())
+        .map(id -> "network " + network.id() + " is in use by task " + id);
+  }
+
+  private static boolean isAttachedTo(ServiceSpec spec, String network) {
+    return spec.addressedNetworks().contains(network);
+  }
+}

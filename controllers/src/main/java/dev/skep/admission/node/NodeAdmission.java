@@ -1,0 +1,175 @@
+package dev.skep.admission.node;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Node;
+import dev.skep.api.rules.NetworkRules;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.value.Kind;
+import dev.skep.controllers.slots.SingletonFence;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Admission rules for initializing the cluster and for adding, updating and removing nodes. */
+public final class NodeAdmission {
+  private NodeAdmission() {}
+
+  /** Initializes an empty cluster state by creating the cluster object and the first node. */
+  public static AdmittedRequest initialize(
+      ClusterState state,
+      Request request,
+      Cluster.Spec spec,
+      Cluster.Trust trust,
+      NewNode firstNode) {
+    if (state.cluster().isPresent()) {
+      throw Rejection.failedPrecondition("the cluster is already initialized");
+    }
+    Rejection.check("cluster", NetworkRules.checkPool(spec.addressPool(), spec.subnetSize()));
+    checkPort(spec);
+    TransactionBuilder tx = new TransactionBuilder(request, "init");
+    Cluster cluster =
+        new Cluster(
+            Metadata.of(clusterId(request.transaction()), Cluster.NAME, Map.of()), spec, trust);
+    Node node = nodeOf(firstNode);
+    tx.create(cluster);
+    tx.create(node);
+    return tx.event(
+            cluster, "ClusterInitialized", "cluster initialized with node " + node.meta().name())
+        .build();
+  }
+
+  /** Returns the ID of the cluster that the given transaction creates. */
+  public static Id clusterId(Id transaction) {
+    return Id.derive(transaction, "cluster");
+  }
+
+  private static void checkPort(Cluster.Spec spec) {
+    int port = spec.dataPathPort();
+    if (port < Cluster.Spec.MIN_DATA_PATH_PORT || port > Cluster.Spec.MAX_DATA_PATH_PORT) {
+      throw Rejection.invalid(
+          "invalid data path port %s: must be between %s and %s"
+              .formatted(port, Cluster.Spec.MIN_DATA_PATH_PORT, Cluster.Spec.MAX_DATA_PATH_PORT));
+    }
+  }
+
+  /** Adds a joining host to the cluster as a node. */
+  public static AdmittedRequest admit(ClusterState state, Request request, NewNode desired) {
+    if (state.cluster().isEmpty()) {
+      throw Rejection.failedPrecondition("the cluster does not exist yet; initialize it first");
+    }
+    if (state.node(desired.id()).isPresent()) {
+      throw Rejection.alreadyExists("node " + desired.id() + " is already a member of the cluster");
+    }
+    Node node = nodeOf(desired);
+    if (node.manager() != null) {
+      ManagerAddressRules.check(state, node, node.manager());
+    }
+    TransactionBuilder tx = new TransactionBuilder(request, "join");
+    tx.requireAbsent(Kind.NODE, node.id());
+    tx.create(node);
+    String role = node.role() == Node.Role.MANAGER ? "a manager" : "a worker";
+    return tx.event(node, "NodeJoined", "joined as " + role).build();
+  }
+
+  /** Returns the node object for a joining host. */
+  public static Node nodeOf(NewNode desired) {
+    return new Node(
+        Metadata.of(desired.id(), desired.description().hostname(), Map.of()),
+        desired.role(),
+        desired.availability(),
+        desired.description(),
+        desired.role() == Node.Role.MANAGER ? desired.manager().orElse(null) : null,
+        Node.Status.unknown(),
+        desired.role() == Node.Role.MANAGER ? null : desired.manager().orElse(null));
+  }
+
+  /** Changes a node's role, availability or labels. */
+  public static AdmittedRequest update(
+      ClusterState state, Request request, Node node, NodeUpdate update) {
+    Map<String, String> labels = new TreeMap<>(node.meta().labels());
+    labels.putAll(update.labelsToAdd());
+    update.labelsToRemove().forEach(labels::remove);
+    Node updated =
+        node.withAvailability(update.availability().orElse(node.availability()))
+            .withRole(update.role().orElse(node.role()))
+            .withMeta(node.meta().withLabels(labels));
+    TransactionBuilder tx = new TransactionBuilder(request, "node update");
+    if (updated.equals(node)) {
+      tx.reportUnchanged(node);
+      return tx.build();
+    }
+    ManagerAdmission.checkRole(state, node, updated.role(), tx);
+    tx.update(node, updated);
+    return tx.event(node, "NodeUpdated", String.join(", ", differences(node, updated))).build();
+  }
+
+  /**
+   * Returns a human-readable description of each difference between two versions of a node, for use
+   * in events.
+   */
+  public static List<String> differences(Node before, Node after) {
+    List<String> differences = new ArrayList<>();
+    if (before.role() != after.role()) {
+      differences.add("role set to " + after.role().name().toLowerCase(Locale.ROOT));
+    }
+    if (before.availability() != after.availability()) {
+      differences.add(
+          "availability set to " + after.availability().name().toLowerCase(Locale.ROOT));
+    }
+    Map<String, String> old = before.meta().labels();
+    Map<String, String> now = after.meta().labels();
+    now.forEach((key, value) -> {
+      if (!value.equals(old.get(key))) {
+        differences.add("label " + key + " set to " + value);
+      }
+    });
+    old.keySet().stream()
+        .filter(key -> !now.containsKey(key))
+        .forEach(key -> differences.add("label " + key + " removed"));
+    return differences;
+  }
+
+  /**
+   * Removes a node and deletes its tasks, so that no references to the node remain. This frees
+   * their slots, and replacement tasks are scheduled on other nodes.
+   *
+   * <p>Two kinds of tasks are kept: completed tasks of a replicated job, which count toward its
+   * completions, and singleton tasks whose lease has not expired, because they may still be running
+   * on the node.
+   */
+  public static AdmittedRequest remove(
+      ClusterState state, Request request, Node node, boolean force) {
+    if (node.role() == Node.Role.MANAGER) {
+      throw Rejection.failedPrecondition(
+          ("node %s is a cluster manager and is a member of the raft cluster. It must be demoted"
+                  + " to worker before removal")
+              .formatted(node.id()),
+          "Run 'skep node demote %s' first.".formatted(node.meta().name()));
+    }
+    if (node.status().state() != Node.State.DOWN && !force) {
+      throw Rejection.failedPrecondition(
+          "node " + node.id() + " is not down and can't be removed",
+          "Run 'skep swarm leave' on %s and wait until the node is down, or use --force."
+              .formatted(node.meta().name()));
+    }
+    TransactionBuilder tx = new TransactionBuilder(request, "node rm");
+    state
+        .tasksOnNode(node.id())
+        .filter(task -> !task.isCompletion() || task.slotNode() != null)
+        .filter(task -> !SingletonFence.mayHoldLease(state, task))
+        .map(task -> task.id())
+        .sorted()
+        .forEach(task -> tx.mutate(new Mutation.Delete(Kind.TASK, task)));
+    tx.delete(node);
+    return tx.event(node, "NodeRemoved", "removed" + (force ? " with --force" : "")).build();
+  }
+}

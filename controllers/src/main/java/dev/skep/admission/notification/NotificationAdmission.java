@@ -1,0 +1,39 @@
+package dev.skep.admission.notification;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.Notification;
+import dev.skep.api.state.ClusterState;
+import java.util.List;
+
+/** Records the delivery status of notifications. */
+public final class NotificationAdmission {
+  private NotificationAdmission() {}
+
+  /** Implements {@link dev.skep.admission.Admission#recordDeliveries}. */
+  public static AdmittedRequest recordDeliveries(
+      ClusterState state, Request request, List<Notification> notifications) {
+    TransactionBuilder tx = new TransactionBuilder(request, "notifications");
+    for (Notification reported : notifications) {
+      state
+          .resource(reported.kind(), reported.id())
+          .map(Notification.class::cast)
+          .filter(stored -> stored.spec().equals(reported.spec()))
+          .ifPresent(stored -> recordDeliveries(tx, stored, reported));
+    }
+    return tx.build();
+  }
+
+  private static void recordDeliveries(
+      TransactionBuilder tx, Notification stored, Notification reported) {
+    Notification updated =
+        stored.withLastSentEvent(reported.lastSentEvent()).withProblem(reported.problem());
+    if (!updated.equals(stored)) {
+      tx.update(stored, updated);
+      if (stored.problem().isEmpty() && !updated.problem().isEmpty()) {
+        tx.event(stored, "NotificationFailed", updated.problem());
+      }
+    }
+  }
+}

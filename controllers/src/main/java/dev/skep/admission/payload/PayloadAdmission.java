@@ -1,0 +1,115 @@
+package dev.skep.admission.payload;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Ownership;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Payload;
+import dev.skep.api.model.Resource;
+import dev.skep.api.rules.PayloadRules;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.ResourceReferences;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.NameRules;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Admission rules for secrets and configs that are managed individually instead of through a stack
+ * file. The rules and messages follow Docker Swarm.
+ */
+public final class PayloadAdmission {
+  private PayloadAdmission() {}
+
+  /** Creates a standalone secret or config from staged content. */
+  public static AdmittedRequest create(ClusterState state, Request request, NewPayload desired) {
+    check(state, desired);
+    Kind kind = desired.kind();
+    TransactionBuilder tx = new TransactionBuilder(request, kind.displayName() + " create");
+    Metadata meta = Metadata.of(tx.newId(kind, desired.name()), desired.name(), desired.labels());
+    Payload payload = Payload.of(kind, meta, desired.version(), desired.templateDriver());
+    tx.create(payload);
+    return tx.event(payload, reasonPrefix(kind) + "Created", "created").build();
+  }
+
+  private static void check(ClusterState state, NewPayload desired) {
+    String kind = desired.kind().displayName();
+    if (NameRules.validateFileName(desired.name()).isPresent()) {
+      throw Rejection.invalid(
+          "invalid name, only 64 [a-zA-Z0-9-_.] characters allowed, and the start and end"
+              + " character must be [a-zA-Z0-9]");
+    }
+    Rejection.check(kind, PayloadRules.check(desired.kind(), desired.version().sizeBytes()));
+    String driver = desired.templateDriver();
+    if (!driver.isEmpty() && !driver.equals(FileReference.GOLANG)) {
+      throw Rejection.unsupported(
+          "template driver '" + driver + "' is not supported; the only supported driver is golang");
+    }
+    if (state.idByName(desired.kind(), desired.name()).isPresent()) {
+      throw Rejection.alreadyExists(kind + " " + desired.name() + " already exists");
+    }
+  }
+
+  /** Replaces the labels of a secret or config. No other field can be changed. */
+  public static AdmittedRequest relabel(
+      Request request, Resource payload, Map<String, String> labels) {
+    TransactionBuilder tx =
+        new TransactionBuilder(request, payload.kind().displayName() + " update");
+    if (payload.meta().labels().equals(labels)) {
+      tx.reportUnchanged(payload);
+      return tx.build();
+    }
+    Resource after = payload.with(payload.meta().withLabels(labels));
+    tx.update(payload, after);
+    return tx.event(after, reasonPrefix(payload.kind()) + "Updated", "labels updated").build();
+  }
+
+  /** Removes a secret or config. The request is rejected if it is in use. */
+  public static AdmittedRequest remove(ClusterState state, Request request, Resource payload) {
+    checkUnused(state, payload);
+    Ownership.checkNotOwned(state, payload);
+    TransactionBuilder tx = new TransactionBuilder(request, payload.kind().displayName() + " rm");
+    tx.delete(payload);
+    return tx.event(payload, reasonPrefix(payload.kind()) + "Removed", "removed").build();
+  }
+
+  /**
+   * Rejects the removal of a secret or config that is in use. The error uses Swarm's message if a
+   * current service spec references the object, and a skep-specific message if a rollback revision
+   * or a remaining task does.
+   */
+  private static void checkUnused(ClusterState state, Resource payload) {
+    ResourceReferences usage = ResourceReferences.in(state);
+    List<String> serviceNames =
+        usage.of(payload).stream()
+            .filter(use ->
+                use.active() && use.retentionReason() == ResourceReferences.RetentionReason.CURRENT)
+            .map(ResourceReferences.Reference::name)
+            .distinct()
+            .sorted()
+            .toList();
+    if (!serviceNames.isEmpty()) {
+      throw Rejection.invalid(
+          "%s '%s' is in use by the following service%s: %s"
+              .formatted(
+                  payload.kind().displayName(),
+                  payload.meta().name(),
+                  serviceNames.size() == 1 ? "" : "s",
+                  String.join(", ", serviceNames)));
+    }
+    usage
+        .checkDeletion(payload)
+        .ifPresent(use -> {
+          throw usage.isBeingReleased(payload)
+              ? Rejection.temporary(use)
+              : Rejection.failedPrecondition(use);
+        });
+  }
+
+  private static String reasonPrefix(Kind kind) {
+    return kind == Kind.SECRET ? "Secret" : "Config";
+  }
+}

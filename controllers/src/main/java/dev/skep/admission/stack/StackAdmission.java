@@ -1,0 +1,115 @@
+package dev.skep.admission.stack;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectChange;
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.admission.network.IpCapacityCheck;
+import dev.skep.admission.service.PortTransfers;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.Stack;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.value.Kind;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+
+/** Admission rules for rolling back and removing stacks. */
+public final class StackAdmission {
+  private StackAdmission() {}
+
+  /**
+   * Rolls a stack back to an earlier revision. The result is recorded as a new revision.
+   *
+   * @param targetRevision the number of the target revision, or empty for the previous revision
+   */
+  public static AdmittedRequest rollback(
+      ClusterState state, Request request, Stack stack, OptionalLong targetRevision) {
+    TransactionBuilder tx = new TransactionBuilder(request, "rollback");
+    StackRollback.rollBack(state, tx, stack, RollbackTarget.of(stack, targetRevision));
+    PortTransfers.checkAndReorder(state, tx);
+    IpCapacityCheck.check(state, tx);
+    return RestoredLogins.of(state, stack.meta().name())
+        .applyTo(state, tx.build())
+        .withRestoresPriorState(true);
+  }
+
+  /**
+   * Removes the stack's services and marks the stack for removal. Its networks, secrets and configs
+   * are deleted after the last service. A stack that was deployed through the Docker API has no
+   * stack object, so one is created to drive the same cleanup.
+   */
+  public static AdmittedRequest remove(ClusterState state, Request request, String name) {
+    Optional<Stack> existing = state.stackByName(name);
+    if (StackServices.of(state, name).isEmpty()
+        && existing.filter(stack -> !stack.isRemoving()).isEmpty()) {
+      throw ObjectLookup.stackNotFound(name);
+    }
+    TransactionBuilder tx = new TransactionBuilder(request, "stack rm");
+    remove(state, tx, name);
+    return tx.build();
+  }
+
+  /**
+   * Deletes the record of a stack whose objects have all been removed individually through the
+   * Docker API. Does nothing if any of its objects still exist.
+   */
+  public static AdmittedRequest deleteRecord(ClusterState state, Request request, String name) {
+    TransactionBuilder tx = new TransactionBuilder(request, "stack rm");
+    boolean isEmpty =
+        Stream.of(Kind.SERVICE, Kind.NETWORK, Kind.SECRET, Kind.CONFIG)
+            .flatMap(state::resources)
+            .noneMatch(
+                resource -> name.equals(resource.meta().labels().get(Stack.NAMESPACE_LABEL)));
+    state
+        .stackByName(name)
+        .filter(stack -> isEmpty && !stack.isRemoving())
+        .ifPresent(_ -> remove(state, tx, name));
+    return tx.build();
+  }
+
+  /**
+   * Removes the remaining objects of the stack that {@code part} belongs to. The stack must have no
+   * services.
+   */
+  public static AdmittedRequest removeLeftovers(
+      ClusterState state, Request request, Resource part) {
+    String name = part.meta().labels().get(Stack.NAMESPACE_LABEL);
+    if (name == null || !StackServices.of(state, name).isEmpty()) {
+      throw Rejection.failedPrecondition(
+          part.kind().displayName() + " '" + part.meta().name() + "' is still in use by tasks");
+    }
+    TransactionBuilder tx = new TransactionBuilder(request, "stack rm");
+    remove(state, tx, name);
+    return tx.build();
+  }
+
+  /** Removes a stack as part of a larger transaction. */
+  public static void remove(ClusterState state, TransactionBuilder tx, String name) {
+    Optional<Stack> existing = state.stackByName(name);
+    List<Service> services = StackServices.of(state, name);
+    services.forEach(service -> tx.remove(service, service.markRemoving()));
+    Stack stack =
+        existing.orElseGet(
+            () -> Stack.of(Metadata.of(tx.newId(Kind.STACK, name), name, Map.of()), "", List.of()));
+    if (existing.isPresent()) {
+      tx.remove(stack, stack.markRemoving());
+    } else {
+      tx.mutate(new Mutation.Put(stack.markRemoving()));
+      tx.reportChange(stack, ObjectChange.Action.REMOVED);
+    }
+    tx.event(
+        stack,
+        "StackRemoved",
+        "removed, including "
+            + services.size()
+            + (services.size() == 1 ? " service" : " services"));
+  }
+}

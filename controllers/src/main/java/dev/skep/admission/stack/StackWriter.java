@@ -1,0 +1,238 @@
+package dev.skep.admission.stack;
+
+import dev.skep.admission.decision.ObjectChange;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.Id;
+import dev.skep.api.codec.ApiCodec;
+import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.Stack;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.store.Store;
+import dev.skep.api.value.Kind;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Writes the stack object, which holds the current revision and the revision history. Any change to
+ * the stack's services, networks, secrets or configs also changes this object. Concurrent changes
+ * to the same stack therefore conflict, and the later one is retried against the new state.
+ */
+final class StackWriter {
+  /** Maximum length of a revision summary, in characters. */
+  private static final int MAX_SUMMARY_LENGTH = 1_000;
+
+  /**
+   * Maximum encoded size of the revision history in bytes, unless it contains only one revision.
+   * Every apply writes the whole stack object, so the history must leave most of the transaction
+   * size limit available for the applied objects.
+   */
+  static final int MAX_HISTORY_BYTES = Store.MAX_TRANSACTION_BYTES / 4;
+
+  private final ClusterState state;
+  private final TransactionBuilder tx;
+  private final DesiredStack desired;
+  private final Optional<Stack> existing;
+  private final int sizeBefore;
+  private final int changesBefore;
+
+  /**
+   * The cause of a change to a stack.
+   *
+   * @param eventReason the event reason
+   * @param prefix the prefix of the event message and the revision summary
+   */
+  record Cause(String eventReason, String prefix) {
+    static final Cause APPLIED = new Cause("StackApplied", "");
+
+    static Cause rolledBackTo(Stack.Revision earlier) {
+      return new Cause("StackRolledBack", "rolled back to revision " + earlier.number() + "; ");
+    }
+  }
+
+  /**
+   * The objects that make up a stack.
+   *
+   * @param services the service revision IDs, by service name
+   */
+  record StackContents(
+      Map<String, Id> services,
+      List<Stack.NetworkEntry> networks,
+      List<Stack.PayloadEntry> secrets,
+      List<Stack.PayloadEntry> configs) {}
+
+  StackWriter(ClusterState state, TransactionBuilder tx, DesiredStack desired) {
+    this.state = state;
+    this.tx = tx;
+    this.desired = desired;
+    existing = state.stackByName(desired.name());
+    sizeBefore = tx.size();
+    changesBefore = tx.changes().size();
+  }
+
+  /** Returns the stack's latest revision, or empty for a new stack. */
+  Optional<Stack.Revision> before() {
+    return existing.flatMap(Stack::current);
+  }
+
+  /**
+   * Writes the stack if anything changed.
+   *
+   * @param parts the objects that the stack now consists of
+   * @param pruned the objects that were removed from the stack
+   * @param files the names of the applied files
+   */
+  void write(
+      StackContents parts, List<Stack.PrunedResource> pruned, List<String> files, Cause cause) {
+    Stack.Revision next = next(parts, files, cause);
+    Stack stack =
+        new Stack(
+            existing
+                .map(Stack::meta)
+                .orElseGet(() ->
+                    Metadata.of(tx.newId(Kind.STACK, desired.name()), desired.name(), Map.of())),
+            desired.manifest(),
+            history(next),
+            null,
+            pruned(next, pruned));
+    if (existing.isEmpty()) {
+      tx.create(stack);
+    } else if (isUnchanged(stack)) {
+      tx.reportUnchanged(existing.get());
+    } else {
+      tx.update(existing.get(), stack);
+    }
+    if (tx.size() > sizeBefore) {
+      tx.event(stack, cause.eventReason(), cause.prefix() + summary());
+    }
+  }
+
+  private Stack.Revision next(StackContents parts, List<String> files, Cause cause) {
+    return new Stack.Revision(
+        before().map(Stack.Revision::number).orElse(0L) + 1,
+        tx.request().receivedAt(),
+        parts.services(),
+        parts.networks(),
+        parts.secrets(),
+        parts.configs(),
+        tx.request().requester(),
+        files,
+        truncate(cause.prefix() + details()),
+        "");
+  }
+
+  /**
+   * Returns whether the stack is unchanged. Previously pruned objects that have since been deleted
+   * do not count as a change.
+   */
+  private boolean isUnchanged(Stack stack) {
+    return existing
+        .filter(before -> before.withPruned(stack.pruned()).equals(stack))
+        .filter(before -> before.pruned().containsAll(stack.pruned()))
+        .filter(before -> tx.size() == sizeBefore)
+        .isPresent();
+  }
+
+  private List<Stack.Revision> history(Stack.Revision next) {
+    List<Stack.Revision> history =
+        new ArrayList<>(existing.map(Stack::revisions).orElse(List.of()));
+    if (!history.isEmpty() && history.getLast().hasSameResources(next)) {
+      return history;
+    }
+    if (!history.isEmpty()) {
+      history.add(history.removeLast().withManifest(existing.orElseThrow().manifest()));
+    }
+    history.add(next);
+    return trimHistory(history);
+  }
+
+  /**
+   * Returns the newest revisions that fit within the history limits. The latest revision is always
+   * included.
+   */
+  private static List<Stack.Revision> trimHistory(List<Stack.Revision> history) {
+    int first = history.size() - 1;
+    long bytes = encodedBytes(history.getLast());
+    while (first > 0 && history.size() - first < Stack.MAX_REVISIONS) {
+      bytes += encodedBytes(history.get(first - 1));
+      if (bytes > MAX_HISTORY_BYTES) {
+        break;
+      }
+      first--;
+    }
+    return history.subList(first, history.size());
+  }
+
+  private static long encodedBytes(Stack.Revision revision) {
+    return ApiCodec.encode(revision).getBytes(StandardCharsets.UTF_8).length;
+  }
+
+  /**
+   * Returns the objects that have been pruned by this or an earlier request but not yet deleted.
+   */
+  private List<Stack.PrunedResource> pruned(
+      Stack.Revision next, List<Stack.PrunedResource> newlyPruned) {
+    Set<Id> readded = next.payloads().map(Stack.PayloadEntry::object).collect(Collectors.toSet());
+    Set<String> networks =
+        next.networks().stream().map(Stack.NetworkEntry::name).collect(Collectors.toSet());
+    return Stream.concat(
+            existing.stream().flatMap(stack -> stack.pruned().stream()), newlyPruned.stream())
+        .distinct()
+        .filter(part -> !readded.contains(part.id()))
+        .filter(part ->
+            state
+                .resource(part.kind(), part.id())
+                .map(Resource::meta)
+                .filter(meta -> part.kind() != Kind.NETWORK || !networks.contains(meta.name()))
+                .isPresent())
+        .toList();
+  }
+
+  private List<ObjectChange> changes() {
+    return tx.changes().subList(changesBefore, tx.changes().size()).stream()
+        .filter(ObjectChange::isChange)
+        .filter(change -> change.kind() != Kind.STACK)
+        .toList();
+  }
+
+  private String details() {
+    return changes().stream().map(ObjectChange::summary).collect(Collectors.joining("; "));
+  }
+
+  private static String truncate(String summary) {
+    return summary.length() <= MAX_SUMMARY_LENGTH
+        ? summary
+        : summary.substring(0, MAX_SUMMARY_LENGTH - 1) + "…";
+  }
+
+  /**
+   * Returns a summary of the changes, for example {@code services: 2 created, 1 updated; networks:
+   * 1 created}.
+   */
+  private String summary() {
+    Map<Kind, Map<ObjectChange.Action, Long>> counts = new EnumMap<>(Kind.class);
+    changes()
+        .forEach(change ->
+            counts
+                .computeIfAbsent(change.kind(), kind -> new EnumMap<>(ObjectChange.Action.class))
+                .merge(change.action(), 1L, Long::sum));
+    return counts.isEmpty()
+        ? "applied; no services changed"
+        : counts.entrySet().stream()
+            .map(kind ->
+                kind.getKey().displayName()
+                    + "s: "
+                    + kind.getValue().entrySet().stream()
+                        .map(count -> count.getValue() + " " + count.getKey().displayName())
+                        .collect(Collectors.joining(", ")))
+            .collect(Collectors.joining("; "));
+  }
+}

@@ -1,0 +1,194 @@
+package dev.skep.controllers.gc;
+
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
+import dev.skep.controllers.Controller;
+import dev.skep.controllers.Observations;
+import dev.skep.controllers.Plan;
+import dev.skep.controllers.slots.PlacedTask;
+import dev.skep.controllers.slots.SingletonFence;
+import dev.skep.controllers.slots.Slot;
+import dev.skep.controllers.slots.SlotId;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Deletes tasks that are marked for removal and tasks beyond the history limit, one slot at a time.
+ */
+public final class TaskGcController implements Controller<SlotId, TaskGcController.View> {
+  /**
+   * The tasks of one slot.
+   *
+   * @param tasks the tasks, oldest first
+   * @param limit the number of tasks to keep, including the current one; a negative value keeps all
+   * @param fence the singleton fence of the service
+   */
+  public record View(List<PlacedTask> tasks, int limit, SingletonFence fence) {
+
+    private boolean mustKeep(PlacedTask placed, Instant now) {
+      return placed.mustBeKept() || fence.hasActiveLease(placed.task(), now);
+    }
+  }
+
+  @Override
+  public Stream<SlotId> allKeys(ClusterState state, Observations observations) {
+    return slotsWithHistory(state);
+  }
+
+  private static Stream<SlotId> slotsWithHistory(ClusterState state) {
+    return state.tasks().filter(task -> !task.shouldRun()).map(SlotId::of).distinct();
+  }
+
+  @Override
+  public Set<SlotId> affectedKeys(Change change, ClusterState state) {
+    if (change instanceof Change.Updated(Node before, Node after)) {
+      boolean wentDown =
+          before.status().state() != after.status().state()
+              && after.status().state() == Node.State.DOWN;
+      return wentDown
+          ? state.tasksOnNode(after.id()).map(SlotId::of).collect(Collectors.toSet())
+          : Set.of();
+    }
+    if (change instanceof Change.Updated(Service before, Service after)) {
+      // The new spec might have a lower history limit.
+      return before.revision().equals(after.revision())
+          ? Set.of()
+          : state
+              .tasksOfService(after.id())
+              .filter(task -> !task.shouldRun())
+              .map(SlotId::of)
+              .collect(Collectors.toSet());
+    }
+    if (change instanceof Change.Updated(Cluster before, Cluster after)) {
+      // A new limit applies to all existing slots immediately, not only when their tasks change.
+      return before.spec().taskHistoryLimit() == after.spec().taskHistoryLimit()
+          ? Set.of()
+          : slotsWithHistory(state).collect(Collectors.toSet());
+    }
+    if (change instanceof Change.Deleted(Node removed)) {
+      return state.tasksOnNode(removed.id()).map(SlotId::of).collect(Collectors.toSet());
+    }
+    return change instanceof Change.Updated || change instanceof Change.Created
+        ? affectedSlots(change)
+        : Set.of();
+  }
+
+  /**
+   * Returns the slot that a task change affects. A task counts toward the history as soon as it is
+   * assigned to a node.
+   */
+  private static Set<SlotId> affectedSlots(Change change) {
+    if (change instanceof Change.Updated(Task before, Task after)
+        && before.node() == null
+        && after.node() != null) {
+      return Set.of(SlotId.of(after));
+    }
+    return SlotId.affectedBy(change).map(Set::of).orElse(Set.of());
+  }
+
+  @Override
+  public Optional<View> observe(ClusterState state, Observations observations, SlotId slot) {
+    List<PlacedTask> tasks = Slot.of(state, slot).tasks();
+    if (tasks.stream().allMatch(candidate -> candidate.task().shouldRun())) {
+      return Optional.empty();
+    }
+    int configured = state.settings().taskHistoryLimit();
+    int limit =
+        state
+            .spec(slot.service())
+            .map(spec -> spec.task().restart())
+            .map(RestartPolicy::maxAttempts)
+            .filter(attempts -> attempts > 0)
+            .map(attempts -> attempts + 1)
+            .orElse(configured);
+    return Optional.of(
+        new View(tasks, limit, SingletonFence.forService(slot.service(), state, observations)));
+  }
+
+  @Override
+  public Plan plan(View view, Instant now) {
+    List<Mutation> mutations = new ArrayList<>();
+    List<PlacedTask> retained = new ArrayList<>();
+    for (PlacedTask placed : view.tasks()) {
+      if (isObsolete(placed) && !view.mustKeep(placed, now)) {
+        mutations.add(delete(placed));
+      } else if (!isObsolete(placed)) {
+        retained.add(placed);
+      }
+    }
+    if (view.limit() >= 0) {
+      surplus(view, retained, now).forEach(candidate -> mutations.add(delete(candidate)));
+    }
+    return Plan.of(mutations).withRequeueAt(nextLeaseExpiry(view, now));
+  }
+
+  /**
+   * Returns whether a task should be deleted regardless of the history limit: it is marked for
+   * removal, or it is no longer desired and its node left the cluster. Job completions are kept.
+   */
+  private static boolean isObsolete(PlacedTask placed) {
+    Task task = placed.task();
+    boolean nodeLeft = task.node() != null && placed.node().isEmpty();
+    return placed.isMarkedForRemoval() || (nodeLeft && !task.shouldRun() && !task.isCompletion());
+  }
+
+  /**
+   * Returns the earliest upcoming time at which a lease is guaranteed to have expired, considering
+   * only tasks that are no longer desired.
+   */
+  private static Optional<Instant> nextLeaseExpiry(View view, Instant now) {
+    return view.fence().holders().stream()
+        .filter(holder -> !holder.task().shouldRun())
+        .map(holder -> view.fence().safeAfter(holder))
+        .filter(now::isBefore)
+        .min(Comparator.naturalOrder());
+  }
+
+  /**
+   * Returns the oldest terminated tasks beyond the history limit.
+   *
+   * <p>Unassigned tasks do not count toward the limit, so that the scheduler can still use earlier
+   * failures to avoid a node. The predecessor of a waiting replacement is kept. If the engine
+   * rejected that predecessor, the task before it is also kept, because the restart backoff is
+   * computed from both.
+   */
+  private static List<PlacedTask> surplus(View view, List<PlacedTask> retained, Instant now) {
+    long counted =
+        retained.stream()
+            .filter(candidate -> !(candidate.task().shouldRun() && candidate.task().node() == null))
+            .count();
+    long excess = counted - Math.max(1, view.limit());
+    return retained.subList(0, Math.max(0, retained.size() - requiredHistory(retained))).stream()
+        .filter(candidate -> !candidate.task().shouldRun() && !view.mustKeep(candidate, now))
+        .limit(Math.max(0, excess))
+        .toList();
+  }
+
+  /** Returns the number of most recent tasks that the restart decision depends on. */
+  private static int requiredHistory(List<PlacedTask> retained) {
+    boolean replacementWaits =
+        retained.size() > 1 && retained.getLast().task().desired() == TaskState.READY;
+    if (!replacementWaits) {
+      return 1;
+    }
+    return retained.get(retained.size() - 2).task().status().misconfigured() ? 3 : 2;
+  }
+
+  private static Mutation delete(PlacedTask placed) {
+    return new Mutation.Delete(Kind.TASK, placed.task().id());
+  }
+}

@@ -1,0 +1,231 @@
+package dev.skep.controllers.nodeavailability;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Event;
+import dev.skep.api.model.Node;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.controllers.Controller;
+import dev.skep.controllers.Observations;
+import dev.skep.controllers.Observations.NodeObservation;
+import dev.skep.controllers.Plan;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Records the state, address and description of each node, based on its agent session. */
+public final class NodeAvailabilityController
+    implements Controller<Id, NodeAvailabilityController.View> {
+  /**
+   * Grace period for a node to reconnect to a new leader, in lease periods. Agents need some time
+   * to find the leader. With a three-second lease, a node that failed together with the old leader
+   * is still marked down within ten seconds.
+   */
+  public static final int GRACE_LEASES = 3;
+
+  /** How often to check whether the quorum has been restored, in checks per lease period. */
+  private static final int QUORUM_CHECKS_PER_LEASE = 10;
+
+  static final String NAME = "nodeavailability";
+  private static final String LEADER_CHANGED =
+      "Node moved to \"unknown\" state due to leadership change in cluster";
+  private static final String LEASE_EXPIRED = "heartbeat failure";
+  private static final String SESSION_ENDED = "node is currently trying to find new manager";
+  private static final String FLAPPING =
+      "node is flapping; no new tasks until its connection is stable";
+  private static final String GRACE_PERIOD_EXPIRED =
+      "heartbeat failure for node in \"unknown\" state";
+
+  /**
+   * A node and the leader's information about its session.
+   *
+   * @param node the stored node
+   * @param observation this leader's latest observation of the node, if any
+   * @param observingSince the time when this leader began observing nodes
+   * @param confirmedUntil the last time this leader is known to have been able to accept the node's
+   *     session
+   * @param lease how long a heartbeat remains valid
+   */
+  public record View(
+      Node node,
+      Optional<NodeObservation> observation,
+      Instant observingSince,
+      Instant confirmedUntil,
+      Duration lease) {}
+
+  @Override
+  public Stream<Id> allKeys(ClusterState state, Observations observations) {
+    return state.nodes().map(Node::id);
+  }
+
+  @Override
+  public Set<Id> affectedKeys(Change change, ClusterState state) {
+    return switch (change) {
+      case Change.Created(Node node) -> Set.of(node.id());
+      case Change.Updated(Node ignored, Node node) -> Set.of(node.id());
+      default -> Set.of();
+    };
+  }
+
+  @Override
+  public Set<Id> affectedKeys(Observations.NodeChange change) {
+    return Set.of(change.node());
+  }
+
+  @Override
+  public Optional<View> observe(ClusterState state, Observations observations, Id key) {
+    Duration lease = state.settings().lease();
+    return state
+        .node(key)
+        .map(node ->
+            new View(
+                node, observations.node(key), observations.since(), observations.until(), lease));
+  }
+
+  @Override
+  public Plan plan(View view, Instant now) {
+    return view.observation()
+        .filter(observation -> observation.leaseExpiry().isAfter(now))
+        .map(observation -> planWithValidLease(view, observation, now))
+        .orElseGet(() -> planUnresponsive(view, now));
+  }
+
+  private static Plan planWithValidLease(View view, NodeObservation observation, Instant now) {
+    if (observation.connected()) {
+      return planReady(view.node(), observation, now);
+    }
+    // Most agents reconnect immediately, so wait half a lease before writing a state change.
+    Instant disconnectAt = observation.leaseExpiry().minus(view.lease().dividedBy(2));
+    if (now.isBefore(disconnectAt)) {
+      return planReady(view.node(), observation, now).withRequeueAt(Optional.of(disconnectAt));
+    }
+    // A node that was down and lost its session again stays down.
+    Plan plan =
+        switch (view.node().status().state()) {
+          case DISCONNECTED, DOWN -> Plan.empty();
+          case READY, UNKNOWN ->
+              transition(view.node(), Node.State.DISCONNECTED, "NodeDisconnected", SESSION_ENDED);
+        };
+    return plan.withRequeueAt(Optional.of(observation.leaseExpiry()));
+  }
+
+  private static Plan planReady(Node node, NodeObservation observation, Instant now) {
+    List<Mutation> mutations = new ArrayList<>();
+    if (!node.description().equals(observation.description())) {
+      mutations.add(new Mutation.DescribeNode(node.id(), observation.description()));
+      observation.description().conflictingPorts().stream()
+          .filter(port -> !node.description().conflictingPorts().contains(port))
+          .map(port ->
+              event(
+                  node,
+                  "PortConflict",
+                  "another process on this node is using published port " + port))
+          .forEach(mutations::add);
+    }
+    Node.Status readyStatus = readyStatus(node, observation, now);
+    if (!node.status().equalsIgnoringHistory(readyStatus)) {
+      mutations.add(new Mutation.ReportNode(node.id(), readyStatus));
+    }
+    if (node.status().state() != Node.State.READY) {
+      String suffix = readyStatus.message().isEmpty() ? "" : "; " + readyStatus.message();
+      mutations.add(
+          event(
+              node,
+              "NodeReady",
+              "node is ready, connected from " + observation.address() + suffix));
+    }
+    Instant next =
+        Stream.of(observation.leaseExpiry(), readyStatus.heldUntil())
+            .filter(Objects::nonNull)
+            .min(Comparator.naturalOrder())
+            .orElseThrow();
+    return Plan.of(mutations).withRequeueAt(Optional.of(next));
+  }
+
+  /**
+   * Returns the status of a ready node. Flap damping is evaluated only when a down node recovers,
+   * so a leader change does not extend the hold-down period.
+   */
+  private static Node.Status readyStatus(Node node, NodeObservation observation, Instant now) {
+    Node.Status previous = node.status();
+    Optional<FlapDamping> flapping =
+        previous.state() == Node.State.DOWN
+            ? FlapDamping.of(previous.downTimes(), now)
+            : Optional.empty();
+    @Nullable Instant heldUntil =
+        flapping.map(f -> now.plus(f.holdDown())).orElse(previous.heldUntil());
+    if (heldUntil == null || !heldUntil.isAfter(now)) {
+      return new Node.Status(Node.State.READY, "", observation.address());
+    }
+    String holdDownMessage = previous.state() == Node.State.READY ? previous.message() : FLAPPING;
+    return new Node.Status(
+        Node.State.READY,
+        flapping.map(FlapDamping::message).orElse(holdDownMessage),
+        observation.address(),
+        heldUntil,
+        List.of());
+  }
+
+  private static Plan planUnresponsive(View view, Instant now) {
+    Node node = view.node();
+    if (node.status().state() == Node.State.DOWN) {
+      return Plan.empty();
+    }
+    Instant graceStart =
+        node.meta().createdAt().isAfter(view.observingSince())
+            ? node.meta().createdAt()
+            : view.observingSince();
+    Instant graceDeadline = graceStart.plus(view.lease().multipliedBy(GRACE_LEASES));
+    Optional<Instant> leaseExpiredAt =
+        view.observation().flatMap(observation -> leaseExpiredAt(view, observation, graceDeadline));
+    Instant end = leaseExpiredAt.orElse(graceDeadline);
+    if (now.isBefore(end)) {
+      Plan interim =
+          node.status().state() == Node.State.UNKNOWN
+              ? Plan.empty()
+              : transition(node, Node.State.UNKNOWN, "NodeUnknown", LEADER_CHANGED);
+      return interim.withRequeueAt(Optional.of(end));
+    }
+    // A leader without a quorum cannot accept sessions, so it must not mark the node down.
+    if (view.confirmedUntil().isBefore(end.minus(view.lease().dividedBy(2)))) {
+      return Plan.requeueAt(now.plus(view.lease().dividedBy(QUORUM_CHECKS_PER_LEASE)));
+    }
+    String reason = leaseExpiredAt.isPresent() ? LEASE_EXPIRED : GRACE_PERIOD_EXPIRED;
+    return transition(node, Node.State.DOWN, "NodeDown", reason);
+  }
+
+  /**
+   * Returns the time at which the node's lease expired, provided that this leader was observing for
+   * the whole lease. Otherwise the node might have sent heartbeats or been unable to reconnect. The
+   * start of the lease is unknown for a closed session, so the grace period applies instead.
+   */
+  private static Optional<Instant> leaseExpiredAt(
+      View view, NodeObservation observation, Instant graceDeadline) {
+    if (!observation.connected()) {
+      return Optional.of(observation.leaseExpiry()).filter(end -> !end.isBefore(graceDeadline));
+    }
+    return observation.leaseExpiry().minus(view.lease()).isBefore(view.observingSince())
+        ? Optional.empty()
+        : Optional.of(observation.leaseExpiry());
+  }
+
+  private static Plan transition(Node node, Node.State state, String reason, String message) {
+    Node.Status previous = node.status();
+    @Nullable Instant heldUntil = state == Node.State.DOWN ? null : previous.heldUntil();
+    Node.Status status = new Node.Status(state, message, previous.address(), heldUntil, List.of());
+    return Plan.of(
+        List.of(new Mutation.ReportNode(node.id(), status), event(node, reason, message)));
+  }
+
+  private static Mutation event(Node node, String reason, String message) {
+    return new Mutation.EmitEvent(Event.of(NAME, node, reason, message));
+  }
+}

@@ -1,0 +1,146 @@
+package dev.skep.controllers.rollingupdate;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.SlotKey;
+import dev.skep.controllers.Controller;
+import dev.skep.controllers.Observations;
+import dev.skep.controllers.Plan;
+import dev.skep.controllers.scheduling.NodeEligibility;
+import dev.skep.controllers.slots.Dependents;
+import dev.skep.controllers.slots.ServiceSlots;
+import dev.skep.controllers.slots.SlotId;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Updates the slots of a service to its current spec, according to its update policy. */
+public final class RollingUpdateController implements Controller<Id, RollingUpdateController.View> {
+  static final String NAME = "rollingupdate";
+
+  /**
+   * A service that might need a rolling update.
+   *
+   * @param slots the service and its slots
+   * @param previous the spec to roll back to if the update fails; empty if a rollback is not
+   *     possible
+   */
+  public record View(ServiceSlots slots, Optional<RollbackSpec> previous) {
+
+    /** Returns the status of the update to the current revision, or empty if there is none. */
+    Optional<UpdateStatus> update() {
+      return Optional.ofNullable(slots.service().update())
+          .filter(update -> update.revision().equals(slots.service().revision()));
+    }
+  }
+
+  @Override
+  public Stream<Id> allKeys(ClusterState state, Observations observations) {
+    return state.services().map(Service::id);
+  }
+
+  @Override
+  public Set<Id> affectedKeys(Change change, ClusterState state) {
+    Set<Id> affected = new HashSet<>();
+    switch (change) {
+      // A node change can mean that an old task running alongside its replacement is no longer
+      // needed. It can also unblock the update of a global service's slot, even if that slot's task
+      // is still unassigned.
+      case Change.Updated(Node before, Node after)
+          when NodeEligibility.isAffectedBy(before, after) -> {
+        state.tasksOnNode(after.id()).forEach(task -> affected.add(task.service()));
+        SlotKey slot = SlotKey.forNode(after.id());
+        state
+            .services()
+            .map(Service::id)
+            .filter(service -> state.tasksInSlot(service, slot).findAny().isPresent())
+            .forEach(affected::add);
+      }
+      case Change.Updated(Task _, Task after)
+          when SlotId.isFirstStart(change, state) && isUpToDate(state, after) -> {
+        // The first start of a task in an up-to-date service does not affect any other slot.
+      }
+      default -> ServiceSlots.affectedBy(change).ifPresent(affected::add);
+    }
+    Dependents.affectedBy(change, state).forEach(service -> affected.add(service.id()));
+    return affected;
+  }
+
+  /** Returns whether a task has its service's current revision and no update is in progress. */
+  private static boolean isUpToDate(ClusterState state, Task task) {
+    return state
+        .service(task.service())
+        .filter(
+            service -> task.revision().equals(service.revision()) && !isUpdating(state, service))
+        .isPresent();
+  }
+
+  private static boolean isUpdating(ClusterState state, Service service) {
+    @Nullable UpdateStatus update = service.update();
+    return (update != null && (update.isInProgress() || update.isPaused()))
+        || state.waitReason(service.id()).isPresent();
+  }
+
+  @Override
+  public Optional<View> observe(ClusterState state, Observations observations, Id key) {
+    return state
+        .service(key)
+        .filter(service -> !service.isRemoving() && !isRolledOut(state, service))
+        .filter(service -> state.spec(key).filter(spec -> !spec.isJob()).isPresent())
+        .flatMap(service ->
+            ServiceSlots.of(state, key)
+                .map(slots -> new View(slots, RollbackSpec.of(state, service))));
+  }
+
+  /**
+   * Returns whether no update is in progress and every slot has exactly one desired task of the
+   * current revision. This is a cheap check for the common case.
+   */
+  private static boolean isRolledOut(ClusterState state, Service service) {
+    if (isUpdating(state, service)) {
+      return false;
+    }
+    Set<SlotKey> upToDateSlots = new HashSet<>();
+    Set<SlotKey> slots = new HashSet<>();
+    boolean allUpToDate =
+        state
+            .tasksOfService(service.id())
+            .allMatch(task -> {
+              slots.add(task.slotKey());
+              return !task.shouldRun()
+                  || (task.revision().equals(service.revision())
+                      && upToDateSlots.add(task.slotKey()));
+            });
+    return allUpToDate && upToDateSlots.size() == slots.size();
+  }
+
+  @Override
+  public Plan plan(View view, Instant now) {
+    ServiceSlots slots = view.slots();
+    UpdateSteps steps = new UpdateSteps(view, now);
+    UpdateStatus initial = UpdateStatus.updating(slots.service().revision(), now, 0);
+    UpdateStatus current = view.update().orElse(initial);
+    if (current.isPaused()) {
+      return steps.stopSuperseded(Rollout.of(slots, current), current.message());
+    }
+    UpdateStatus status = current.isInProgress() ? current : initial;
+    Rollout rollout = Rollout.of(slots, status);
+    int outdated = rollout.outdated().size();
+    if (outdated == 0 && (view.update().isEmpty() || !current.isInProgress())) {
+      return steps.stopSuperseded(rollout, rollout.stalledSlotsMessage());
+    }
+    if (!slots.gate().isOpen()) {
+      return steps.stopSuperseded(rollout, "update: " + slots.gate().reason());
+    }
+    return steps.advance(
+        status.slots() == 0 ? Rollout.of(slots, status.withSlots(outdated)) : rollout);
+  }
+}

@@ -1,0 +1,186 @@
+package dev.skep.controllers.slots;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Dependency;
+import dev.skep.api.model.ServiceSpec.Dependency.Condition;
+import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Task.ContainerStatus;
+import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.SlotKey;
+import dev.skep.api.value.TaskState;
+import dev.skep.controllers.scheduling.NodeEligibility;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Evaluates one {@code depends_on} entry against the service that it refers to. Only tasks that
+ * match the current spec of that service count. If an apply changes both services, the dependent
+ * service therefore waits for the update of its dependency.
+ *
+ * @param dependency the {@code depends_on} entry
+ * @param service the service that is depended on
+ * @param spec the current spec of that service
+ * @param slots the slots of that service to evaluate
+ * @param requiredCount the number of slots that must meet the condition
+ * @param equivalentRevisions the IDs of the revisions whose task template is equivalent to the
+ *     current spec
+ */
+record DependencyCondition(
+    Dependency dependency,
+    Service service,
+    ServiceSpec spec,
+    List<Slot> slots,
+    long requiredCount,
+    Set<Id> equivalentRevisions) {
+
+  /**
+   * Returns a description of the unmet condition, starting with the service name, or empty if the
+   * condition is met.
+   */
+  static Optional<String> describeIfUnmet(ClusterState state, Dependency dependency) {
+    Optional<Service> target = state.serviceByName(dependency.service());
+    Optional<ServiceSpec> spec = target.flatMap(service -> state.spec(service.id()));
+    if (target.isEmpty() || spec.isEmpty()) {
+      return dependency.required()
+          ? Optional.of(dependency.service() + ", which does not exist")
+          : Optional.empty();
+    }
+    Id id = target.get().id();
+    List<Slot> slots =
+        Slot.all(state, id).stream().filter(slot -> !slot.retainedTasks().isEmpty()).toList();
+    Set<Id> equivalentRevisions = RolloutAttempts.equivalentRevisions(state, id, spec.get());
+    if (spec.get().mode() instanceof Mode.Global || spec.get().mode() instanceof Mode.GlobalJob) {
+      Set<SlotKey> expectedSlots = expectedSlots(state, spec.get(), slots);
+      List<Slot> relevant =
+          slots.stream().filter(slot -> expectedSlots.contains(slot.key())).toList();
+      return new DependencyCondition(
+              dependency,
+              target.get(),
+              spec.get(),
+              relevant,
+              expectedSlots.size(),
+              equivalentRevisions)
+          .describeIfUnmet();
+    }
+    long requiredCount = requiredCount(spec.get().mode(), dependency.condition());
+    return new DependencyCondition(
+            dependency, target.get(), spec.get(), slots, requiredCount, equivalentRevisions)
+        .describeIfUnmet();
+  }
+
+  /** Returns the slots in which a global service has or will have a task. */
+  private static Set<SlotKey> expectedSlots(
+      ClusterState state, ServiceSpec spec, List<Slot> slots) {
+    NodeEligibility eligibility = NodeEligibility.of(spec);
+    Stream<SlotKey> free =
+        state.nodes().filter(eligibility::canAcceptTask).map(node -> SlotKey.forNode(node.id()));
+    Stream<SlotKey> used =
+        slots.stream().filter(slot -> !slot.desiredTasks().isEmpty()).map(Slot::key);
+    return Stream.concat(free, used).collect(Collectors.toSet());
+  }
+
+  /**
+   * Returns the number of tasks that must meet the condition. It is zero for a service that has no
+   * replicas.
+   */
+  private static long requiredCount(Mode mode, Condition condition) {
+    return switch (mode) {
+      case Mode.Replicated replicated -> replicated.replicas();
+      case Mode.ReplicatedJob job ->
+          condition == Condition.SERVICE_COMPLETED_SUCCESSFULLY
+              ? job.totalCompletions()
+              : Math.min(job.maxConcurrent(), job.totalCompletions());
+      case Mode.Global _, Mode.GlobalJob _ -> 0;
+    };
+  }
+
+  private Optional<String> describeIfUnmet() {
+    long met = slots.stream().filter(this::isMetBy).count();
+    Optional<Task> abandonedTask =
+        slots.stream()
+            .filter(slot -> !isMetBy(slot))
+            .flatMap(slot -> abandonedTask(slot).stream())
+            .findFirst();
+    if (met >= requiredCount || (!dependency.required() && abandonedTask.isPresent())) {
+      return Optional.empty();
+    }
+    String counts = dependency.service() + describeProgress(met + "/" + requiredCount);
+    return Optional.of(
+        counts + abandonedTask.map(this::describeAbandoned).orElse("") + describePausedUpdate());
+  }
+
+  private boolean isMetBy(Slot slot) {
+    return switch (dependency.condition()) {
+      case SERVICE_STARTED ->
+          slot.retainedTasks().stream()
+              .anyMatch(placed -> hasCurrentSpec(placed) && hasStarted(placed.task()));
+      // A task with a health check enters the running state only when it is healthy.
+      case SERVICE_HEALTHY ->
+          slot.desiredTasks().stream()
+              .anyMatch(placed ->
+                  hasCurrentSpec(placed)
+                      && placed.task().state() == TaskState.RUNNING
+                      && !placed.isOnLostNode());
+      case SERVICE_COMPLETED_SUCCESSFULLY ->
+          slot.retainedTasks().stream()
+              .anyMatch(
+                  placed -> hasCurrentSpec(placed) && placed.task().state() == TaskState.COMPLETE);
+    };
+  }
+
+  private boolean hasCurrentSpec(PlacedTask placed) {
+    return equivalentRevisions.contains(placed.task().revision());
+  }
+
+  /** Returns whether the task's process has started, regardless of its health. */
+  static boolean hasStarted(Task task) {
+    @Nullable ContainerStatus container = task.status().container();
+    boolean hasProcess = container != null && container.pid() != 0;
+    return task.status().runningSince() != null
+        || (task.state() == TaskState.STARTING && hasProcess);
+  }
+
+  /**
+   * Returns the last task of a slot if it terminated and the restart policy allowed no replacement.
+   */
+  private static Optional<Task> abandonedTask(Slot slot) {
+    return slot.desiredTasks().isEmpty()
+        ? Optional.of(slot.retainedTasks().getLast().task())
+            .filter(task -> task.state().isTerminal())
+        : Optional.empty();
+  }
+
+  private String describeProgress(String counts) {
+    return switch (dependency.condition()) {
+      case SERVICE_STARTED -> " to start (" + counts + " tasks started)";
+      case SERVICE_HEALTHY -> " to become healthy (" + counts + " tasks healthy)";
+      case SERVICE_COMPLETED_SUCCESSFULLY ->
+          " to complete successfully (" + counts + " tasks completed)";
+    };
+  }
+
+  private String describeAbandoned(Task task) {
+    String error = task.status().error();
+    return "; task %s terminated in state %s%s and will not be restarted"
+        .formatted(
+            task.shortName(dependency.service()),
+            task.state().wireName(),
+            error.isEmpty() ? "" : " (" + error + ")");
+  }
+
+  private String describePausedUpdate() {
+    return Optional.ofNullable(service.update())
+        .filter(update -> update.revision().equals(service.revision()))
+        .filter(UpdateStatus::isPaused)
+        .map(update -> "; " + update.message())
+        .orElse("");
+  }
+}

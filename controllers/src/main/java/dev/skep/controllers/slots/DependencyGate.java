@@ -1,0 +1,126 @@
+package dev.skep.controllers.slots;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.TaskState;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The dependency gate of a service, which holds back its tasks until its {@code depends_on}
+ * conditions are met.
+ *
+ * <p>The gate only orders startup and never stops running tasks. It is evaluated for each service
+ * change that creates new tasks, and stays open once a task of that change has been allowed to
+ * start. While the gate is closed:
+ *
+ * <ul>
+ *   <li>tasks in new slots are created, scheduled and prepared, but not started
+ *   <li>a rolling update changes no slots
+ *   <li>terminated tasks are replaced with their previous revision
+ * </ul>
+ *
+ * <p>Rollbacks bypass the gate, because they must not depend on a service that might be broken.
+ * Controllers check the gate before they start a task, and {@link Dependents} determines when to
+ * check it again.
+ *
+ * @param reason the human-readable wait reason; empty if the gate is open
+ */
+public record DependencyGate(String reason) {
+  /** An open dependency gate, meaning that there are no unmet dependencies. */
+  public static final DependencyGate OPEN = new DependencyGate("");
+
+  /** Returns whether tasks are allowed to start. */
+  public boolean isOpen() {
+    return reason.isEmpty();
+  }
+
+  /**
+   * Evaluates the dependency gate for a service revision.
+   *
+   * @param service a service that is not being removed
+   * @param revision the current revision, or an earlier one whose tasks can still be started
+   */
+  public static DependencyGate of(ClusterState state, Service service, ServiceRevision revision) {
+    return bypassesGate(service, revision)
+        ? OPEN
+        : of(
+            state,
+            service,
+            revision,
+            Slot.all(state, service.id()),
+            RolloutAttempts.equivalentRevisions(state, service.id(), revision.spec()));
+  }
+
+  /**
+   * Evaluates the dependency gate for a service revision, reusing data that the caller has already
+   * computed.
+   *
+   * @param slots all slots that have tasks
+   * @param equivalentRevisions the IDs of the revisions whose task template is equivalent to this
+   *     revision
+   */
+  public static DependencyGate of(
+      ClusterState state,
+      Service service,
+      ServiceRevision revision,
+      List<Slot> slots,
+      Set<Id> equivalentRevisions) {
+    if (bypassesGate(service, revision) || hasStartedTask(slots, equivalentRevisions)) {
+      return OPEN;
+    }
+    ServiceSpec spec = revision.spec();
+    List<String> unmet =
+        spec.dependencies().stream()
+            .map(dependency -> DependencyCondition.describeIfUnmet(state, dependency))
+            .flatMap(Optional::stream)
+            .toList();
+    if (unmet.isEmpty()) {
+      return OPEN;
+    }
+    int more = unmet.size() - 1;
+    String suffix =
+        more == 0
+            ? ""
+            : "; also waiting for " + more + (more == 1 ? " other service" : " other services");
+    return new DependencyGate("waiting for service " + unmet.getFirst() + suffix);
+  }
+
+  private static boolean bypassesGate(Service service, ServiceRevision revision) {
+    return revision.spec().dependencies().isEmpty() || hasRolloutStarted(service, revision);
+  }
+
+  /**
+   * Returns whether an update or rollback to the revision has started. An update starts only when
+   * the gate is open and is not blocked afterward, and a rollback bypasses the gate.
+   */
+  private static boolean hasRolloutStarted(Service service, ServiceRevision revision) {
+    return Optional.ofNullable(service.update())
+        .filter(update -> update.revision().equals(revision.id()))
+        .isPresent();
+  }
+
+  /**
+   * Returns whether a task with this spec has already been allowed to start, in which case the
+   * dependency gate stays open. A task is ignored if its slot has since run a different spec.
+   */
+  private static boolean hasStartedTask(List<Slot> slots, Set<Id> equivalentRevisions) {
+    return slots.stream()
+        .anyMatch(slot ->
+            slot.retainedTasks().reversed().stream()
+                .map(PlacedTask::task)
+                .takeWhile(task -> equivalentRevisions.contains(task.revision()))
+                .anyMatch(DependencyGate::wasAllowedToStart));
+  }
+
+  private static boolean wasAllowedToStart(Task task) {
+    return task.desired() == TaskState.RUNNING
+        || task.desired() == TaskState.COMPLETE
+        || task.status().runningSince() != null;
+  }
+}

@@ -1,0 +1,44 @@
+package dev.skep.manifests;
+
+import dev.skep.api.Bytes;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Records the variables and files that manifests reference, so that another machine can process the
+ * manifests with the same inputs.
+ */
+public final class InputRecorder {
+  private final Environment environment;
+  private final ReferencedFiles referenced;
+  private final Map<String, String> variables = new HashMap<>();
+  private final Map<String, Bytes> files = new HashMap<>();
+
+  /** Creates a recorder that delegates to the given environment and files. */
+  public InputRecorder(Environment environment, ReferencedFiles referenced) {
+    this.environment = environment;
+    this.referenced = referenced;
+  }
+
+  /** Looks up a variable with {@link Environment#lookup} and records its value. */
+  public Optional<String> lookup(String name) {
+    Optional<String> value = environment.lookup(name);
+    value.ifPresent(text -> variables.put(name, text));
+    return value;
+  }
+
+  /** Reads a file with {@link ReferencedFiles#read} and records its content. */
+  public Bytes read(String path, int maxBytes) throws IOException {
+    Bytes content = referenced.read(path, maxBytes);
+    // A file may be read twice with different size limits. The longer content satisfies both reads.
+    files.merge(path, content, (a, b) -> a.length() >= b.length() ? a : b);
+    return content;
+  }
+
+  /** Returns the variables and files recorded so far. */
+  public Inputs inputs() {
+    return new Inputs(variables, files);
+  }
+}

@@ -1,0 +1,71 @@
+package dev.skep.manifests;
+
+import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.tree.ParseMode;
+import java.util.Set;
+
+/**
+ * Options for reading manifests.
+ *
+ * @param stack the stack name, which prefixes all resources in the stack. For an apply set, this
+ *     names the stack formed by the explicitly listed Compose files; if it is empty, the name of
+ *     the first file's directory is used.
+ * @param directory the absolute base directory for relative paths in the files of a stack. In an
+ *     apply set, paths are relative to each file's own directory.
+ * @param features the features that the cluster supports; a manifest that requires others is
+ *     rejected
+ * @param mode the parsing rules to apply
+ * @param profiles the active profiles, whose services run in addition to services without a
+ *     profile; {@code *} activates all profiles
+ * @param includesManifest whether to produce the resolved manifest that is stored with the stack.
+ *     If false, reading is faster and the manifest is empty.
+ */
+public record ReadOptions(
+    String stack,
+    String directory,
+    Set<Feature> features,
+    ParseMode mode,
+    Set<String> profiles,
+    boolean includesManifest) {
+  public ReadOptions {
+    features = Set.copyOf(features);
+    profiles = Set.copyOf(profiles);
+  }
+
+  /** Creates options with generation of the resolved manifest enabled. */
+  public ReadOptions(
+      String stack, String directory, Set<Feature> features, ParseMode mode, Set<String> profiles) {
+    this(stack, directory, features, mode, profiles, true);
+  }
+
+  /** Creates options with no active profiles. */
+  public ReadOptions(String stack, String directory, Set<Feature> features, ParseMode mode) {
+    this(stack, directory, features, mode, Set.of());
+  }
+
+  /** Creates options that use the default parsing mode. */
+  public ReadOptions(String stack, String directory, Set<Feature> features) {
+    this(stack, directory, features, ParseMode.DEFAULT);
+  }
+
+  /**
+   * Returns a copy of these options for one stack of an apply set, with the given name and base
+   * directory.
+   */
+  public ReadOptions forStack(String name, String directory) {
+    return new ReadOptions(name, directory, features, mode, profiles, includesManifest);
+  }
+
+  /** Returns a copy of these options that skips producing the resolved manifest. */
+  public ReadOptions withoutManifest() {
+    return new ReadOptions(stack, directory, features, mode, profiles, false);
+  }
+
+  /**
+   * Returns options that use the default parsing mode and enable all features that this version of
+   * skep supports.
+   */
+  public static ReadOptions of(String stack, String directory) {
+    return new ReadOptions(stack, directory, Feature.AVAILABLE);
+  }
+}

@@ -1,0 +1,102 @@
+package dev.skep.manifests;
+
+import dev.skep.api.intent.DesiredObjects;
+import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.intent.Problem;
+import dev.skep.api.tree.Mapping.Entry;
+import dev.skep.api.tree.Position;
+import dev.skep.api.tree.PositionIndex;
+import dev.skep.api.tree.Tree;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The result of reading manifests, either the files of one stack or a whole apply set. */
+public sealed interface ReadResult {
+  /** Returns all errors and warnings, sorted by file and line. */
+  List<Problem> problems();
+
+  /** Returns the external variables and files that the manifests used. */
+  Inputs inputs();
+
+  /**
+   * Returns all source files, including those that a Stack document references, so that error
+   * messages can quote lines.
+   */
+  List<Source> sources();
+
+  /**
+   * The result for valid manifests.
+   *
+   * @param state the resources that the manifests describe
+   * @param services the definition of each service in the files, keyed by the service's name in the
+   *     cluster
+   * @param problems the warnings; never contains errors
+   */
+  record Accepted(
+      DesiredObjects state,
+      Map<String, Entry> services,
+      List<Problem> problems,
+      Inputs inputs,
+      List<Source> sources)
+      implements ReadResult {
+    /**
+     * Keys of the service fields whose lists the cluster stores in sorted order. Indexes in these
+     * lists do not match the indexes in the Compose file.
+     */
+    private static final Set<String> SORTED_LISTS =
+        Set.of("cap_add", "cap_drop", "configs", "ports", "secrets");
+
+    public Accepted {
+      services = Map.copyOf(services);
+      problems = List.copyOf(problems);
+      sources = List.copyOf(sources);
+    }
+
+    /**
+     * Returns the source position of a field of a service. If the field is missing from the file,
+     * returns the position of its closest ancestor.
+     *
+     * @param service the service's name in the cluster
+     * @param path the keys and zero-based list indexes that lead from the service to the field, in
+     *     the cluster's order. For an item of a list that the cluster sorts, the position of the
+     *     list is returned.
+     * @return the position, or {@link Position#NONE} if the files do not define the service
+     */
+    public Position positionOf(String service, List<String> path) {
+      Entry found = services.get(service);
+      return found == null
+          ? Position.NONE
+          : PositionIndex.of(found, toFilePath(found.value(), path));
+    }
+
+    private static List<String> toFilePath(Tree service, List<String> path) {
+      String key = path.isEmpty() ? "" : path.getFirst();
+      if (key.equals("network_mode")) {
+        return List.of("networks"); // Normalization converted network_mode to networks.
+      }
+      boolean sorted = SORTED_LISTS.contains(key) && service.at(key).items().size() > 1;
+      return sorted ? List.of(key) : path;
+    }
+
+    /**
+     * Returns the desired stack. Call this method only when the manifests describe a single stack.
+     */
+    public DesiredStack stack() {
+      return state.stacks().getFirst();
+    }
+  }
+
+  /**
+   * The result for invalid manifests.
+   *
+   * @param problems at least one error, and any warnings
+   */
+  record Rejected(List<Problem> problems, Inputs inputs, List<Source> sources)
+      implements ReadResult {
+    public Rejected {
+      problems = List.copyOf(problems);
+      sources = List.copyOf(sources);
+    }
+  }
+}

@@ -1,0 +1,151 @@
+package dev.skep.manifests.composespec;
+
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.Mapping.Entry;
+import dev.skep.api.tree.Scalar;
+import dev.skep.api.tree.Tree;
+import dev.skep.manifests.tree.Problems;
+import dev.skep.manifests.validate.Suggestion;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Removes the services whose profiles are not active, then checks that the dependencies of the
+ * remaining services exist.
+ */
+public final class Profiles {
+  private static final String ALL = "*";
+
+  /** Maximum number of services to list in the error message for a dependency cycle. */
+  private static final int MAX_LISTED_SERVICES = 10;
+
+  private final Mapping services;
+  private final Set<String> active;
+  private final Problems problems;
+
+  private Profiles(Mapping services, Set<String> active, Problems problems) {
+    this.services = services;
+    this.active = active;
+    this.problems = problems;
+  }
+
+  /**
+   * Returns the file with only the enabled services.
+   *
+   * @param file the merged file in long syntax
+   * @param active the active profiles; {@code *} activates all profiles
+   */
+  public static Mapping apply(Mapping file, Set<String> active, Problems problems) {
+    return file.at("services") instanceof Mapping services
+        ? file.with("services", new Profiles(services, active, problems).apply())
+        : file;
+  }
+
+  private Mapping apply() {
+    Mapping enabled = services.withoutMatching((_, service) -> !isEnabled((Mapping) service));
+    Mapping resolved =
+        enabled.mapValues((name, service) ->
+            withDependencies(name, ((Mapping) service).without("profiles"), enabled));
+    checkForCycles(resolved);
+    return resolved;
+  }
+
+  private boolean isEnabled(Mapping service) {
+    Set<String> profiles = profilesOf(service);
+    return profiles.isEmpty()
+        || active.contains(ALL)
+        || profiles.stream().anyMatch(active::contains);
+  }
+
+  private static Set<String> profilesOf(Mapping service) {
+    return new LinkedHashSet<>(service.at("profiles").strings());
+  }
+
+  private Mapping withDependencies(String name, Mapping service, Mapping enabled) {
+    if (!(service.at("depends_on") instanceof Mapping declared)) {
+      return service;
+    }
+    LinkedHashMap<String, Entry> dependencies = new LinkedHashMap<>();
+    for (Map.Entry<String, Entry> each : declared.entries().entrySet()) {
+      if (enabled.entries().containsKey(each.getKey())) {
+        dependencies.put(each.getKey(), each.getValue());
+      } else if (!isOptional(each.getValue().value())) {
+        problems.error(each.getValue().key(), missingDependencyMessage(name, each.getKey()));
+      }
+    }
+    return dependencies.isEmpty()
+        ? service.without("depends_on")
+        : service.with("depends_on", new Mapping(declared.position(), dependencies));
+  }
+
+  private static boolean isOptional(Tree dependency) {
+    return dependency instanceof Mapping mapping
+        && mapping.get("required").orElse(null) instanceof Scalar required
+        && required.text().equals("false");
+  }
+
+  private String missingDependencyMessage(String name, String dependency) {
+    String problem = "'" + name + "' depends on '" + dependency + "', ";
+    if (services.at(dependency) instanceof Mapping disabled) {
+      return ("%swhich belongs to an inactive profile; add --profile %s or set 'required: false'")
+          .formatted(problem, profilesOf(disabled).iterator().next());
+    }
+    return problem
+        + "but that service is not defined"
+        + Suggestion.forName(dependency, services.entries().keySet());
+  }
+
+  /**
+   * Reports a dependency cycle, whose services would wait for each other forever. Services without
+   * unresolved dependencies are removed repeatedly (Kahn's algorithm); any that remain are blocked
+   * by a cycle.
+   */
+  private void checkForCycles(Mapping enabled) {
+    Map<String, Integer> unresolvedCounts = new HashMap<>();
+    Map<String, List<String>> dependents = new HashMap<>();
+    Deque<String> ready = new ArrayDeque<>();
+    for (Map.Entry<String, Entry> each : enabled.entries().entrySet()) {
+      String name = each.getKey();
+      List<String> dependencies = dependenciesOf((Mapping) each.getValue().value());
+      unresolvedCounts.put(name, dependencies.size());
+      dependencies.forEach(
+          needed -> dependents.computeIfAbsent(needed, _ -> new ArrayList<>()).add(name));
+      if (dependencies.isEmpty()) {
+        ready.add(name);
+      }
+    }
+    while (!ready.isEmpty()) {
+      String done = ready.remove();
+      unresolvedCounts.remove(done);
+      for (String name : dependents.getOrDefault(done, List.of())) {
+        if (unresolvedCounts.merge(name, -1, Integer::sum) == 0) {
+          ready.add(name);
+        }
+      }
+    }
+    enabled.entries().entrySet().stream()
+        .filter(entry -> unresolvedCounts.containsKey(entry.getKey()))
+        .findFirst()
+        .ifPresent(entry ->
+            problems.error(
+                ((Mapping) entry.getValue().value()).get("depends_on").orElseThrow().position(),
+                "circular 'depends_on' between services: "
+                    + String.join(
+                        ", ",
+                        unresolvedCounts.keySet().stream()
+                            .sorted()
+                            .limit(MAX_LISTED_SERVICES)
+                            .toList())));
+  }
+
+  private static List<String> dependenciesOf(Mapping service) {
+    return List.copyOf(service.at("depends_on").fields().keySet());
+  }
+}

@@ -1,0 +1,253 @@
+package dev.skep.manifests.kinds;
+
+import dev.skep.api.intent.DesiredCluster;
+import dev.skep.api.intent.DesiredNetwork;
+import dev.skep.api.intent.DesiredNode;
+import dev.skep.api.intent.DesiredNotification;
+import dev.skep.api.intent.DesiredObjects;
+import dev.skep.api.intent.DesiredPayload;
+import dev.skep.api.intent.DesiredPolicy;
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.Position;
+import dev.skep.api.tree.Scalar;
+import dev.skep.api.tree.Tree;
+import dev.skep.manifests.Environment;
+import dev.skep.manifests.InputRecorder;
+import dev.skep.manifests.ReadOptions;
+import dev.skep.manifests.ReadResult;
+import dev.skep.manifests.ReferencedFiles;
+import dev.skep.manifests.Source;
+import dev.skep.manifests.normalize.FileContext;
+import dev.skep.manifests.tree.Fields;
+import dev.skep.manifests.tree.Problems;
+import dev.skep.manifests.validate.NativeKind;
+import dev.skep.manifests.validate.Validator;
+import dev.skep.manifests.yaml.YamlReader;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads an apply set: files that together describe a cluster or part of one. A document with {@code
+ * apiVersion} is a native skep document and is read without variable interpolation. A document
+ * without it is a Compose file.
+ */
+public final class ApplySetReader {
+  /** Maximum number of files in one apply set. This limits the cost of processing a request. */
+  static final int MAX_FILES = 500;
+
+  private static final String VERSION_KEY = "apiVersion";
+
+  private static final Pattern NATIVE =
+      Pattern.compile(
+          "(?m)^[\"']?" + VERSION_KEY + "[\"']?\\s*:|\\A\\s*\\{\\s*[\"']?" + VERSION_KEY);
+
+  private final List<ManifestFile> files;
+  private final Problems problems = new Problems();
+  private final InputRecorder recorder;
+  private final StackCollector stacks;
+  private final ObjectDocuments objects;
+  private final Map<String, Position> definitions = new HashMap<>();
+
+  private @Nullable DesiredCluster cluster;
+  private final List<DesiredNode> nodes = new ArrayList<>();
+  private final List<DesiredNetwork> networks = new ArrayList<>();
+  private final List<DesiredPayload> secrets = new ArrayList<>();
+  private final List<DesiredPayload> configs = new ArrayList<>();
+  private final List<DesiredPolicy> policies = new ArrayList<>();
+  private final List<DesiredNotification> notifications = new ArrayList<>();
+
+  private ApplySetReader(
+      List<ManifestFile> files, InputRecorder recorder, ReadOptions options, ReadScope scope) {
+    this.files = files;
+    this.recorder = recorder;
+    stacks = new StackCollector(options, scope, recorder, problems, this::register);
+    objects = new ObjectDocuments(scope);
+  }
+
+  /**
+   * Reads the files of an apply set. Invalid input never causes an exception.
+   *
+   * @param files at least one file, in any order
+   * @param environment the variables for Compose files and for the contents of secrets and configs
+   * @param referenced provides the files that the manifests reference
+   * @return the resources that the files define, or all problems that were found
+   */
+  public static ReadResult read(
+      List<ManifestFile> files,
+      Environment environment,
+      ReferencedFiles referenced,
+      ReadOptions options) {
+    return new ApplySetReader(
+            sorted(files), new InputRecorder(environment, referenced), options, ReadScope.ALL)
+        .read();
+  }
+
+  /**
+   * Reads only the names of the resources in an apply set, which is enough to delete them. The
+   * resulting stacks are empty, and secrets and configs have no content. Referenced files therefore
+   * do not have to exist, and only variables used in stack names must be set. Invalid input never
+   * causes an exception.
+   *
+   * @param files at least one file, in any order
+   * @param environment the variables for the names of Compose stacks
+   * @return the resources that the files define, or all problems that were found
+   */
+  public static ReadResult readNames(
+      List<ManifestFile> files, Environment environment, ReadOptions options) {
+    InputRecorder recorder =
+        new InputRecorder(
+            environment,
+            (path, maxBytes) -> {
+              throw new NoSuchFileException(path);
+            });
+    return new ApplySetReader(sorted(files), recorder, options, ReadScope.NAMES).read();
+  }
+
+  private static List<ManifestFile> sorted(List<ManifestFile> files) {
+    return files.stream()
+        .sorted(Comparator.comparing((ManifestFile file) -> !file.explicit()))
+        .toList();
+  }
+
+  /**
+   * Returns whether the text contains native skep documents, in which case it cannot be read as a
+   * plain Compose file.
+   */
+  public static boolean isNative(String text) {
+    return text.contains(VERSION_KEY) && NATIVE.matcher(text).find();
+  }
+
+  private ReadResult read() {
+    if (files.size() > MAX_FILES) {
+      problems.error(
+          Position.of(files.getFirst().name()),
+          "cannot apply more than " + MAX_FILES + " files at a time; apply them in smaller groups");
+    } else {
+      readAll();
+    }
+    List<Source> sources = new ArrayList<>(files.stream().map(ManifestFile::source).toList());
+    sources.addAll(stacks.included());
+    var sortedProblems = problems.inSourceOrder(sources.stream().map(Source::name).toList());
+    return problems.hasErrors()
+        ? new ReadResult.Rejected(sortedProblems, recorder.inputs(), sources)
+        : new ReadResult.Accepted(
+            state(), stacks.services(), sortedProblems, recorder.inputs(), sources);
+  }
+
+  private DesiredObjects state() {
+    return new DesiredObjects(
+        cluster,
+        nodes.stream().sorted(Comparator.comparing(DesiredNode::node)).toList(),
+        networks.stream().sorted(Comparator.comparing(DesiredNetwork::name)).toList(),
+        secrets.stream().sorted(Comparator.comparing(DesiredPayload::name)).toList(),
+        configs.stream().sorted(Comparator.comparing(DesiredPayload::name)).toList(),
+        policies.stream().sorted(Comparator.comparing(DesiredPolicy::name)).toList(),
+        notifications.stream().sorted(Comparator.comparing(DesiredNotification::name)).toList(),
+        stacks.read());
+  }
+
+  private void readAll() {
+    YamlReader yaml = new YamlReader(problems);
+    for (ManifestFile file : files) {
+      yaml.readAll(file.name(), file.text()).ifPresent(documents -> dispatch(file, documents));
+    }
+    stacks.readCompose();
+    stacks.reportUnrecognized();
+    if (definitions.isEmpty() && !problems.hasErrors()) {
+      problems.error(Position.of(files.getFirst().name()), "no manifests found");
+    }
+  }
+
+  private void dispatch(ManifestFile file, List<Mapping> documents) {
+    documents.forEach(document -> dispatch(file, document, documents.size() == 1));
+  }
+
+  /**
+   * Routes a document by type. Native documents are read immediately. Compose documents are
+   * deferred until all references between files are known.
+   */
+  private void dispatch(ManifestFile file, Mapping document, boolean onlyDocument) {
+    Optional<Tree> version = document.get("apiVersion");
+    if (version.isEmpty()) {
+      stacks.addCompose(file, document, onlyDocument);
+    } else if (!isText(version.get(), NativeKind.API_VERSION)) {
+      stacks.addUnrecognized(
+          file,
+          version.get().position(),
+          "skep documents must have apiVersion: " + NativeKind.API_VERSION);
+    } else {
+      kindOf(document).ifPresent(kind -> read(file, kind, document));
+    }
+  }
+
+  private static boolean isText(Tree tree, String text) {
+    return tree instanceof Scalar scalar && scalar.text().equals(text);
+  }
+
+  private Optional<NativeKind> kindOf(Mapping document) {
+    Optional<Tree> kindValue = document.get("kind");
+    if (kindValue.isEmpty() || !(kindValue.get() instanceof Scalar scalar)) {
+      problems.error(
+          document.position(), "the document is missing 'kind', for example 'kind: Stack'");
+      return Optional.empty();
+    }
+    Optional<NativeKind> kind = NativeKind.of(scalar.text());
+    if (kind.isEmpty()) {
+      problems.error(
+          scalar.position(),
+          "unknown kind '" + scalar.text() + "'" + NativeKind.suggestion(scalar.text()));
+    }
+    return kind;
+  }
+
+  private void read(ManifestFile file, NativeKind kind, Mapping tree) {
+    Problems schemaProblems = new Problems();
+    Validator.validate(tree, kind, schemaProblems);
+    problems.addAll(schemaProblems.inSourceOrder(List.of(file.name())));
+    if (schemaProblems.hasErrors()) {
+      return;
+    }
+    Document document =
+        new Document(
+            kind,
+            new Fields(tree, problems),
+            new FileContext(file.directory(), recorder::lookup, recorder::read));
+    register(kind, document.name(), document.namePosition());
+    switch (kind) {
+      case CLUSTER -> cluster = ClusterDocument.read(document);
+      case NODE -> nodes.add(objects.node(document));
+      case NETWORK -> networks.add(objects.network(document));
+      case SECRET -> secrets.add(objects.payload(document));
+      case CONFIG -> configs.add(objects.payload(document));
+      case POLICY -> policies.add(PolicyDocument.read(document));
+      case NOTIFICATION -> notifications.add(NotificationDocument.read(document));
+      case STACK -> stacks.read(file, document);
+    }
+  }
+
+  /**
+   * Registers a resource and returns whether it is new. A duplicate is an error because it is
+   * unclear which definition should apply.
+   */
+  private boolean register(NativeKind kind, String name, Position at) {
+    Position previous = definitions.putIfAbsent(kind + "/" + name, at);
+    if (previous != null) {
+      problems.error(
+          at,
+          "%s '%s' is already defined in %s%s"
+              .formatted(
+                  kind.kindName(),
+                  name,
+                  previous.file(),
+                  previous.line() > 0 ? ":" + previous.line() : ""));
+    }
+    return previous == null;
+  }
+}

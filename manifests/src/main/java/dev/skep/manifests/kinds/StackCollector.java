@@ -1,0 +1,315 @@
+package dev.skep.manifests.kinds;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.Mapping.Entry;
+import dev.skep.api.tree.Position;
+import dev.skep.api.tree.Scalar;
+import dev.skep.api.tree.Sequence;
+import dev.skep.api.tree.Tree;
+import dev.skep.api.value.NameRules;
+import dev.skep.manifests.InputRecorder;
+import dev.skep.manifests.ManifestReader;
+import dev.skep.manifests.ReadOptions;
+import dev.skep.manifests.ReadResult;
+import dev.skep.manifests.Source;
+import dev.skep.manifests.normalize.FileContext.FileAccess;
+import dev.skep.manifests.tree.Problems;
+import dev.skep.manifests.validate.NativeKind;
+import dev.skep.manifests.values.InvalidValueException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Collects the stacks of an apply set. Stacks come from Stack documents, from explicitly specified
+ * Compose files, which are merged into one stack, and from Compose files found in directories, each
+ * of which is a separate stack. A file that another manifest references is not treated as a
+ * manifest itself.
+ */
+final class StackCollector {
+  /** Maximum size of a referenced Compose file in bytes. Real files are far smaller. */
+  private static final int MAX_BYTES = 4 * 1024 * 1024;
+
+  /** Top-level keys that identify a Compose file. A document must have at least one of them. */
+  private static final Set<String> SECTIONS =
+      Set.of("services", "networks", "volumes", "secrets", "configs", "version", "include");
+
+  private final ReadOptions options;
+  private final ReadScope scope;
+  private final InputRecorder recorder;
+  private final Problems problems;
+  private final DefinitionRegistry registry;
+  private final List<ComposeDocument> compose = new ArrayList<>();
+  private final List<Source> included = new ArrayList<>();
+  private final Set<String> includedPaths = new HashSet<>();
+  private final List<DesiredStack> stacks = new ArrayList<>();
+  private final Map<String, Entry> services = new HashMap<>();
+
+  /**
+   * Registers a resource definition. Returns false if a resource of the same kind and name is
+   * already defined.
+   */
+  @FunctionalInterface
+  interface DefinitionRegistry {
+    boolean register(NativeKind kind, String name, Position at);
+  }
+
+  private record ComposeDocument(ManifestFile file, Mapping document, boolean onlyDocument) {
+    Source source() {
+      return file.source();
+    }
+  }
+
+  /**
+   * A YAML document that is not a manifest. It is reported as an error unless a manifest references
+   * the file that contains it.
+   */
+  private record UnrecognizedDocument(ManifestFile file, Position at, String problem) {}
+
+  private final List<UnrecognizedDocument> unrecognized = new ArrayList<>();
+
+  StackCollector(
+      ReadOptions options,
+      ReadScope scope,
+      InputRecorder recorder,
+      Problems problems,
+      DefinitionRegistry registry) {
+    this.options = options;
+    this.scope = scope;
+    this.recorder = recorder;
+    this.problems = problems;
+    this.registry = registry;
+  }
+
+  /**
+   * Adds a document that is not a native skep document.
+   *
+   * @param onlyDocument whether this is the only document in its file
+   */
+  void addCompose(ManifestFile file, Mapping document, boolean onlyDocument) {
+    if (compose.stream().anyMatch(other -> other.file().equals(file))) {
+      problems.error(
+          document.position(),
+          "a file can contain only one Compose document; move this one to a separate file or into"
+              + " the 'spec' of a Stack");
+    } else {
+      compose.add(new ComposeDocument(file, document, onlyDocument));
+    }
+  }
+
+  /** Returns the files that Stack documents reference. */
+  List<Source> included() {
+    return included;
+  }
+
+  /**
+   * Returns the definition of each service in the files, keyed by the service's name in the
+   * cluster.
+   */
+  Map<String, Entry> services() {
+    return services;
+  }
+
+  /** Returns the stacks that were read, sorted by name. */
+  List<DesiredStack> read() {
+    return stacks.stream().sorted(Comparator.comparing(DesiredStack::name)).toList();
+  }
+
+  /** Reads a document of kind Stack. */
+  void read(ManifestFile file, Document document) {
+    Optional<String> nameError = NameRules.validateObjectName(document.name());
+    if (nameError.isPresent()) {
+      document.reject("invalid stack: " + nameError.get());
+      return;
+    }
+    Optional<Tree> spec = document.tree().get("spec");
+    Optional<Tree> files = document.tree().get("file");
+    if (spec.isPresent() == files.isPresent()) {
+      document.reject(
+          "a Stack must have exactly one of 'spec' (inline Compose content) and 'file' (the path of"
+              + " a Compose file)");
+    } else if (scope == ReadScope.NAMES) {
+      files.ifPresent(declared -> names(declared).forEach(name -> include(document, name)));
+      stacks.add(emptyStack(document.name()));
+    } else if (files.isPresent()) {
+      readFiles(file, document, files.get());
+    } else if (spec.get() instanceof Mapping inline) {
+      accept(
+          ManifestReader.readDocuments(
+              List.of(inline),
+              recorder::lookup,
+              recorder::read,
+              options.forStack(document.name(), file.directory())));
+    } else {
+      problems.error(
+          spec.get().position(),
+          "'spec' must be a mapping with 'services', not " + spec.get().kindName());
+    }
+  }
+
+  private static List<Tree> names(Tree declared) {
+    return declared instanceof Sequence list ? list.items() : List.of(declared);
+  }
+
+  /**
+   * Resolves the path of a file that a document references, and excludes that file from being read
+   * as a separate stack.
+   */
+  private String include(Document document, Tree name) {
+    String path = document.context().absolute(((Scalar) name).text());
+    includedPaths.add(path);
+    return path;
+  }
+
+  private static DesiredStack emptyStack(String name) {
+    return new DesiredStack(name, "", List.of(), List.of(), List.of(), List.of());
+  }
+
+  private void readFiles(ManifestFile file, Document document, Tree declared) {
+    List<Tree> names = names(declared);
+    List<Source> sources = new ArrayList<>();
+    String directory = file.directory();
+    for (Tree name : names) {
+      String text = ((Scalar) name).text();
+      String path = include(document, name);
+      if (sources.isEmpty()) {
+        directory = path.substring(0, Math.max(1, path.lastIndexOf('/')));
+      }
+      load(document.context().files(), path, displayName(file.name(), text, path), name.position())
+          .ifPresent(sources::add);
+    }
+    if (sources.size() == names.size() && !sources.isEmpty()) {
+      included.addAll(sources);
+      accept(
+          ManifestReader.read(
+              sources,
+              recorder::lookup,
+              recorder::read,
+              options.forStack(document.name(), directory)));
+    } else if (names.isEmpty()) {
+      problems.error(declared.position(), "'file' must list at least one file");
+    }
+  }
+
+  /**
+   * Returns the name to show for a referenced file. A relative path is prefixed with the directory
+   * of the referencing file.
+   */
+  private static String displayName(String referrer, String declared, String path) {
+    boolean relative = !declared.startsWith("/") && !declared.startsWith("~");
+    int slash = referrer.lastIndexOf('/');
+    return relative ? referrer.substring(0, slash + 1) + declared : path;
+  }
+
+  private Optional<Source> load(FileAccess files, String path, String name, Position at) {
+    try {
+      Bytes content = files.read("the file", path, MAX_BYTES);
+      return Optional.of(Source.decode(name, content.toArray()));
+    } catch (InvalidValueException e) {
+      problems.error(at, e.problem());
+      return Optional.empty();
+    }
+  }
+
+  private void accept(ReadResult reading) {
+    problems.addAll(reading.problems());
+    if (reading instanceof ReadResult.Accepted accepted) {
+      stacks.add(accepted.stack());
+      services.putAll(accepted.services());
+    }
+  }
+
+  /** Reads the Compose files. Call this after all other documents have been read. */
+  void readCompose() {
+    List<ComposeDocument> explicitFiles =
+        compose.stream().filter(candidate -> candidate.file().explicit()).toList();
+    if (!explicitFiles.isEmpty()) {
+      readCompose(
+          options.stack().isEmpty() ? nameOf(explicitFiles) : options.stack(), explicitFiles);
+    }
+    compose.stream()
+        .filter(candidate -> !candidate.file().explicit() && !shouldSkip(candidate))
+        .forEach(candidate -> readCompose(nameOf(List.of(candidate)), List.of(candidate)));
+  }
+
+  /**
+   * Returns the stack name that the files declare, or else the name of the first file's directory.
+   */
+  private String nameOf(List<ComposeDocument> files) {
+    return ManifestReader.findStackName(
+            files.stream().map(ComposeDocument::source).toList(), recorder::lookup)
+        .orElseGet(() -> DefaultStackName.of(files.getFirst().file().directory()));
+  }
+
+  private boolean shouldSkip(ComposeDocument candidate) {
+    if (includedPaths.contains(candidate.file().path())) {
+      return true;
+    }
+    boolean isCompose =
+        candidate.document().entries().keySet().stream().anyMatch(SECTIONS::contains);
+    if (!isCompose) {
+      addUnrecognized(
+          candidate.file(),
+          candidate.document().position(),
+          "this file is not a manifest: it has neither 'apiVersion' nor 'services', and no manifest"
+              + " references it; move it, or rename it so that it does not end in .yml or .yaml");
+    }
+    return !isCompose;
+  }
+
+  /**
+   * Records a document that is not a manifest. It is checked later, when all referenced files are
+   * known.
+   */
+  void addUnrecognized(ManifestFile file, Position at, String problem) {
+    unrecognized.add(new UnrecognizedDocument(file, at, problem));
+  }
+
+  /**
+   * Reports an error for each file that is neither a manifest nor referenced by one. Call this
+   * after all manifests have been read.
+   */
+  void reportUnrecognized() {
+    if (scope == ReadScope.NAMES) {
+      return;
+    }
+    Set<String> referenced = recorder.inputs().files().keySet();
+    unrecognized.stream()
+        .filter(stray -> !referenced.contains(stray.file().path()))
+        .forEach(stray -> problems.error(stray.at(), stray.problem()));
+  }
+
+  private void readCompose(String name, List<ComposeDocument> files) {
+    Position at = files.getFirst().document().position();
+    if (!registry.register(NativeKind.STACK, name, at)) {
+      return;
+    }
+    if (scope == ReadScope.NAMES) {
+      stacks.add(emptyStack(name));
+      return;
+    }
+    ReadOptions stackOptions = options.forStack(name, files.getFirst().file().directory());
+    boolean onlyDocument = files.stream().allMatch(ComposeDocument::onlyDocument);
+    accept(
+        onlyDocument
+            ? ManifestReader.read(
+                files.stream().map(ComposeDocument::source).toList(),
+                recorder::lookup,
+                recorder::read,
+                stackOptions)
+            // The file also contains other documents, so its text cannot be parsed again as a
+            // whole.
+            : ManifestReader.readDocuments(
+                files.stream().map(ComposeDocument::document).toList(),
+                recorder::lookup,
+                recorder::read,
+                stackOptions));
+  }
+}

@@ -1,0 +1,167 @@
+package dev.skep.manifests.normalize;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.Mapping.Entry;
+import dev.skep.api.tree.Position;
+import dev.skep.api.tree.Scalar;
+import dev.skep.api.tree.Tree;
+import dev.skep.manifests.interpolate.DotEnv;
+import dev.skep.manifests.tree.Problems;
+import dev.skep.manifests.values.EnvFile;
+import dev.skep.manifests.values.InvalidValueException;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Reads the env files of services. {@code docker stack} and {@code docker compose} parse these
+ * files differently; for example, {@code docker stack} treats quotes as part of the value. The
+ * {@code docker stack} rules apply unless the service selects another format, and each difference
+ * from {@code docker compose} produces one warning.
+ */
+record EnvFiles(FileContext context, boolean strict, Problems problems) {
+  /**
+   * Maximum size of an env file. Env files are small, so a larger file was probably specified by
+   * mistake.
+   */
+  static final int MAX_BYTES = 1_000_000;
+
+  private static final String EXTENSION = "x-skep";
+  private static final String FORMAT = "env_file_format";
+
+  private static final String COMPOSE_FORMAT_HINT =
+      ", or set 'x-skep: {env_file_format: compose}' on the service to parse the file as docker"
+          + " compose does";
+
+  /** The rules for parsing an env file. */
+  enum Format {
+    /**
+     * No format was specified. Uses the {@code docker stack} rules and warns about differences from
+     * {@code docker compose}.
+     */
+    UNSPECIFIED,
+    /**
+     * Uses the {@code docker stack} rules without warnings, because the user selected them
+     * explicitly.
+     */
+    RAW,
+    /** Uses the {@code docker compose} rules. */
+    COMPOSE
+  }
+
+  /** Returns the env file format that a service specifies. */
+  Format formatFor(Mapping service) {
+    Optional<Entry> setting =
+        service.at(EXTENSION) instanceof Mapping extension
+            ? extension.entry(FORMAT)
+            : Optional.empty();
+    if (setting.isPresent() && service.get("env_file").isEmpty()) {
+      problems.warning(
+          setting.get().key(),
+          "'" + FORMAT + "' has no effect because the service has no 'env_file' in this file");
+    }
+    return setting
+        .map(entry -> ((Scalar) entry.value()).text().equals("compose"))
+        .map(compose -> compose ? Format.COMPOSE : Format.RAW)
+        .orElse(Format.UNSPECIFIED);
+  }
+
+  /**
+   * Returns the service without its env file format setting, which is no longer needed after the
+   * env files are read.
+   */
+  static Mapping withoutFormat(Mapping service) {
+    if (!(service.at(EXTENSION) instanceof Mapping extension) || extension.get(FORMAT).isEmpty()) {
+      return service;
+    }
+    Mapping rest = extension.without(FORMAT);
+    return rest.entries().isEmpty() ? service.without(EXTENSION) : service.with(EXTENSION, rest);
+  }
+
+  /**
+   * Reads an env file and adds its variables.
+   *
+   * @param file the path of the file, or a mapping with {@code path} and {@code format}
+   * @param variables the variables from earlier files; new variables are added to this map
+   * @return the absolute path if the file does not exist. In strict mode, a missing file is
+   *     reported immediately instead.
+   */
+  Optional<Scalar> load(Tree file, Format format, Map<String, Entry> variables) {
+    boolean raw = file instanceof Mapping entry && entry.get("format").isPresent();
+    Scalar declaredPath = pathOf(file);
+    Position at = declaredPath.position();
+    String path = context.absolute(declaredPath.text());
+    try {
+      Bytes content = context.files().read(path, MAX_BYTES + 1);
+      if (content.length() > MAX_BYTES) {
+        throw new InvalidValueException("the file is larger than " + MAX_BYTES + " bytes");
+      }
+      Map<String, String> read = read(content, raw ? Format.RAW : format, at, path, variables);
+      read.forEach((name, value) -> variables.put(name, new Entry(at, Scalar.text(at, value))));
+    } catch (NoSuchFileException e) {
+      Scalar missing = Scalar.text(at, path);
+      if (!strict) {
+        return Optional.of(missing);
+      }
+      reportMissing(missing, problems);
+    } catch (IOException e) {
+      problems.error(at, "env file " + path + " cannot be read: " + e.getMessage());
+    } catch (InvalidValueException e) {
+      problems.error(at, "env file " + path + ": " + e.problem());
+    }
+    return Optional.empty();
+  }
+
+  private Map<String, String> read(
+      Bytes content, Format format, Position at, String path, Map<String, Entry> earlier)
+      throws InvalidValueException {
+    Consumer<String> warnings =
+        warning -> problems.warningOnce(at, "env file " + path + ", " + warning);
+    String text = EnvFile.text(content);
+    if (format == Format.COMPOSE) {
+      return DotEnv.parse(
+          text,
+          name ->
+              Optional.ofNullable(earlier.get(name))
+                  .map(entry -> ((Scalar) entry.value()).text())
+                  .or(() -> context.variables().apply(name)),
+          warnings);
+    }
+    EnvFile file = strict ? EnvFile.parse(text) : parseLeniently(text);
+    if (format == Format.UNSPECIFIED && !strict) {
+      file.syntaxWarnings()
+          .forEach((difference, line) ->
+              warnings.accept("line " + line + ": " + difference.message() + COMPOSE_FORMAT_HINT));
+    }
+    Map<String, String> values = new LinkedHashMap<>();
+    for (EnvFile.Line line : file.lines()) {
+      line.value()
+          .filter(value -> !strict || !value.isEmpty())
+          .or(() -> context.variables().apply(line.name()))
+          .or(line::value)
+          .ifPresent(value -> values.put(line.name(), value));
+    }
+    return values;
+  }
+
+  private static EnvFile parseLeniently(String text) throws InvalidValueException {
+    try {
+      return EnvFile.parseLeniently(text);
+    } catch (InvalidValueException e) {
+      throw new InvalidValueException(e.problem() + COMPOSE_FORMAT_HINT);
+    }
+  }
+
+  private static Scalar pathOf(Tree file) {
+    return (Scalar) (file instanceof Mapping entry ? entry.get("path").orElseThrow() : file);
+  }
+
+  /** Reports that a required env file does not exist. */
+  static void reportMissing(Scalar path, Problems problems) {
+    problems.error(path.position(), "env file " + path.text() + " does not exist");
+  }
+}

@@ -1,0 +1,68 @@
+package dev.skep.manifests.normalize;
+
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.Scalar;
+import dev.skep.api.tree.Sequence;
+import dev.skep.api.tree.Tree;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+
+/** Normalizes {@code extra_hosts} to a list of {@code name:address} entries. */
+final class ExtraHosts {
+  private ExtraHosts() {}
+
+  /**
+   * Converts a mapping or a list of hosts to the normalized list.
+   *
+   * @param strict whether to drop entries without an address and format numeric addresses as the
+   *     Docker CLI does
+   */
+  static Sequence normalize(Tree tree, boolean strict) {
+    List<Tree> items = new ArrayList<>();
+    switch (tree) {
+      case Mapping mapping ->
+          new TreeMap<>(mapping.fields())
+              .forEach((name, address) -> {
+                if (address instanceof Scalar scalar && !scalar.isNull()) {
+                  String text = withoutBrackets(address(scalar, strict));
+                  items.add(Scalar.text(address.position(), name + ":" + text));
+                }
+              });
+      case Sequence sequence ->
+          sequence
+              .items()
+              .forEach(item -> {
+                String host = withColon(((Scalar) item).text());
+                if (!strict || host.contains(":")) {
+                  items.add(Scalar.text(item.position(), host));
+                }
+              });
+      case Scalar _ ->
+          throw new IllegalStateException(
+              "extra_hosts passed validation but is not a list or a mapping");
+    }
+    return new Sequence(tree.position(), items);
+  }
+
+  private static String address(Scalar scalar, boolean strict) {
+    String text = KeyValuePairs.stringify(scalar);
+    return switch (scalar.type()) {
+      case INTEGER -> strict ? "%!s(int=" + text + ")" : text;
+      case FLOAT -> strict ? "%!s(float64=" + text + ")" : text;
+      case STRING, BOOLEAN, TIME, NULL -> text;
+    };
+  }
+
+  private static String withColon(String host) {
+    int equals = host.indexOf('=');
+    int end = equals < 0 ? host.indexOf(':') : equals;
+    return end < 0 ? host : host.substring(0, end) + ":" + withoutBrackets(host.substring(end + 1));
+  }
+
+  private static String withoutBrackets(String address) {
+    return address.startsWith("[") && address.endsWith("]")
+        ? address.substring(1, address.length() - 1)
+        : address;
+  }
+}

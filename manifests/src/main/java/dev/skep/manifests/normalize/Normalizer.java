@@ -1,0 +1,197 @@
+package dev.skep.manifests.normalize;
+
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.Position;
+import dev.skep.api.tree.Scalar;
+import dev.skep.api.tree.Sequence;
+import dev.skep.api.tree.Tree;
+import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Problems;
+import java.util.List;
+import java.util.Optional;
+
+/** Normalizes a validated Compose file to long syntax. */
+public final class Normalizer {
+  private static final List<String> NON_EXTERNAL_VOLUME_KEYS =
+      List.of("driver", "driver_opts", "labels");
+
+  private static final String CLUSTER_VOLUME = "x-cluster-spec";
+
+  private final FileContext context;
+  private final boolean strict;
+  private final Problems problems;
+  private final ServiceNormalizer services;
+  private final Optional<ComposeSpecNormalizer> composeSpec;
+
+  /**
+   * Creates a normalizer for the files of one stack.
+   *
+   * @param context the base directory, variables and referenced files
+   * @param mode the parsing rules to apply
+   * @param problems collects errors and warnings
+   */
+  public Normalizer(FileContext context, ParseMode mode, Problems problems) {
+    this(context, mode, problems, Optional.empty());
+  }
+
+  private Normalizer(
+      FileContext context,
+      ParseMode mode,
+      Problems problems,
+      Optional<ComposeSpecNormalizer> composeSpec) {
+    this.context = context;
+    strict = mode == ParseMode.STRICT;
+    this.problems = problems;
+    this.composeSpec = composeSpec;
+    services = new ServiceNormalizer(context, strict, problems);
+  }
+
+  /**
+   * Creates a normalizer for files that follow the Compose Specification.
+   *
+   * @param inline the context's file access, which also receives the manifest's inline content
+   */
+  public static Normalizer composeSpec(FileContext context, InlineFiles inline, Problems problems) {
+    return new Normalizer(
+        context,
+        ParseMode.DEFAULT,
+        problems,
+        Optional.of(new ComposeSpecNormalizer(context, inline, problems)));
+  }
+
+  /** Returns a validated file in long syntax, without its {@code version} key. */
+  public Mapping normalize(Mapping file) {
+    if (strict) {
+      UnquotedDateCheck.reject(file, problems);
+      if (problems.hasErrors()) {
+        return file;
+      }
+    }
+    Mapping rewritten = composeSpec.map(forms -> forms.apply(file)).orElse(file);
+    return rewritten
+        .without("version")
+        .mapValues("services", (_, service) -> services.normalize(service))
+        .mapValues("networks", (name, network) -> filterExtensions(declared(name, network)))
+        .mapValues("volumes", (name, volume) -> filterExtensions(volume(name, volume)))
+        .mapValues("secrets", this::payload)
+        .mapValues("configs", this::payload);
+  }
+
+  /**
+   * Drops extension fields in strict mode. The Docker CLI keeps them only for external networks and
+   * volumes.
+   */
+  private Mapping filterExtensions(Mapping declared) {
+    return strict && declared.get("external").isEmpty()
+        ? declared.withoutMatching((key, _) -> key.startsWith("x-") && !key.equals(CLUSTER_VOLUME))
+        : declared;
+  }
+
+  private Mapping volume(String name, Mapping original) {
+    Mapping volume = declared(name, original);
+    if (volume.get("external").isPresent()) {
+      for (String setting : NON_EXTERNAL_VOLUME_KEYS) {
+        volume
+            .entry(setting)
+            .filter(entry -> isNonEmpty(entry.value()))
+            .ifPresent(entry ->
+                problems.error(
+                    entry.key(),
+                    ("'%s' cannot be set for external volume '%s' because the volume already"
+                            + " exists; remove either this key or 'external'")
+                        .formatted(setting, name)));
+      }
+    }
+    return volume;
+  }
+
+  private static boolean isNonEmpty(Tree value) {
+    return switch (value) {
+      case Scalar scalar -> !scalar.text().isEmpty();
+      case Mapping mapping -> !mapping.entries().isEmpty();
+      case Sequence sequence -> !sequence.items().isEmpty();
+    };
+  }
+
+  /** Normalizes the keys that networks, volumes, secrets and configs have in common. */
+  private Mapping declared(String name, Mapping original) {
+    return external(
+        name,
+        original
+            .mapValue("labels", KeyValuePairs::withEmptyValues)
+            .mapValue("driver_opts", KeyValuePairs::withEmptyValues));
+  }
+
+  private Mapping external(String name, Mapping declared) {
+    Optional<Tree> external = declared.get("external");
+    if (external.isEmpty()) {
+      return declared;
+    }
+    Position at = external.get().position();
+    if (external.get() instanceof Mapping inner) {
+      return externalWithName(name, declared, inner);
+    }
+    boolean isExternal = ((Scalar) external.get()).text().equals("true");
+    if (!isExternal) {
+      return declared.without("external");
+    }
+    return declared.get("name").filter(Normalizer::isNonEmpty).isPresent()
+        ? declared
+        : declared.with("name", Scalar.text(at, name));
+  }
+
+  private Mapping externalWithName(String name, Mapping declared, Mapping external) {
+    Position at = external.position();
+    Mapping result = declared.with("external", Scalar.bool(at, true));
+    Optional<Tree> inner = external.get("name").filter(Normalizer::isNonEmpty);
+    Optional<Tree> outer = declared.get("name").filter(Normalizer::isNonEmpty);
+    if (inner.isPresent() && outer.isPresent()) {
+      problems.error(
+          inner.get().position(),
+          "'"
+              + name
+              + "' sets both 'name' and 'external.name'; remove 'external.name' and use 'name' with"
+              + " 'external: true'");
+      return result;
+    }
+    if (inner.isPresent()) {
+      problems.warning(
+          inner.get().position(),
+          "'external.name' is deprecated; use 'name' with 'external: true'");
+    }
+    Tree effectiveName = inner.or(() -> outer).orElse(Scalar.text(at, name));
+    return result.with("name", effectiveName);
+  }
+
+  /**
+   * Resolves {@code file} as the Docker CLI does: a missing path means the base directory, and '~'
+   * is an ordinary directory name.
+   */
+  private Mapping strictPayload(Mapping payload, Optional<Tree> file) {
+    boolean hasDriver = payload.get("driver").filter(Normalizer::isNonEmpty).isPresent();
+    String path = file.map(value -> ((Scalar) value).text()).orElse("");
+    Position at = file.map(Tree::position).orElse(payload.position());
+    if (payload.get("external").isPresent()) {
+      return payload;
+    }
+    if (hasDriver && !path.isEmpty()) {
+      problems.error(at, "'driver' and 'file' are mutually exclusive; remove one of them");
+    }
+    return hasDriver
+        ? payload
+        : payload.with("file", Scalar.text(at, context.absoluteWithoutHome(path)));
+  }
+
+  private Mapping payload(String name, Mapping original) {
+    Mapping payload = declared(name, original);
+    Optional<Tree> file = payload.get("file");
+    if (strict) {
+      return strictPayload(payload, file);
+    }
+    return file.isPresent()
+        ? payload.with(
+            "file",
+            Scalar.text(file.get().position(), context.absolute(((Scalar) file.get()).text())))
+        : payload;
+  }
+}

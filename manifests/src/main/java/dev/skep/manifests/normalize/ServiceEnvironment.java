@@ -1,0 +1,79 @@
+package dev.skep.manifests.normalize;
+
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.Mapping.Entry;
+import dev.skep.api.tree.Scalar;
+import dev.skep.api.tree.Sequence;
+import dev.skep.api.tree.Tree;
+import dev.skep.manifests.tree.Problems;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Builds a container's environment from its env files, in order, and then from {@code environment},
+ * which takes precedence. A variable without a value inherits its value from the environment in
+ * which the manifest is read, if it is set there. The Docker CLI also does this for a variable with
+ * an empty value.
+ */
+final class ServiceEnvironment {
+  private static final String ENV_FILE_KEY = "env_file";
+  private static final String ENVIRONMENT_KEY = "environment";
+
+  private final FileContext context;
+  private final boolean strict;
+  private final EnvFiles reader;
+
+  ServiceEnvironment(FileContext context, boolean strict, Problems problems) {
+    this.context = context;
+    this.strict = strict;
+    reader = new EnvFiles(context, strict, problems);
+  }
+
+  /**
+   * Returns the service with all variables merged into {@code environment}. In strict mode, {@code
+   * env_file} is kept, as in the output of {@code docker stack config}. Otherwise it lists only the
+   * missing files, which are reported later if the service is enabled.
+   */
+  Mapping apply(Mapping service) {
+    List<Tree> files =
+        service.get(ENV_FILE_KEY).map(list -> ((Sequence) list).items()).orElse(List.of());
+    LinkedHashMap<String, Entry> variables = new LinkedHashMap<>();
+    List<Tree> missing = new ArrayList<>();
+    EnvFiles.Format format = reader.formatFor(service);
+    for (Tree file : files) {
+      reader.load(file, format, variables).ifPresent(missing::add);
+    }
+    Optional<Mapping> declared = service.get(ENVIRONMENT_KEY).map(Mapping.class::cast);
+    declared.ifPresent(mapping ->
+        mapping
+            .entries()
+            .forEach((name, entry) ->
+                variables.put(
+                    name, new Entry(entry.key(), resolve(name, (Scalar) entry.value())))));
+    Mapping resolved =
+        variables.isEmpty()
+            ? service.without(ENVIRONMENT_KEY)
+            : service.with(ENVIRONMENT_KEY, new Mapping(service.position(), variables));
+    return strict ? resolved : withoutFiles(resolved, missing);
+  }
+
+  private static Mapping withoutFiles(Mapping service, List<Tree> missing) {
+    Mapping stripped = EnvFiles.withoutFormat(service);
+    return missing.isEmpty()
+        ? stripped.without(ENV_FILE_KEY)
+        : stripped.with(ENV_FILE_KEY, new Sequence(missing.getFirst().position(), missing));
+  }
+
+  private Scalar resolve(String name, Scalar value) {
+    boolean inherits = strict ? value.text().isEmpty() : value.isNull();
+    return inherits
+        ? context
+            .variables()
+            .apply(name)
+            .map(text -> Scalar.text(value.position(), text))
+            .orElse(value)
+        : value;
+  }
+}

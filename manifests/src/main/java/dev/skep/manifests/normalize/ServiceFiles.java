@@ -1,0 +1,146 @@
+package dev.skep.manifests.normalize;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.Position;
+import dev.skep.api.tree.Scalar;
+import dev.skep.api.tree.Sequence;
+import dev.skep.api.tree.Tree;
+import dev.skep.manifests.interpolate.DotEnv;
+import dev.skep.manifests.tree.Problems;
+import dev.skep.manifests.values.EnvFile;
+import dev.skep.manifests.values.InvalidValueException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Resolves the file references of a service that only the Compose Specification supports: seccomp
+ * profiles, label files and optional env files.
+ */
+record ServiceFiles(FileContext context, Problems problems) {
+  /** Maximum size of a seccomp profile. Typical profiles are a few tens of kilobytes. */
+  private static final int MAX_SECCOMP_BYTES = 1_000_000;
+
+  private static final Pattern SECCOMP_FILE =
+      Pattern.compile("seccomp[:=](?!unconfined$|builtin$)(.+)");
+
+  /**
+   * Replaces the path of a seccomp profile with its content, because the file does not exist on the
+   * engine's host.
+   */
+  Tree securityOption(Tree tree) {
+    Scalar option = (Scalar) tree;
+    var file = SECCOMP_FILE.matcher(option.text());
+    if (!file.matches() || file.group(1).startsWith("{")) {
+      return tree;
+    }
+    String path = context.absolute(file.group(1));
+    return read(path, MAX_SECCOMP_BYTES, option.position(), "the seccomp profile")
+        .map(profile ->
+            (Tree)
+                Scalar.text(
+                    option.position(),
+                    "seccomp=" + new String(profile.toArray(), StandardCharsets.UTF_8)))
+        .orElse(tree);
+  }
+
+  /**
+   * Merges the service's label files into its labels. Labels set directly on the service take
+   * precedence.
+   */
+  Mapping labels(Mapping service) {
+    Optional<Tree> labelFiles = service.get("label_file").filter(tree -> !tree.isNull());
+    if (labelFiles.isEmpty()) {
+      return service;
+    }
+    List<Tree> files =
+        labelFiles.get() instanceof Sequence list ? list.items() : List.of(labelFiles.get());
+    Mapping labels = Mapping.empty(labelFiles.get().position());
+    for (Tree file : files) {
+      Position at = file.position();
+      String path = context.absolute(((Scalar) file).text());
+      try {
+        Optional<Bytes> content = read(path, EnvFiles.MAX_BYTES, at, "the file");
+        Map<String, String> read =
+            DotEnv.parse(
+                EnvFile.text(content.orElse(Bytes.EMPTY)),
+                context.variables(),
+                warning -> problems.warningOnce(at, "the file " + path + ", " + warning));
+        for (Map.Entry<String, String> label : read.entrySet()) {
+          labels = labels.with(label.getKey(), Scalar.text(at, label.getValue()));
+        }
+      } catch (InvalidValueException e) {
+        problems.error(at, "the file " + path + ": " + e.problem());
+      }
+    }
+    Optional<Tree> declared = service.get("labels").filter(tree -> !tree.isNull());
+    if (declared.isPresent()) {
+      for (var entry : KeyValuePairs.withEmptyValues(declared.get()).fields().entrySet()) {
+        labels = labels.with(entry.getKey(), entry.getValue());
+      }
+    }
+    return service.without("label_file").with("labels", labels);
+  }
+
+  /**
+   * Removes optional env files that do not exist, and reduces entries without a format to plain
+   * paths.
+   */
+  Tree envFiles(Tree tree) {
+    if (!(tree instanceof Sequence sequence)) {
+      return tree;
+    }
+    List<Tree> paths = new ArrayList<>();
+    for (Tree item : sequence.items()) {
+      if (!(item instanceof Mapping file)) {
+        paths.add(item);
+        continue;
+      }
+      Scalar path = (Scalar) file.get("path").orElseThrow();
+      if (file.get("format").orElse(null) instanceof Scalar format
+          && !format.text().equals("raw")) {
+        problems.error(
+            format.position(),
+            "the 'format' of an env file must be raw or omitted; to use the docker compose rules,"
+                + " set 'x-skep: {env_file_format: compose}' on the service");
+      }
+      boolean optional =
+          file.get("required").orElse(null) instanceof Scalar required
+              && required.text().equals("false");
+      if (!optional || exists(context.absolute(path.text()))) {
+        paths.add(file.get("format").isPresent() ? file.without("required") : path);
+      }
+    }
+    return new Sequence(sequence.position(), paths);
+  }
+
+  private boolean exists(String path) {
+    try {
+      context.files().read(path, 1);
+      return true;
+    } catch (NoSuchFileException e) {
+      return false;
+    } catch (IOException e) {
+      return true; // The error is reported later, when the file is read.
+    }
+  }
+
+  private Optional<Bytes> read(String path, int max, Position at, String description) {
+    try {
+      Bytes content = context.files().read(description, path, max + 1);
+      if (content.length() <= max) {
+        return Optional.of(content);
+      }
+      problems.error(at, description + " " + path + " is larger than " + max + " bytes");
+    } catch (InvalidValueException e) {
+      problems.error(at, e.problem());
+    }
+    return Optional.empty();
+  }
+}

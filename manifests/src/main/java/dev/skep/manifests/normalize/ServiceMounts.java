@@ -1,0 +1,77 @@
+package dev.skep.manifests.normalize;
+
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.Position;
+import dev.skep.api.tree.Scalar;
+import dev.skep.api.tree.Sequence;
+import dev.skep.api.tree.Tree;
+import dev.skep.manifests.tree.Problems;
+import dev.skep.manifests.values.InvalidValueException;
+import dev.skep.manifests.values.VolumeSpec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** Normalizes mounts to long syntax with absolute host paths. */
+final class ServiceMounts {
+  /** Matches an absolute Windows path, which must not be resolved against the base directory. */
+  private static final Pattern WINDOWS_PATH =
+      Pattern.compile(
+          "[a-zA-Z]:[/\\\\].*|\\\\\\\\[^/\\\\.][^/\\\\]*[/\\\\][^/\\\\.][^/\\\\]*[/\\\\].*",
+          Pattern.DOTALL);
+
+  private ServiceMounts() {}
+
+  static Sequence normalize(Tree tree, FileContext context, Problems problems) {
+    List<Tree> mounts = new ArrayList<>();
+    for (Tree item : ((Sequence) tree).items()) {
+      try {
+        Mapping mount =
+            item instanceof Scalar scalar
+                ? longForm(scalar.position(), VolumeSpec.parse(scalar.text()))
+                : (Mapping) item;
+        mounts.add(withHostPath(mount, context));
+      } catch (InvalidValueException e) {
+        problems.error(item.position(), e.problem());
+      }
+    }
+    return new Sequence(tree.position(), mounts);
+  }
+
+  private static Mapping longForm(Position at, VolumeSpec spec) {
+    Mapping mount =
+        Mapping.empty(at).with("type", Scalar.text(at, spec.bind() ? "bind" : "volume"));
+    if (!spec.source().isEmpty()) {
+      mount = mount.with("source", Scalar.text(at, spec.source()));
+    }
+    mount = mount.with("target", Scalar.text(at, spec.target()));
+    if (spec.readOnly()) {
+      mount = mount.with("read_only", Scalar.bool(at, true));
+    }
+    if (spec.propagation() != null) {
+      mount =
+          mount.with(
+              "bind", Mapping.empty(at).with("propagation", Scalar.text(at, spec.propagation())));
+    }
+    if (spec.noCopy()) {
+      mount = mount.with("volume", Mapping.empty(at).with("nocopy", Scalar.bool(at, true)));
+    }
+    return mount;
+  }
+
+  private static Mapping withHostPath(Mapping mount, FileContext context)
+      throws InvalidValueException {
+    if (!mount.get("type").map(type -> ((Scalar) type).text()).orElse("").equals("bind")) {
+      return mount;
+    }
+    Scalar source = (Scalar) mount.get("source").orElse(Scalar.ofNull(mount.position()));
+    if (source.text().isEmpty()) {
+      throw new InvalidValueException("a bind mount requires the host path in 'source'");
+    }
+    String path = context.expandHome(source.text());
+    boolean absolute = path.startsWith("/") || WINDOWS_PATH.matcher(path).matches();
+    return mount.with(
+        "source",
+        Scalar.text(source.position(), absolute ? path : context.absoluteWithoutHome(path)));
+  }
+}

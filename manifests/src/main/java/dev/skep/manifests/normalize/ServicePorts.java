@@ -1,0 +1,84 @@
+package dev.skep.manifests.normalize;
+
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.Mapping.Entry;
+import dev.skep.api.tree.Scalar;
+import dev.skep.api.tree.Scalar.Type;
+import dev.skep.api.tree.Sequence;
+import dev.skep.api.tree.Tree;
+import dev.skep.manifests.tree.Problems;
+import dev.skep.manifests.values.InvalidValueException;
+import dev.skep.manifests.values.PortSpec;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+
+/** Normalizes published ports to long syntax. */
+final class ServicePorts {
+  /**
+   * Maximum number of ports that one stack can publish. Without a limit, a few port ranges could
+   * expand to a huge number of entries.
+   */
+  static final int MAX_PORTS = 10_000;
+
+  private final boolean strict;
+  private final Problems problems;
+  private int published = 0;
+
+  ServicePorts(boolean strict, Problems problems) {
+    this.strict = strict;
+    this.problems = problems;
+  }
+
+  Sequence normalize(Tree tree) {
+    List<Tree> ports = new ArrayList<>();
+    for (Tree item : ((Sequence) tree).items()) {
+      if (item instanceof Scalar scalar) {
+        ports.addAll(fromShortForm(scalar));
+      } else {
+        ports.add(item);
+      }
+    }
+    return new Sequence(tree.position(), ports);
+  }
+
+  private List<Mapping> fromShortForm(Scalar scalar) {
+    try {
+      if (strict && scalar.type() == Type.FLOAT) {
+        throw new InvalidValueException(
+            "a port must be an integer or a string, not a floating-point number");
+      }
+      PortSpec spec = PortSpec.parse(scalar.text());
+      published += spec.size();
+      if (published > MAX_PORTS) {
+        throw new InvalidValueException("a stack can publish at most " + MAX_PORTS + " ports");
+      }
+      if (!spec.address().isEmpty()) {
+        problems.warning(
+            scalar.position(),
+            ("host address %s is ignored; the port is published on all addresses of each node, so"
+                    + " use a firewall on the nodes to restrict access")
+                .formatted(spec.address()));
+      }
+      return spec.ports().stream().map(port -> longForm(scalar, port, spec.protocol())).toList();
+    } catch (InvalidValueException e) {
+      problems.error(scalar.position(), e.problem());
+      return List.of();
+    }
+  }
+
+  private static Mapping longForm(Scalar scalar, PortSpec.Port port, String protocol) {
+    LinkedHashMap<String, Entry> entries = new LinkedHashMap<>();
+    put(entries, "mode", Scalar.text(scalar.position(), "ingress"));
+    put(entries, "target", Scalar.integer(scalar.position(), port.target()));
+    if (port.published() != 0) {
+      put(entries, "published", Scalar.integer(scalar.position(), port.published()));
+    }
+    put(entries, "protocol", Scalar.text(scalar.position(), protocol));
+    return new Mapping(scalar.position(), entries);
+  }
+
+  private static void put(LinkedHashMap<String, Entry> entries, String key, Scalar value) {
+    entries.put(key, new Entry(value.position(), value));
+  }
+}

@@ -1,0 +1,28 @@
+package dev.skep.manifests.normalize;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/**
+ * String-based Unix path operations. {@code java.nio.file.Path} is not used because manifest paths
+ * refer to Linux hosts regardless of the system that reads them, and because the server resolves
+ * paths on the client's disk.
+ */
+final class UnixPath {
+  private UnixPath() {}
+
+  /**
+   * Normalizes an absolute path by removing empty segments and resolving {@code .} and {@code ..}.
+   */
+  static String clean(String path) {
+    Deque<String> parts = new ArrayDeque<>();
+    for (String part : path.split("/")) {
+      if (part.equals("..")) {
+        parts.pollLast();
+      } else if (!part.isEmpty() && !part.equals(".")) {
+        parts.addLast(part);
+      }
+    }
+    return "/" + String.join("/", parts);
+  }
+}

@@ -1,0 +1,124 @@
+package dev.skep.manifests.support;
+
+import dev.skep.api.engine.LogOptions;
+import dev.skep.api.model.ContainerSpec.LogDriver;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Dependency;
+import dev.skep.api.model.TaskSpec.Placement;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
+import dev.skep.api.rules.ConstraintSyntax;
+import dev.skep.api.tree.Position;
+import dev.skep.manifests.tree.Problems;
+import dev.skep.manifests.validate.Suggestion;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Warns about service settings that a manager accepts but that are probably mistakes. */
+public final class ServiceWarnings {
+  private static final List<String> NODE_ATTRIBUTES =
+      List.of(
+          "node.id",
+          "node.hostname",
+          "node.ip",
+          "node.role",
+          "node.platform.os",
+          "node.platform.arch");
+  private static final List<String> LABEL_PREFIXES = List.of("node.labels.", "engine.labels.");
+  private static final List<String> ROLES = List.of("manager", "worker");
+
+  private final String prefix;
+  private final Map<String, ServiceSpec> services;
+  private final SourceLocator locator;
+  private final Problems problems;
+
+  /**
+   * Creates a checker for one service.
+   *
+   * @param stack the name of the service's stack
+   * @param services all services of the stack, keyed by their names in the cluster
+   */
+  ServiceWarnings(
+      String stack, Map<String, ServiceSpec> services, SourceLocator locator, Problems problems) {
+    prefix = stack + "_";
+    this.services = services;
+    this.locator = locator;
+    this.problems = problems;
+  }
+
+  void check(ServiceSpec spec) {
+    spec.dependencies().forEach(this::checkCompletionDependency);
+    Placement placement = spec.task().placement();
+    for (int i = 0; i < placement.constraints().size(); i++) {
+      Position at = locator.positionOf("task.placement.constraints[" + i + "]");
+      findConstraintWarning(placement.constraints().get(i))
+          .ifPresent(warning -> problems.warning(at, warning));
+    }
+    for (int i = 0; i < placement.spread().size(); i++) {
+      checkSpread("task.placement.spread[" + i + "].spread", placement.spread().get(i));
+    }
+    warn("task.restart.window", spec.task().restart().findWarning());
+    @Nullable LogDriver log = spec.task().container().log();
+    if (log != null) {
+      warn("task.container.log.options", LogOptions.findWarning(log.name(), log.options()));
+    }
+  }
+
+  private void warn(String path, Optional<String> warning) {
+    warning.ifPresent(text -> problems.warning(locator.positionOf(path), text));
+  }
+
+  /**
+   * Warns if a service waits for the completion of a dependency that restarts after it completes,
+   * which is rarely intended.
+   */
+  private void checkCompletionDependency(Dependency dependency) {
+    ServiceSpec target = services.get(dependency.service());
+    if (dependency.condition() == Dependency.Condition.SERVICE_COMPLETED_SUCCESSFULLY
+        && target != null
+        && target.restart().condition() == RestartPolicy.Condition.ANY) {
+      String name = dependency.service().substring(prefix.length());
+      problems.warning(
+          locator.positionOf("dependencies[" + name + "].condition"),
+          ("'%s' restarts after it completes; set deploy.restart_policy.condition: on-failure on"
+                  + " that service")
+              .formatted(name));
+    }
+  }
+
+  private void checkSpread(String path, String label) {
+    if (LABEL_PREFIXES.stream().noneMatch(label.toLowerCase(Locale.ROOT)::startsWith)) {
+      problems.warning(
+          locator.positionOf(path),
+          "'"
+              + label
+              + "' has no effect: tasks can be spread only over node.labels.NAME or"
+              + " engine.labels.NAME");
+    }
+  }
+
+  /** Returns a warning if a well-formed constraint refers to an unknown node attribute or role. */
+  public static Optional<String> findConstraintWarning(String constraint) {
+    return ConstraintSyntax.parse(constraint).flatMap(ServiceWarnings::findWarning);
+  }
+
+  private static Optional<String> findWarning(ConstraintSyntax constraint) {
+    String key = constraint.key().toLowerCase(Locale.ROOT);
+    String value = constraint.value();
+    if (key.equals("node.role") && !ROLES.contains(value.toLowerCase(Locale.ROOT))) {
+      return Optional.of("node.role must be manager or worker, not '" + value + "'");
+    }
+    if (!NODE_ATTRIBUTES.contains(key) && LABEL_PREFIXES.stream().noneMatch(key::startsWith)) {
+      return Optional.of(
+          ("unknown node attribute '%s', so tasks would stay pending forever; valid attributes are"
+                  + " %s, node.labels.NAME and engine.labels.NAME%s")
+              .formatted(
+                  key,
+                  String.join(", ", NODE_ATTRIBUTES),
+                  Suggestion.forName(key, NODE_ATTRIBUTES)));
+    }
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,123 @@
+package dev.skep.manifests.support;
+
+import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.rules.PortClaims;
+import dev.skep.api.rules.ServiceRules;
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.Mapping.Entry;
+import dev.skep.api.tree.Position;
+import dev.skep.manifests.tree.Problems;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+
+/** Checks a stack against the features and rules of the cluster. */
+public final class SupportCheck {
+  private final Mapping file;
+  private final UnsupportedFeatures unsupported;
+  private final boolean composeSpec;
+  private final Problems problems;
+  private final PortClaims<PortOwner> ports = new PortClaims<>();
+
+  /** The service that publishes a port, used to report port conflicts. */
+  private record PortOwner(String name, SourceLocator locator) {}
+
+  private SupportCheck(
+      Mapping file, Set<Feature> available, boolean composeSpec, Problems problems) {
+    this.composeSpec = composeSpec;
+    this.file = file;
+    unsupported = new UnsupportedFeatures(available, problems);
+    this.problems = problems;
+  }
+
+  /**
+   * Reports errors for settings that the cluster does not support, and warnings for settings that
+   * have no effect.
+   *
+   * @param file the file in long syntax
+   * @param stack the stack that the file was converted to
+   * @param available the features that the cluster supports
+   * @param composeSpec whether the file is read according to the Compose Specification and checked
+   *     against the manager's validation rules. If not, only the Docker CLI's warnings apply.
+   */
+  public static void check(
+      Mapping file,
+      DesiredStack stack,
+      Set<Feature> available,
+      boolean composeSpec,
+      Problems problems) {
+    new SupportCheck(file, available, composeSpec, problems).check(stack);
+  }
+
+  private void check(DesiredStack stack) {
+    file.entry("x-skep")
+        .ifPresent(entry ->
+            problems.error(
+                entry.key(),
+                "'x-skep' is not supported at the top level of a file in this version; set it on"
+                    + " each service that it applies to"));
+    unsupported.checkDeclarations(file);
+    ComposeSpecKeys.check(file, composeSpec, problems);
+    if (composeSpec) {
+      StackRules.check(stack, file, problems);
+    }
+    Map<String, ServiceSpec> converted = new HashMap<>();
+    stack.services().forEach(spec -> converted.put(spec.name(), spec));
+    services()
+        .entries()
+        .forEach((name, entry) -> {
+          Mapping service = (Mapping) entry.value();
+          unsupported.checkService(service);
+          if (composeSpec) {
+            IgnoredKeys.warnAboutRestart(service, problems);
+            SyntaxChecks.check(service, problems);
+            checkRules(stack.name(), converted, name, entry);
+          } else {
+            service
+                .entry("x-skep")
+                .ifPresent(extension ->
+                    problems.error(
+                        extension.key(),
+                        "'x-skep' has no effect in strict mode; remove it or disable strict mode"));
+            IgnoredKeys.warn(name, service, problems);
+          }
+        });
+  }
+
+  /**
+   * Checks a service against the cluster's rules and reports each violation at its source position.
+   */
+  private void checkRules(
+      String stack, Map<String, ServiceSpec> converted, String name, Entry service) {
+    ServiceSpec spec = converted.get(stack + "_" + name);
+    if (spec == null) {
+      return;
+    }
+    PortOwner owner = new PortOwner(name, SourceLocator.ofService(file, service));
+    owner.locator().report(ServiceRules.check(spec), problems);
+    new ServiceWarnings(stack, converted, owner.locator(), problems).check(spec);
+    ports.add(owner, spec);
+    ports.findConflicts(owner).forEach(this::reportConflict);
+  }
+
+  /**
+   * Reports a port conflict between two services. The error points to the second service and cites
+   * the line of the first.
+   */
+  private void reportConflict(PortClaims.Conflict<PortOwner> conflict) {
+    PortClaims.Claim<PortOwner> other = conflict.other();
+    problems.error(
+        positionOf(conflict.claim()),
+        "port %s is already published by '%s' on line %s; choose a different port"
+            .formatted(other.format(), other.service().name(), positionOf(other).line()));
+  }
+
+  private static Position positionOf(PortClaims.Claim<PortOwner> port) {
+    return port.service().locator().positionOf("endpoint.ports[" + port.index() + "].published");
+  }
+
+  private Mapping services() {
+    return file.mappingOrEmpty("services");
+  }
+}

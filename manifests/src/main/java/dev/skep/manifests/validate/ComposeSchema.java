@@ -1,0 +1,127 @@
+package dev.skep.manifests.validate;
+
+import static dev.skep.manifests.validate.ValueSchema.composeSpec;
+import static dev.skep.manifests.validate.ValueSchema.flag;
+import static dev.skep.manifests.validate.ValueSchema.listOf;
+import static dev.skep.manifests.validate.ValueSchema.mapOf;
+import static dev.skep.manifests.validate.ValueSchema.nullable;
+import static dev.skep.manifests.validate.ValueSchema.objectSchema;
+import static dev.skep.manifests.validate.ValueSchema.oneOf;
+import static dev.skep.manifests.validate.ValueSchema.openMapOf;
+import static dev.skep.manifests.validate.ValueSchema.setOf;
+import static dev.skep.manifests.validate.ValueSchema.text;
+import static dev.skep.manifests.validate.ValueSchema.textNumberOrNull;
+import static dev.skep.manifests.validate.ValueSchema.textOrNumber;
+
+import dev.skep.api.tree.Scalar.Type;
+import dev.skep.manifests.validate.ValueSchema.AnySchema;
+import dev.skep.manifests.validate.ValueSchema.MapSchema;
+import dev.skep.manifests.validate.ValueSchema.ObjectSchema;
+import dev.skep.manifests.validate.ValueSchema.ScalarSchema;
+import java.util.EnumSet;
+import java.util.regex.Pattern;
+
+/** The top-level schema of a Compose file. Services are defined in {@link ServiceSchema}. */
+final class ComposeSchema {
+  /** Matches valid keys for services, networks, volumes, secrets and configs. */
+  static final Pattern NAME = Pattern.compile("[a-zA-Z0-9._-]+");
+
+  /** A string or a list of strings. */
+  static final ValueSchema STRING_OR_LIST = oneOf(text(), setOf(text()));
+
+  /** A command, as either a single string or a list of arguments. */
+  static final ValueSchema COMMAND = oneOf(text(), listOf(text()));
+
+  /** Key-value pairs, written as {@code KEY: value} or {@code - KEY=value}. */
+  static final ValueSchema PAIRS =
+      oneOf(
+          mapOf(
+              oneOf(
+                  textNumberOrNull(),
+                  composeSpec(new ScalarSchema(EnumSet.of(Type.BOOLEAN), Format.AS_TEXT)))),
+          setOf(text()));
+
+  /** Driver options. */
+  static final ValueSchema OPTIONS = openMapOf(textOrNumber(Format.AS_TEXT));
+
+  private static final ObjectSchema EXTERNAL = objectSchema().with(text(), "name");
+
+  private static final ValueSchema POOL =
+      objectSchema()
+          .with(text(), "subnet")
+          .composeSpec(text(), "gateway", "ip_range")
+          .composeSpec(mapOf(text()), "aux_addresses");
+
+  private static final ValueSchema IPAM =
+      objectSchema()
+          .with(text(), "driver")
+          .with(listOf(POOL), "config")
+          .composeSpec(OPTIONS, "options");
+
+  private static final ValueSchema NETWORK =
+      objectSchema()
+          .since(5, text(), "name")
+          .with(text(), "driver")
+          .with(OPTIONS, "driver_opts")
+          .with(IPAM, "ipam")
+          .with(oneOf(flag(), EXTERNAL), "external")
+          .with(flag(), "internal")
+          .since(2, flag(), "attachable")
+          .with(PAIRS, "labels")
+          .composeSpec(flag(), "enable_ipv4", "enable_ipv6")
+          .extensionsSince(7);
+
+  private static final ValueSchema VOLUME =
+      objectSchema()
+          .since(4, text(), "name")
+          .with(text(), "driver")
+          .with(OPTIONS, "driver_opts")
+          .with(oneOf(flag(), EXTERNAL), "external")
+          .with(PAIRS, "labels")
+          .since(10, ClusterVolumeSchema.SPEC, "x-cluster-spec")
+          .extensionsSince(7);
+
+  /** The keys that secrets and configs have in common. */
+  private static final ObjectSchema PAYLOAD =
+      objectSchema()
+          .since(5, text(), "name")
+          .with(text(), "file")
+          .with(oneOf(flag(), EXTERNAL.openSince(0)), "external")
+          .with(PAIRS, "labels")
+          .extensionsSince(7);
+
+  private static final ValueSchema SECRET =
+      PAYLOAD
+          .since(8, text(), "driver")
+          .since(8, OPTIONS, "driver_opts")
+          .since(8, text(), "template_driver")
+          .composeSpec(text(), "environment");
+
+  private static final ValueSchema CONFIG =
+      PAYLOAD.since(8, text(), "template_driver").composeSpec(text(), "content", "environment");
+
+  private static final ValueSchema INCLUDE =
+      listOf(
+          oneOf(
+              text(),
+              objectSchema()
+                  .composeSpec(STRING_OR_LIST, "path", "env_file")
+                  .composeSpec(text(), "project_directory")
+                  .requiring("path")));
+
+  /** The schema of an entire Compose file. */
+  static final ValueSchema FILE =
+      objectSchema()
+          .with(text(), "version")
+          .with(new MapSchema(NAME, ServiceSchema.SERVICE), "services")
+          .with(new MapSchema(NAME, nullable(NETWORK), true), "networks")
+          .with(new MapSchema(NAME, nullable(VOLUME)), "volumes")
+          .since(1, new MapSchema(NAME, SECRET), "secrets")
+          .since(3, new MapSchema(NAME, CONFIG), "configs")
+          .composeSpec(text(), "name")
+          .composeSpec(INCLUDE, "include")
+          .composeSpec(new AnySchema(), "models")
+          .extensionsSince(4);
+
+  private ComposeSchema() {}
+}

@@ -1,0 +1,153 @@
+package dev.skep.manifests;
+
+import dev.skep.api.Bytes;
+import dev.skep.manifests.normalize.FileContext;
+import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.tree.ParseMode;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+
+/**
+ * A corpus of stack files and the results that the Docker CLI produced for them. Requires a local
+ * checkout of the corpus.
+ */
+public record ComposeOracle(Path directory) {
+  private static final String STACK = "s";
+
+  /**
+   * Locates the corpus in a parent directory or through the {@code skep.shared} system property.
+   * Returns empty if neither is available.
+   */
+  public static Optional<ComposeOracle> find() {
+    for (Path dir = Path.of("").toAbsolutePath(); dir != null; dir = dir.getParent()) {
+      Path candidate = dir.resolve("shared").resolve("compose-oracle");
+      if (Files.isDirectory(candidate)) {
+        return Optional.of(new ComposeOracle(candidate));
+      }
+    }
+    return Optional.ofNullable(System.getProperty("skep.shared"))
+        .map(shared -> Path.of(shared).resolve("compose-oracle"))
+        .map(ComposeOracle::new);
+  }
+
+  /**
+   * A stack file and its recorded results.
+   *
+   * @param configAcceptedWithoutEnv whether {@code stack config} accepts the file with an empty
+   *     environment
+   * @param configAccepted whether {@code stack config} accepts the file
+   * @param accepted whether the Docker CLI deploys the file
+   * @param error the Docker CLI's error message if it rejects the file
+   * @param normalized the output of {@code stack config}
+   * @param specs the specs that the Docker CLI sends to the engine if it deploys the file
+   */
+  public record Case(
+      String name,
+      Source source,
+      Inputs inputs,
+      String directory,
+      boolean configAcceptedWithoutEnv,
+      boolean configAccepted,
+      boolean accepted,
+      String error,
+      Optional<String> normalized,
+      Optional<Map<String, Object>> specs) {
+    ReadOptions strictOptions() {
+      return new ReadOptions(STACK, directory, Feature.ALL, ParseMode.STRICT);
+    }
+
+    /**
+     * Returns inputs that simulate an empty environment: only {@code HOME} is set, and no files
+     * exist.
+     */
+    Inputs emptyEnvInputs() {
+      return new Inputs(Map.of("HOME", "/root"), Map.of());
+    }
+
+    ManifestReader reader() {
+      return new ManifestReader(List.of(source), inputs, inputs, strictOptions());
+    }
+
+    ReadOptions options() {
+      return new ReadOptions(STACK, directory, Feature.ALL, ParseMode.STRICT);
+    }
+  }
+
+  /** Returns all files of a collection, which is either {@code real} or {@code probes}. */
+  public List<Case> cases(String collection) {
+    Path root = directory.resolve(collection);
+    List<Case> cases = new ArrayList<>();
+    try {
+      List<String> lines = Files.readAllLines(root.resolve("verdicts.tsv"));
+      for (String line : lines.subList(1, lines.size())) {
+        cases.add(read(root, line.split("\t", -1)));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return cases;
+  }
+
+  private static Case read(Path root, String[] verdict) throws IOException {
+    String name = verdict[0];
+    String stem = name.replaceAll("\\.ya?ml$", "") + ".json";
+    Map<String, Object> context = new HashMap<>();
+    Path env = root.resolve("env").resolve(stem);
+    if (Files.exists(env)) {
+      context.putAll(json(env));
+    }
+    Path specs = root.resolve("specs").resolve(stem);
+    Path normalized = root.resolve("normalised").resolve(stem.replace(".json", ".yml"));
+    String workdir = (String) context.getOrDefault("workdir", "/srv/a/b/c");
+    return new Case(
+        name,
+        Source.decode(name, Files.readAllBytes(root.resolve("cases").resolve(name))),
+        inputs(context, workdir),
+        workdir,
+        verdict[1].equals("ok"),
+        verdict[3].equals("ok"),
+        verdict[5].equals("ok"),
+        verdict[4].isEmpty() ? verdict[6] : verdict[4],
+        Files.exists(normalized) ? Optional.of(Files.readString(normalized)) : Optional.empty(),
+        Files.exists(specs) ? Optional.of(json(specs)) : Optional.empty());
+  }
+
+  /** Returns the variables and stub files that the Docker CLI was run with. */
+  private static Inputs inputs(Map<String, Object> context, String workdir) {
+    Map<String, String> variables = new HashMap<>(Map.of("HOME", "/root"));
+    if (context.get("env") instanceof Map<?, ?> recordedEnv) {
+      recordedEnv.forEach((key, value) -> variables.put((String) key, String.valueOf(value)));
+    }
+    FileContext paths =
+        new FileContext(
+            workdir, name -> Optional.ofNullable(variables.get(name)), Inputs.none()::read);
+    Map<String, Bytes> files = new HashMap<>();
+    if (context.get("stubs") instanceof List<?> stubs) {
+      for (Object stub : stubs) {
+        Map<?, ?> file = (Map<?, ?>) stub;
+        boolean envFile = "env_file".equals(file.get("kind"));
+        files.put(
+            paths.absolute(String.valueOf(file.get("path"))),
+            envFile ? Bytes.EMPTY : Bytes.utf8("stub\n"));
+      }
+    }
+    return new Inputs(variables, files);
+  }
+
+  @SuppressWarnings("unchecked")
+  private static Map<String, Object> json(Path file) throws IOException {
+    LoadSettings settings = LoadSettings.builder().setCodePointLimit(Integer.MAX_VALUE).build();
+    return (Map<String, Object>)
+        Objects.requireNonNull(new Load(settings).loadFromString(Files.readString(file)));
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.manifests.composespec;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.skep.manifests.modern;
-
-import org.jspecify.annotations.NullMarked;

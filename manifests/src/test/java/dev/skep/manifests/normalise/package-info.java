@@ -1,5 +1,0 @@
-/** Tests of this stage. */
-@NullMarked
-package dev.skep.manifests.normalise;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,229 @@
+package dev.skep.manifests.validate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.networknt.schema.ExecutionContext;
+import com.networknt.schema.Schema;
+import com.networknt.schema.SchemaContext;
+import com.networknt.schema.SchemaRegistry;
+import com.networknt.schema.dialect.Dialect;
+import com.networknt.schema.dialect.Dialects;
+import com.networknt.schema.format.Format;
+import dev.skep.api.tree.Mapping;
+import dev.skep.api.tree.Scalar;
+import dev.skep.api.tree.Scalar.Type;
+import dev.skep.api.tree.Sequence;
+import dev.skep.api.tree.Tree;
+import dev.skep.manifests.ComposeOracle;
+import dev.skep.manifests.Mutator;
+import dev.skep.manifests.interpolate.Interpolation;
+import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Problems;
+import dev.skep.manifests.values.GoDuration;
+import dev.skep.manifests.values.InvalidValueException;
+import dev.skep.manifests.values.PortSpec;
+import dev.skep.manifests.yaml.YamlReader;
+import dev.skep.schemas.Schemas;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Checks that skep's JSON Schemas, skep's validator and the official Compose schemas agree on every
+ * file of the oracle corpus and on thousands of random mutations.
+ */
+class OfficialSchemaConformanceTest {
+  private static final long SEED = 20_251;
+  private static final int MUTATIONS_PER_FILE = 12;
+  private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
+
+  private interface Parser {
+    void parse(String text) throws InvalidValueException;
+  }
+
+  /** A custom JSON Schema format that is backed by a parser. */
+  private record NamedFormat(String getName, Parser parser) implements Format {
+    @Override
+    public boolean matches(ExecutionContext context, SchemaContext schema, JsonNode value) {
+      try {
+        if (value.isString() || value.isIntegralNumber()) {
+          parser.parse(value.asString());
+        }
+        return true;
+      } catch (InvalidValueException e) {
+        return false;
+      }
+    }
+  }
+
+  private static SchemaRegistry registry(Dialect dialect, String ports, String duration) {
+    return SchemaRegistry.withDialect(
+        Dialect.builder(dialect)
+            .format(new NamedFormat(ports, PortSpec::parse))
+            .format(new NamedFormat(duration, GoDuration::parse))
+            .build(),
+        builder ->
+            builder.schemaRegistryConfig(
+                com.networknt.schema.SchemaRegistryConfig.builder()
+                    .formatAssertionsEnabled(true)
+                    .build()));
+  }
+
+  /** Compares the official schema, skep's schema and skep's validator for one Compose version. */
+  private record VersionComparison(int version, Schema official, Schema generated) {
+    static VersionComparison of(Path directory, int version) throws IOException {
+      ObjectNode official =
+          (ObjectNode)
+              JsonMapper.shared()
+                  .readTree(
+                      Files.readString(directory.resolve("config_schema_v3." + version + ".json")));
+      return new VersionComparison(
+          version,
+          registry(Dialects.getDraft7(), "ports", "duration").getSchema(withoutIds(official)),
+          registry(Dialects.getDraft202012(), "compose-ports", "go-duration")
+              .getSchema(JsonMapper.shared().readTree(Schemas.compose(version))));
+    }
+
+    /**
+     * Validates a file with the official schema, skep's schema and skep's validator, and returns
+     * any differences between the results.
+     */
+    List<String> differences(String name, Mapping file) {
+      JsonNode json = json(file);
+      boolean officialAccepts = official.validate(json).isEmpty();
+      boolean schema = generated.validate(json).isEmpty();
+      Problems problems = new Problems();
+      Validator.validate(file, version, problems);
+      boolean validator = !problems.hasErrors();
+      List<String> differences = new ArrayList<>();
+      if (officialAccepts != schema) {
+        differences.add(
+            name
+                + ", 3."
+                + version
+                + ": official "
+                + officialAccepts
+                + ", skep schema "
+                + schema
+                + "\n  "
+                + official.validate(json)
+                + "\n  "
+                + generated.validate(json));
+      }
+      if (officialAccepts != validator) {
+        differences.add(
+            name
+                + ", 3."
+                + version
+                + ": official "
+                + officialAccepts
+                + ", skep validator "
+                + problems.inSourceOrder(List.of())
+                + official.validate(json));
+      }
+      return differences;
+    }
+  }
+
+  /**
+   * Removes the {@code id} properties from an official schema, which uses them to label locations
+   * rather than to identify schemas.
+   */
+  private static ObjectNode withoutIds(ObjectNode schema) {
+    schema.remove(List.of("id", "$schema"));
+    schema.forEach(child -> {
+      if (child instanceof ObjectNode object) {
+        withoutIds(object);
+      }
+    });
+    return schema;
+  }
+
+  private static JsonNode json(Tree tree) {
+    return switch (tree) {
+      case Mapping mapping -> {
+        ObjectNode object = JSON.objectNode();
+        mapping.fields().forEach((key, value) -> object.set(key, json(value)));
+        yield object;
+      }
+      case Sequence sequence -> {
+        var array = JSON.arrayNode();
+        sequence.items().forEach(item -> array.add(json(item)));
+        yield array;
+      }
+      case Scalar scalar ->
+          switch (scalar.type()) {
+            case STRING, TIME -> JSON.stringNode(scalar.text());
+            case INTEGER -> JSON.numberNode(new BigDecimal(scalar.text()).toBigInteger());
+            case FLOAT -> JSON.numberNode(new BigDecimal(scalar.text()));
+            case BOOLEAN -> JSON.booleanNode(scalar.text().equals("true"));
+            case NULL -> JSON.nullNode();
+          };
+    };
+  }
+
+  @Test
+  void schemasAndValidatorAgreeWithOfficialSchemas() throws IOException {
+    ComposeOracle oracle = ComposeOracle.find().orElse(null);
+    assumeTrue(oracle != null, "compose-oracle corpus not found");
+    List<VersionComparison> comparisons = new ArrayList<>();
+    for (int version = 0; version <= ComposeVersion.LATEST_MINOR; version++) {
+      comparisons.add(
+          VersionComparison.of(oracle.directory().resolve("official-schemas"), version));
+    }
+    Mutator mutator = new Mutator(SEED);
+    List<String> differences = new ArrayList<>();
+    int compared = 0;
+    for (String collection : List.of("real", "probes")) {
+      for (Map.Entry<String, Mapping> file : files(oracle, collection).entrySet()) {
+        Mapping tree = file.getValue();
+        int version = ComposeVersion.of(tree, new Problems()).orElse(ComposeVersion.LATEST_MINOR);
+        differences.addAll(comparisons.get(version).differences(file.getKey(), tree));
+        compared++;
+        for (int i = 0; i < MUTATIONS_PER_FILE; i++) {
+          VersionComparison comparison = comparisons.get((version + i) % comparisons.size());
+          Mapping mutated =
+              mutator
+                  .mutate(tree)
+                  .with("version", Scalar.text(tree.position(), "3." + comparison.version()));
+          differences.addAll(comparison.differences(file.getKey(), mutated));
+          compared++;
+        }
+      }
+    }
+    System.out.printf(
+        "official schemas: %d of %d files and mutations match (seed %d)%n",
+        compared - differences.size(), compared, SEED);
+    assertThat(differences).isEmpty();
+  }
+
+  /** Returns the files that can be parsed, after variable interpolation. */
+  private static Map<String, Mapping> files(ComposeOracle oracle, String collection) {
+    Map<String, Mapping> files = new java.util.TreeMap<>();
+    for (ComposeOracle.Case testCase : oracle.cases(collection)) {
+      Problems problems = new Problems();
+      new YamlReader(problems)
+          .read(testCase.name(), testCase.source().text())
+          .map(file ->
+              new Interpolation(testCase.inputs()::lookup, ParseMode.STRICT, problems).apply(file))
+          .filter(file -> file.get("version").isEmpty() || isString(file.get("version").get()))
+          .filter(_ -> !problems.hasErrors())
+          .ifPresent(file -> files.put(testCase.name(), file));
+    }
+    return files;
+  }
+
+  private static boolean isString(Tree tree) {
+    return tree instanceof Scalar scalar && scalar.type() == Type.STRING;
+  }
+}

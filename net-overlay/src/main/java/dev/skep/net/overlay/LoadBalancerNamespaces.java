@@ -1,0 +1,58 @@
+package dev.skep.net.overlay;
+
+import dev.skep.net.netlink.NamespaceDirectory;
+import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.net.nftables.Nftables;
+import dev.skep.net.nftables.TableCache;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Manages the load balancer namespaces of a node's networks, keyed by VNI. */
+final class LoadBalancerNamespaces {
+  private static final Pattern VNI = Pattern.compile("\\d{1,8}");
+
+  private final NamespaceDirectory directory;
+  private final Nftables nftables;
+  private final Map<Integer, TableCache> rules = new HashMap<>();
+
+  LoadBalancerNamespaces(NamespaceDirectory directory, Nftables nftables) {
+    this.directory = directory;
+    this.nftables = nftables;
+  }
+
+  /** A network's load balancer namespace and its nftables table. */
+  record LoadBalancer(NetworkNamespace namespace, TableCache rules) {}
+
+  Set<Integer> listVnis() {
+    return directory.names().stream()
+        .filter(VNI.asMatchPredicate())
+        .map(Integer::valueOf)
+        .collect(Collectors.toSet());
+  }
+
+  Optional<LoadBalancer> find(int vni) {
+    return directory
+        .find(Integer.toString(vni))
+        .map(namespace ->
+            new LoadBalancer(
+                namespace,
+                rules.computeIfAbsent(
+                    vni, key -> new TableCache(nftables, LoadBalancerRules.TABLE))));
+  }
+
+  NetworkNamespace create(int vni) {
+    rules.remove(
+        vni); // The ruleset generation restarts in a new namespace, so the cached table must be
+    // dropped.
+    return directory.create(Integer.toString(vni));
+  }
+
+  void remove(int vni) {
+    rules.remove(vni);
+    directory.remove(Integer.toString(vni));
+  }
+}

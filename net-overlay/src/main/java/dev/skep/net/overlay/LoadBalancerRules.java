@@ -1,0 +1,198 @@
+package dev.skep.net.overlay;
+
+import dev.skep.api.session.NodeNetworks.Backend;
+import dev.skep.api.session.NodeNetworks.IngressPort;
+import dev.skep.api.session.NodeNetworks.Overlay;
+import dev.skep.api.session.NodeNetworks.Service;
+import dev.skep.api.value.Ipv4;
+import dev.skep.api.value.Protocol;
+import dev.skep.net.nftables.Table;
+import dev.skep.net.nftables.Table.Chain;
+import dev.skep.net.nftables.Table.NamedSet;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * Builds the nftables rules for a network's load balancer. Each service has a map from round-robin
+ * slots to backends. Its virtual IP and each of its published ports have a separate rule, so each
+ * rotates through the backends independently. When backends change, only the map elements are
+ * updated and the rotation continues.
+ */
+final class LoadBalancerRules {
+  static final String TABLE = "skep";
+
+  /**
+   * Name of the nftables set that lists the backends whose connections must be preserved. Each
+   * element is a pair of service address and task address.
+   */
+  static final String BACKENDS = "backends";
+
+  /**
+   * Number of slots in a round-robin cycle. It is divisible by most common backend counts, so each
+   * backend gets an equal share in strict rotation.
+   */
+  private static final int ROUND_ROBIN_SLOTS = 60;
+
+  private static final String PUBLISHED = "published";
+  private static final String VIRTUAL = "virtual";
+
+  private LoadBalancerRules() {}
+
+  /**
+   * Builds the desired table for a network's load balancer.
+   *
+   * @param previous the previous state of the network. The slot maps of unchanged services are
+   *     reused from it, because they have many elements.
+   */
+  static Table of(Overlay overlay, Optional<Segment> previous) {
+    Set<Service> unchangedServices =
+        previous
+            .map(Segment::overlay)
+            .filter(before -> before.loadBalancer().equals(overlay.loadBalancer()))
+            .map(before -> Set.copyOf(before.services()))
+            .orElse(Set.of());
+    Table table = Table.empty(TABLE);
+    List<String> virtual = new ArrayList<>();
+    List<String> published = new ArrayList<>();
+    for (Service service : overlay.services()) {
+      String name = name(service);
+      List<Ipv4> servingAddresses = servingAddresses(service);
+      int slots = Math.max(ROUND_ROBIN_SLOTS, servingAddresses.size());
+      String roundRobin = "numgen inc mod " + slots + " map @" + name;
+      table.with(
+          name,
+          previous
+              .filter(before -> unchangedServices.contains(service))
+              .map(before -> before.rules().collections().get(name))
+              .orElseGet(() -> slots(servingAddresses, slots, overlay.loadBalancer())));
+      if (service.address() != null) {
+        table.with(name, Chain.of("dnat to " + roundRobin));
+        virtual.add(service.address() + " : jump " + name);
+      }
+      for (IngressPort port : service.ports()) {
+        String protocol = port.protocol().wireName();
+        String chain = protocol + "-" + port.published();
+        table.with(
+            chain,
+            Chain.of(
+                "meta l4proto " + protocol + " dnat to " + roundRobin + " : " + port.target()));
+        published.add(portKey(port) + " : jump " + chain);
+      }
+    }
+    return ConnectionCounters.addTo(table, overlay)
+        .with(VIRTUAL, NamedSet.map("type ipv4_addr : verdict", virtual))
+        .with(PUBLISHED, NamedSet.map("type inet_proto . inet_service : verdict", published))
+        .with(BACKENDS, backendSet(backends(overlay)))
+        .with("prerouting", preroutingChain())
+        .with("forward", forwardChain())
+        .with("postrouting", postroutingChain(overlay.loadBalancer()));
+  }
+
+  private static String name(Service service) {
+    return "to-" + (service.address() == null ? service.id() : service.address());
+  }
+
+  private static List<Ipv4> servingAddresses(Service service) {
+    return service.tasks().stream()
+        .filter(task -> task.state() == Backend.State.SERVING)
+        .map(Backend::address)
+        .toList();
+  }
+
+  /**
+   * Builds the map from round-robin slots to backends. The round-robin counter starts at 0 on every
+   * node, so the backend list is rotated by a node-specific offset. Otherwise all nodes would send
+   * their first connection to the same backend.
+   */
+  private static NamedSet slots(List<Ipv4> servingAddresses, int slots, Ipv4 loadBalancerAddress) {
+    int start = loadBalancerAddress.bits() & Byte.MAX_VALUE;
+    List<String> addresses = servingAddresses.stream().map(address -> " : " + address).toList();
+    return NamedSet.map(
+        "typeof numgen inc mod " + ROUND_ROBIN_SLOTS + " : ip daddr",
+        IntStream.range(0, addresses.isEmpty() ? 0 : slots)
+            .mapToObj(slot -> slot + addresses.get((start + slot) % addresses.size()))
+            .toList());
+  }
+
+  /** Returns the key of a published port in nftables sets and maps. */
+  static String portKey(IngressPort port) {
+    return protocolNumber(port.protocol()) + " . " + port.published();
+  }
+
+  /** Returns the IANA protocol number of a protocol. */
+  static int protocolNumber(Protocol protocol) {
+    return switch (protocol) {
+      case TCP -> 6;
+      case UDP -> 17;
+      case SCTP -> 132;
+    };
+  }
+
+  /** Builds the {@link #BACKENDS} set. */
+  static NamedSet backendSet(Set<String> backends) {
+    return NamedSet.set("type ipv4_addr . ipv4_addr", backends);
+  }
+
+  /** Returns the elements of {@link #BACKENDS} for all serving and draining tasks. */
+  static Set<String> backends(Overlay overlay) {
+    Set<String> backends = new LinkedHashSet<>();
+    for (Service service : overlay.services()) {
+      service.tasks().stream()
+          .filter(task -> task.state() != Backend.State.UNAVAILABLE)
+          .forEach(task -> backends.add(backend(service, task.address())));
+    }
+    return backends;
+  }
+
+  private static String backend(Service service, Ipv4 task) {
+    return (service.address() == null ? new Ipv4(0) : service.address()) + " . " + task;
+  }
+
+  /** Extracts the task address from an element of {@link #BACKENDS}. */
+  static Ipv4 task(String backend) {
+    return Ipv4.parse(backend.substring(backend.lastIndexOf(' ') + 1));
+  }
+
+  /**
+   * Builds the prerouting chain. ICMP is not load-balanced: the load balancer itself replies to
+   * pings, even if the service has no tasks.
+   */
+  private static Chain preroutingChain() {
+    return new Chain(
+        "type nat hook prerouting priority -100",
+        List.of(
+            "iifname \""
+                + LoadBalancerPlan.INGRESS_DEVICE
+                + "\" meta l4proto . th dport vmap @"
+                + PUBLISHED,
+            "meta l4proto { tcp, udp, sctp } ip daddr vmap @" + VIRTUAL));
+  }
+
+  /**
+   * Builds the forward chain, which drops all traffic that is not load-balanced. Otherwise the
+   * namespace could be used as a router to bypass network isolation. With IPVS, only reply packets
+   * traverse this chain.
+   */
+  static Chain forwardChain() {
+    return new Chain(
+        "type filter hook forward priority 0", List.of("ct status dnat,snat accept", "drop"));
+  }
+
+  /**
+   * Builds the postrouting chain, which applies SNAT. Without it, tasks would reply directly to the
+   * client and bypass the load balancer.
+   */
+  private static Chain postroutingChain(Ipv4 loadBalancerAddress) {
+    return new Chain(
+        "type nat hook postrouting priority 100",
+        List.of(
+            "oifname \""
+                + LoadBalancerPlan.OVERLAY_DEVICE
+                + "\" ct status dnat snat to "
+                + loadBalancerAddress));
+  }
+}

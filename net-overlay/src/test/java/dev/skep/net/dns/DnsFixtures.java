@@ -1,0 +1,78 @@
+package dev.skep.net.dns;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.Network.LoadBalancer;
+import dev.skep.api.session.NodeNetworks;
+import dev.skep.api.session.NodeNetworks.Backend;
+import dev.skep.api.session.NodeNetworks.Backend.State;
+import dev.skep.api.session.NodeNetworks.Overlay;
+import dev.skep.api.session.NodeNetworks.Service;
+import dev.skep.api.value.Cidr;
+import dev.skep.api.value.Ipv4;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Factory methods for the networks used in DNS tests. */
+final class DnsFixtures {
+  private DnsFixtures() {}
+
+  static NodeNetworks networks(Overlay... overlays) {
+    return new NodeNetworks(1, 4789, List.of(overlays));
+  }
+
+  /** Returns a network whose gateway is the first host address of the CIDR block. */
+  static Overlay network(String name, String block, Service... services) {
+    return network(name, block, false, services);
+  }
+
+  /** Returns an internal network. */
+  static Overlay internal(String name, String block, Service... services) {
+    return network(name, block, true, services);
+  }
+
+  private static Overlay network(String name, String block, boolean internal, Service... services) {
+    Cidr range = Cidr.parse(block);
+    return new Overlay(
+        id(name),
+        name,
+        1,
+        List.of(new Network.Subnet(range, range.first().plus(1), null)),
+        range.first().plus(2),
+        internal,
+        internal
+            ? null
+            : Cidr.containing(range.last().plus(-Byte.SIZE), LoadBalancer.STANDALONE_PREFIX_LENGTH),
+        0,
+        List.of(),
+        List.of(services));
+  }
+
+  /**
+   * Returns a service.
+   *
+   * @param address the virtual IP, or null for none
+   */
+  static Service service(
+      String name, List<String> aliases, @Nullable String address, Backend... tasks) {
+    return new Service(
+        id(name),
+        name,
+        aliases,
+        address == null ? null : Ipv4.parse(address),
+        List.of(),
+        List.of(tasks));
+  }
+
+  static Backend task(String name, String address, State state) {
+    return task(name, "", address, state);
+  }
+
+  static Backend task(String name, String hostname, String address, State state) {
+    return new Backend(id(name), name, hostname, Ipv4.parse(address), state);
+  }
+
+  private static Id id(String name) {
+    return Id.derive(new Id(0, 0), name);
+  }
+}

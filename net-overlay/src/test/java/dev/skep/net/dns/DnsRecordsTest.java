@@ -1,0 +1,173 @@
+package dev.skep.net.dns;
+
+import static dev.skep.api.session.NodeNetworks.Backend.State.DRAINING;
+import static dev.skep.api.session.NodeNetworks.Backend.State.SERVING;
+import static dev.skep.api.session.NodeNetworks.Backend.State.UNAVAILABLE;
+import static dev.skep.net.dns.DnsFixtures.internal;
+import static dev.skep.net.dns.DnsFixtures.network;
+import static dev.skep.net.dns.DnsFixtures.service;
+import static dev.skep.net.dns.DnsFixtures.task;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.session.NodeNetworks;
+import dev.skep.api.value.Ipv4;
+import io.netty.handler.codec.dns.DnsRecordType;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Tests name resolution for several stacks. In {@code shop}, {@code web} is on the front network,
+ * {@code db} is on the front and back networks, and {@code cache} is on the back network without a
+ * virtual IP. {@code blog} has its own {@code db} and shares the network {@code common} with the
+ * shop's {@code web}. The network {@code vault} is internal.
+ */
+class DnsRecordsTest {
+  private static final NodeNetworks NETWORKS =
+      DnsFixtures.networks(
+          network(
+              "shop_back",
+              "10.0.2.0/24",
+              service(
+                  "shop_db",
+                  List.of("db", "Postgres"),
+                  "10.0.2.20",
+                  task("shop_db.1.x", "db", "10.0.2.21", SERVING)),
+              service(
+                  "shop_cache",
+                  List.of("cache"),
+                  null,
+                  task("shop_cache.1.x", "alpha", "10.0.2.31", SERVING),
+                  task("shop_cache.2.x", "beta", "10.0.2.32", SERVING),
+                  task("shop_cache.3.x", "gamma", "10.0.2.33", DRAINING),
+                  task("shop_cache.4.x", "delta", "10.0.2.34", UNAVAILABLE)),
+              service(
+                  "shop_idle",
+                  List.of("idle"),
+                  null,
+                  task("shop_idle.1.x", "", "10.0.2.41", UNAVAILABLE))),
+          network(
+              "shop_front",
+              "10.0.1.0/24",
+              service(
+                  "shop_web",
+                  List.of("web"),
+                  "10.0.1.10",
+                  task("shop_web.1.x", "10.0.1.11", SERVING),
+                  task("shop_web.2.x", "10.0.1.12", DRAINING)),
+              service(
+                  "shop_db",
+                  List.of("db"),
+                  "10.0.1.20",
+                  task("shop_db.1.x", "db", "10.0.1.21", SERVING))),
+          network(
+              "common",
+              "10.0.3.0/24",
+              service(
+                  "blog_db", List.of("db"), "10.0.3.20", task("blog_db.1.x", "10.0.3.21", SERVING)),
+              service(
+                  "blog_web",
+                  List.of("web"),
+                  "10.0.3.10",
+                  task("blog_web.1.x", "10.0.3.11", SERVING)),
+              service(
+                  "shop_web",
+                  List.of("web"),
+                  "10.0.3.15",
+                  task("shop_web.1.x", "10.0.3.16", SERVING))),
+          internal(
+              "vault",
+              "10.0.4.0/24",
+              service(
+                  "vault_keys",
+                  List.of("keys"),
+                  "10.0.4.10",
+                  task("vault_keys.1.x", "10.0.4.11", SERVING)),
+              service(
+                  "shop_web", List.of(), "10.0.4.20", task("shop_web.1.x", "10.0.4.21", SERVING))),
+          network(
+              "ingress",
+              "10.0.0.0/24",
+              service(
+                  "shop_web",
+                  List.of(),
+                  "10.0.0.10",
+                  task("shop_web.1.x", "10.0.0.11", SERVING),
+                  task("shop_web.2.x", "10.0.0.12", DRAINING))));
+
+  private static final DnsRecords RECORDS = DnsRecords.of(NETWORKS);
+
+  @ParameterizedTest(name = "{0}: {2} {3} from {1} is {4}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          service name resolves to its virtual IP        | 10.0.2.31 | A    | shop_db              | 10.0.2.20
+          short name resolves within the stack           | 10.0.2.31 | A    | db                   | 10.0.2.20
+          alias resolves                                 | 10.0.2.31 | A    | postgres             | 10.0.2.20
+          names are case-insensitive                     | 10.0.2.31 | A    | DB.Shop_Back.        | 10.0.2.20
+          network name can be used as a suffix           | 10.0.2.31 | A    | shop_db.shop_back    | 10.0.2.20
+          service without VIP resolves to serving tasks  | 10.0.2.21 | A    | cache                | 10.0.2.31 10.0.2.32
+          tasks prefix resolves to task addresses        | 10.0.2.31 | A    | tasks.db             | 10.0.2.21
+          draining tasks are omitted                     | 10.0.1.21 | A    | tasks.shop_web       | 10.0.1.11
+          tasks prefix works with a network suffix       | 10.0.2.31 | A    | tasks.db.shop_back   | 10.0.2.21
+          container name resolves                        | 10.0.2.21 | A    | shop_cache.2.x       | 10.0.2.32
+          container name works with a network suffix     | 10.0.2.21 | A    | shop_cache.2.x.shop_back | 10.0.2.32
+          container hostname resolves                    | 10.0.2.21 | A    | beta                 | 10.0.2.32
+          draining container has no address              | 10.0.2.21 | A    | gamma                | NO_DATA
+          unavailable container has no address           | 10.0.2.21 | A    | shop_cache.4.x       | NO_DATA
+          service without serving tasks still exists     | 10.0.2.21 | A    | idle                 | NO_DATA
+          known name has no IPv6 address                 | 10.0.2.31 | AAAA | db                   | NO_DATA
+          known name has no MX record                    | 10.0.2.31 | MX   | db                   | NO_DATA
+          ANY query returns the A record                 | 10.0.2.31 | ANY  | db                   | 10.0.2.20
+          starting task can already query                | 10.0.2.41 | A    | db                   | 10.0.2.20
+          task resolves names on all its networks        | 10.0.1.21 | A    | cache                | 10.0.2.31 10.0.2.32
+          task can query from any of its addresses       | 10.0.2.21 | A    | web                  | 10.0.1.10
+          first network in name order takes precedence   | 10.0.1.21 | A    | db                   | 10.0.2.20
+          network suffix overrides the precedence        | 10.0.1.21 | A    | db.shop_front        | 10.0.1.20
+          two stacks can share a name on a network       | 10.0.3.21 | A    | web                  | 10.0.3.10 10.0.3.15
+          full name selects one stack                    | 10.0.3.21 | A    | shop_web             | 10.0.3.15
+          names on other networks are hidden             | 10.0.2.31 | A    | web                  | FORWARD
+          network suffix does not expose hidden names    | 10.0.2.31 | A    | web.shop_front       | FORWARD
+          ingress network has no names                   | 10.0.0.12 | A    | shop_web.ingress     | FORWARD
+          task can query from its ingress address        | 10.0.0.12 | A    | db                   | 10.0.1.20
+          attached standalone container can query        | 10.0.2.99 | A    | db                   | 10.0.2.20
+          unknown client cannot query cluster names      | 10.9.9.9  | A    | db                   | REFUSED
+          unknown client cannot query external names     | 10.9.9.9  | A    | example.com          | REFUSED
+          unknown name is forwarded                      | 10.0.2.31 | A    | example.com          | FORWARD
+          unknown single-label name is forwarded         | 10.0.2.31 | AAAA | printer              | FORWARD
+          root query is forwarded                        | 10.0.2.31 | NS   | .                    | FORWARD
+          name with empty labels is forwarded            | 10.0.2.31 | A    | .db..shop_back       | FORWARD
+          host can query cluster names                   | 10.0.2.1  | A    | db                   | 10.0.2.20
+          query from the host is never forwarded         | 10.0.2.1  | A    | example.com          | REFUSED
+          query from internal network is not forwarded   | 10.0.4.11 | A    | example.com          | REFUSED
+          internal network resolves its own names        | 10.0.4.11 | A    | keys                 | 10.0.4.10
+          second non-internal network allows forwarding  | 10.0.4.21 | A    | example.com          | FORWARD
+          reverse lookup finds a container               | 10.0.2.31 | PTR  | 21.2.0.10.in-addr.arpa | shop_db.1.x.shop_back
+          reverse lookup finds a service                 | 10.0.2.31 | PTR  | 20.2.0.10.IN-ADDR.ARPA | shop_db.shop_back
+          reverse lookup finds a draining container      | 10.0.2.31 | PTR  | 33.2.0.10.in-addr.arpa | shop_cache.3.x.shop_back
+          reverse name has no A record                   | 10.0.2.31 | A    | 21.2.0.10.in-addr.arpa | NO_DATA
+          unassigned address has no name                 | 10.0.2.31 | PTR  | 77.2.0.10.in-addr.arpa | NXDOMAIN
+          address on another network has no name         | 10.0.2.31 | PTR  | 11.1.0.10.in-addr.arpa | NXDOMAIN
+          reverse zone of the network is not forwarded   | 10.0.2.31 | SOA  | 2.0.10.in-addr.arpa  | NO_DATA
+          parent reverse zone is forwarded               | 10.0.2.31 | SOA  | 0.10.in-addr.arpa    | FORWARD
+          external address is forwarded                  | 10.0.2.31 | PTR  | 8.8.8.8.in-addr.arpa | FORWARD
+          reverse zone has no DNS-SD records             | 10.0.2.31 | PTR  | b._dns-sd._udp.0.2.0.10.in-addr.arpa | NXDOMAIN
+          reverse name without an address is forwarded   | 10.0.2.31 | PTR  | x.in-addr.arpa       | FORWARD
+          """)
+  void resolvesQuery(String rule, String client, String type, String name, String response) {
+    Question question = new Question(name, DnsRecordType.valueOf(type));
+
+    assertThat(format(RECORDS.resolve(question, Ipv4.parse(client)))).as(rule).isEqualTo(response);
+  }
+
+  private static String format(DnsAnswer response) {
+    return switch (response) {
+      case DnsAnswer.Addresses found ->
+          found.addresses().stream().map(Ipv4::toString).collect(Collectors.joining(" "));
+      case DnsAnswer.HostName found -> found.name();
+      case DnsAnswer.NoRecords none -> none.name();
+    };
+  }
+}

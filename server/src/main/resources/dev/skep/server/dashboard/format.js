@@ -1,0 +1,32 @@
+// Functions that format values for display.
+
+const TIME_UNITS = [['s', 60], ['m', 60], ['h', 24], ['d', Infinity]];
+
+/** Formats the time elapsed since a timestamp, such as 5s, 3m, 2h, or 4d. */
+export function formatAge(time, now = Date.now()) {
+  let value = Math.max(0, (now - Date.parse(time)) / 1000);
+  for (const [unit, next] of TIME_UNITS) {
+    if (value < next) return `${Math.floor(value)}${unit}`;
+    value /= next;
+  }
+}
+
+export function formatBytes(count) {
+  const power = count < 1 ? 0 : Math.min(4, Math.floor(Math.log2(count) / 10));
+  const value = count / 1024 ** power;
+  return `${value < 10 && power ? value.toFixed(1) : Math.round(value)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`;
+}
+
+/** Returns an image reference without its digest. */
+export const stripDigest = (name) => name.split('@')[0];
+
+/** Removes the node ID that the tasks of a global service have in their name instead of a slot number. */
+const stripNodeId = (name) => name.replace(/\.[0-9a-z]{25}$/, '');
+
+/** Shortens a name for display by removing the stack prefix: hello_web.3 in the stack hello becomes web.3. */
+export const shortName = (name, stack) =>
+  stripNodeId(stack && name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name);
+
+export const formatTime = (time) => new Date(time).toLocaleTimeString([], { hour12: false });
+
+export const pluralize = (number, singular, plural = `${singular}s`) => `${number.toLocaleString('en')} ${number === 1 ? singular : plural}`;

@@ -1,0 +1,51 @@
+package dev.skep.server;
+
+import dev.skep.cli.command.RootCommand;
+import dev.skep.cli.command.base.Invocation;
+import dev.skep.testbed.process.ExecResult;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Runs the CLI in the test's own process. Starting a separate process costs about a second of CPU
+ * time, which is too slow for tests that poll for a condition.
+ *
+ * @param directory the working directory
+ * @param environment the complete set of environment variables
+ */
+public record InProcessCli(Path directory, Map<String, String> environment) {
+  /** Runs a command and returns its output and exit code. */
+  public ExecResult run(String... arguments) {
+    return run(InputStream.nullInputStream(), arguments);
+  }
+
+  /** Runs a command with the given standard input and returns its output and exit code. */
+  public ExecResult run(InputStream input, String... arguments) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    ByteArrayOutputStream err = new ByteArrayOutputStream();
+    int code =
+        RootCommand.run(
+            new Invocation(
+                input,
+                new PrintStream(out, false, StandardCharsets.UTF_8),
+                new PrintStream(err, false, StandardCharsets.UTF_8),
+                false,
+                environment,
+                directory.toAbsolutePath(),
+                InstantSource.system(),
+                Thread::sleep,
+                action -> () -> {}),
+            arguments);
+    return new ExecResult(
+        List.of(arguments),
+        code,
+        out.toString(StandardCharsets.UTF_8),
+        err.toString(StandardCharsets.UTF_8));
+  }
+}

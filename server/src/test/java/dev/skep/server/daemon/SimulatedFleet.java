@@ -1,0 +1,169 @@
+package dev.skep.server.daemon;
+
+import dev.skep.agent.runtime.SimulatedRuntime;
+import dev.skep.api.model.Node;
+import dev.skep.api.session.SessionMessage.TunnelCommand;
+import dev.skep.api.session.SessionMessage.TunnelRejected;
+import dev.skep.server.ca.ClusterTls;
+import dev.skep.server.ca.Credentials;
+import dev.skep.server.ca.EcKeys;
+import dev.skep.server.ca.Pem;
+import dev.skep.server.ca.SigningRequest;
+import dev.skep.server.ca.SwarmJoinToken;
+import dev.skep.server.node.enrollment.EnrollmentClient;
+import dev.skep.server.node.enrollment.EnrollmentProtocol;
+import dev.skep.server.session.HostPort;
+import dev.skep.server.session.client.KnownManagers;
+import dev.skep.server.session.client.SessionClient;
+import dev.skep.server.session.client.TunnelRequestListener;
+import dev.skep.server.session.client.WebSocketConnector;
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.security.KeyPair;
+import java.security.cert.CertificateException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Simulates many nodes in one process. Each node joins with the token like a real node, has its own
+ * identity, and maintains its own mutual TLS session with the leader.
+ */
+final class SimulatedFleet implements AutoCloseable {
+  /**
+   * Maximum number of nodes that join concurrently. TLS handshakes are CPU-bound, so additional
+   * joins would only queue up.
+   */
+  private static final int MAX_CONCURRENT_JOINS = 8;
+
+  private static final long RETRY_DELAY_MILLIS = 200;
+  private static final long NANO_CPUS = 64_000_000_000L;
+  private static final long MEMORY = 256L << 30;
+
+  private final Vertx vertx = Vertx.vertx();
+  private final AtomicLong running = new AtomicLong();
+  private final List<SessionClient> sessions = new ArrayList<>();
+
+  /** Joins the given number of nodes to the cluster and starts their sessions. */
+  void join(HostPort manager, SwarmJoinToken token, int count)
+      throws InterruptedException, ExecutionException {
+    try (ExecutorService joining = Executors.newFixedThreadPool(MAX_CONCURRENT_JOINS)) {
+      List<Future<SessionClient>> joined = new ArrayList<>();
+      for (int i = 0; i < count; i++) {
+        int number = i;
+        joined.add(joining.submit(() -> join(manager, token, description(number))));
+      }
+      for (Future<SessionClient> session : joined) {
+        sessions.add(session.get());
+      }
+    }
+  }
+
+  private static Node.Description description(int number) {
+    return SimulatedRuntime.host("node-" + number, NANO_CPUS, MEMORY, "");
+  }
+
+  private SessionClient join(HostPort manager, SwarmJoinToken token, Node.Description description)
+      throws InterruptedException, CertificateException {
+    KeyPair pair = EcKeys.generate();
+    EnrollmentProtocol.Response response = enroll(manager, token, description, pair);
+    Credentials credentials =
+        Credentials.of(
+            pair.getPrivate(),
+            Pem.certificate(response.certificate()),
+            Pem.certificate(response.root()));
+    Random random = new Random(response.node().low());
+    SimulatedFleetNode node = new SimulatedFleetNode(description, running);
+    SessionClient session =
+        new SessionClient(
+            response.node(),
+            node,
+            new KnownManagers(response.managers(), changed -> {}, random),
+            new WebSocketConnector(vertx, new ClusterTls(() -> credentials)),
+            new FailingMembershipListener(),
+            new FailingTunnelListener(),
+            random);
+    session.start();
+    return session;
+  }
+
+  private EnrollmentProtocol.Response enroll(
+      HostPort manager, SwarmJoinToken token, Node.Description description, KeyPair pair)
+      throws InterruptedException {
+    EnrollmentProtocol.Request request =
+        new EnrollmentProtocol.Request(
+            token.text(),
+            SigningRequest.pem(pair),
+            "127.0.0.1",
+            new Node.Manager("127.0.0.1:1", "127.0.0.1:2"),
+            Node.Availability.ACTIVE,
+            description,
+            false);
+    EnrollmentClient client = new EnrollmentClient(vertx);
+    while (true) {
+      try {
+        return client.enroll(
+            manager,
+            token,
+            request,
+            leader -> {
+              throw new IllegalStateException("unexpected reachability probe for a worker");
+            });
+      } catch (IOException e) {
+        // The manager is busy or is limiting joins. Retrying is safe because the same request
+        // yields the same node.
+        Thread.sleep(RETRY_DELAY_MILLIS);
+      }
+    }
+  }
+
+  /** Returns the number of tasks that the managers have acknowledged as running. */
+  long running() {
+    return running.get();
+  }
+
+  @Override
+  public void close() {
+    sessions.parallelStream().forEach(SessionClient::close);
+    vertx.close().await();
+  }
+
+  private static final class FailingMembershipListener implements SessionClient.MembershipListener {
+    @Override
+    public void renewCertificate() throws IOException {
+      throw new IOException("unexpected certificate renewal during a benchmark run");
+    }
+
+    @Override
+    public void onRemoved() {
+      throw new IllegalStateException("a node was removed");
+    }
+
+    @Override
+    public void onDuplicateIdentity() {
+      throw new IllegalStateException("a node was reported as a duplicate");
+    }
+
+    @Override
+    public void onSessionEstablished() {
+      // There is no error state to clear.
+    }
+  }
+
+  private static final class FailingTunnelListener implements TunnelRequestListener {
+    @Override
+    public void connectBack(TunnelCommand command) {
+      throw new IllegalStateException("unexpected tunnel request");
+    }
+
+    @Override
+    public void onRejected(TunnelRejected rejection) {
+      throw new IllegalStateException("unexpected tunnel rejection");
+    }
+  }
+}

@@ -1,0 +1,153 @@
+package dev.skep.server.daemon;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Task.ContainerStatus;
+import dev.skep.api.session.AssignedTask;
+import dev.skep.api.session.SessionMessage;
+import dev.skep.api.session.SessionMessage.Assignments;
+import dev.skep.api.session.SessionMessage.Heartbeat;
+import dev.skep.api.session.SessionMessage.Networks;
+import dev.skep.api.session.SessionMessage.Reports;
+import dev.skep.api.session.SessionMessage.TaskReport;
+import dev.skep.api.value.TaskState;
+import dev.skep.server.session.client.SessionAgent;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * A simulated node without a Docker Engine. Assigned tasks run immediately, and the node reports
+ * their status like a real agent until a manager commits it. Not thread-safe: an instance belongs
+ * to one session, which calls it from a single thread.
+ */
+final class SimulatedFleetNode implements SessionAgent {
+  private static final int CONTAINER_DIGITS = 64;
+
+  private final Node.Description description;
+  private final AtomicLong running;
+  private final Map<Id, TaskState> currentStates = new LinkedHashMap<>();
+  private final Map<Id, TaskState> pendingReports = new LinkedHashMap<>();
+  private final List<TaskReport> sent = new ArrayList<>();
+  private long lastAssignments;
+  private long lastNetworks;
+  private long lastReports;
+  private long networkRevision;
+
+  /**
+   * Creates a simulated node.
+   *
+   * @param running the counter, shared by all nodes, of tasks that the managers have acknowledged
+   *     as running
+   */
+  SimulatedFleetNode(Node.Description description, AtomicLong running) {
+    this.description = description;
+    this.running = running;
+  }
+
+  @Override
+  public Node.Description describe() {
+    return description;
+  }
+
+  @Override
+  public void onSessionStart() {
+    lastAssignments = 0;
+    lastNetworks = 0;
+    lastReports = 0;
+    sent.forEach(report -> pendingReports.putIfAbsent(report.task(), report.status().state()));
+    sent.clear();
+  }
+
+  @Override
+  public void onSessionEnd() {
+    // Unacknowledged reports are sent again in the next session.
+  }
+
+  @Override
+  public boolean applyNetworks(Networks change) {
+    networkRevision = Math.max(networkRevision, change.revision());
+    return change.number() == ++lastNetworks;
+  }
+
+  @Override
+  public Heartbeat heartbeat() {
+    return new Heartbeat(networkRevision);
+  }
+
+  @Override
+  public boolean assign(Assignments assignments) {
+    if (assignments.number() != ++lastAssignments) {
+      return false;
+    }
+    assignments.put().forEach(this::applyAssignment);
+    assignments.removed().forEach(currentStates::remove);
+    return true;
+  }
+
+  private void applyAssignment(AssignedTask task) {
+    TaskState goal =
+        task.desired().isAfter(TaskState.RUNNING) ? TaskState.SHUTDOWN : TaskState.RUNNING;
+    if (currentStates.put(task.id(), goal) != goal) {
+      pendingReports.put(task.id(), goal);
+    }
+  }
+
+  @Override
+  public Optional<Reports> nextReports() {
+    if (pendingReports.isEmpty()) {
+      return Optional.empty();
+    }
+    Iterator<Map.Entry<Id, TaskState>> next = pendingReports.entrySet().iterator();
+    while (next.hasNext() && sent.size() < Reports.MAX_REPORTS) {
+      Map.Entry<Id, TaskState> entry = next.next();
+      sent.add(new TaskReport(entry.getKey(), status(entry.getKey(), entry.getValue())));
+      next.remove();
+    }
+    return Optional.of(new Reports(++lastReports, sent));
+  }
+
+  /** Returns a task status of realistic size. */
+  private static Task.Status status(Id task, TaskState state) {
+    String half = "%016x%016x".formatted(task.high(), task.low());
+    String container = (half + half).substring(0, CONTAINER_DIGITS);
+    int process = state == TaskState.RUNNING ? 1 + (int) (task.low() & Short.MAX_VALUE) : 0;
+    String message = state == TaskState.RUNNING ? "started" : "shutdown";
+    return new Task.Status(
+        state,
+        Instant.EPOCH,
+        message,
+        "",
+        new ContainerStatus(container, process, 0),
+        List.of(),
+        null,
+        false);
+  }
+
+  @Override
+  public List<SessionMessage> pendingRequests(boolean due) {
+    return List.of();
+  }
+
+  @Override
+  public void onResponse(SessionMessage response) {
+    throw new IllegalStateException("unexpected response");
+  }
+
+  /**
+   * The acknowledgment covers all sent reports, because a session has only one message in flight at
+   * a time.
+   */
+  @Override
+  public void onAcknowledged(long number) {
+    running.addAndGet(
+        sent.stream().filter(report -> report.status().state() == TaskState.RUNNING).count());
+    sent.clear();
+  }
+}

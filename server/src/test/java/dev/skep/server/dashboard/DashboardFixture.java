@@ -1,0 +1,209 @@
+package dev.skep.server.dashboard;
+
+import dev.skep.api.http.ApplyRequest;
+import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.client.HijackedConnection;
+import dev.skep.server.containers.ContainerApi;
+import dev.skep.server.docker.proxy.EngineAddress;
+import dev.skep.server.http.InMemoryManager;
+import dev.skep.server.http.NativeApi;
+import dev.skep.server.http.UnixListener;
+import dev.skep.server.images.ImageLookup;
+import dev.skep.server.logs.ClusterLogs;
+import dev.skep.server.logs.FakeLogsEngine;
+import dev.skep.server.node.InitRequest;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.net.SocketAddress;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+/**
+ * A test fixture with an in-memory manager that serves the dashboard, and {@code skep dashboard} as
+ * a proxy in front of it.
+ */
+final class DashboardFixture implements AutoCloseable {
+  /** Route order that takes precedence over the regular API routes. */
+  private static final int OVERRIDE_ROUTE_ORDER = -10;
+
+  private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
+  private final InMemoryManager manager;
+  private final FakeLogsEngine containers = new FakeLogsEngine();
+  private final FakeExecEngine shells = new FakeExecEngine();
+  private final ContainerApi containerApi;
+  private final Path socket;
+  private final Router router;
+  private final DashboardCommandRunner command;
+  private HttpServer server;
+
+  DashboardFixture(Path directory) throws IOException {
+    this(directory, new InMemoryManager());
+  }
+
+  /** Creates a fixture that initializes the given manager and closes it at the end. */
+  DashboardFixture(Path directory, InMemoryManager manager) throws IOException {
+    this.manager = manager;
+    socket = directory.resolve("skep.sock");
+    Path engine = directory.resolve("engine.sock");
+    Router engineRouter = Router.router(vertx);
+    containers.addTo(engineRouter);
+    UnixListener.listen(vertx, engine, engineRouter::handle).await();
+    SocketAddress address = SocketAddress.domainSocketAddress(engine.toString());
+    ClusterLogs logs =
+        new ClusterLogs(
+            vertx, _ -> CompletableFuture.completedStage(address), InstantSource.system());
+    router = new NativeApi(vertx, manager, ImageLookup.none(), logs).router();
+    router.get(NativeApi.PREFIX + "/usage").order(OVERRIDE_ROUTE_ORDER).handler(this::usage);
+    router
+        .get(NativeApi.PREFIX + "/tasks/:task/usage")
+        .order(OVERRIDE_ROUTE_ORDER)
+        .handler(this::history);
+    EngineAddress shell = EngineAddress.parse(shells.address());
+    EngineAddress localAddress = EngineAddress.parse("unix://" + socket);
+    containerApi =
+        new ContainerApi(
+            vertx,
+            manager,
+            _ -> CompletableFuture.completedStage(shell),
+            _ -> CompletableFuture.completedStage(localAddress),
+            Optional.of(shell));
+    containerApi.addTo(router);
+    new DashboardFiles().addTo(router);
+    server = UnixListener.listen(vertx, socket, router::handle).await();
+    manager.init(InitRequest.defaults()).toCompletableFuture().join();
+    command = new DashboardCommandRunner(socket);
+  }
+
+  /** Responds with synthetic resource usage, because the nodes have no real containers. */
+  private void usage(RoutingContext context) {
+    List<String> nodes =
+        manager
+            .store()
+            .state()
+            .nodes()
+            .map(node ->
+                """
+                {"node":"%s","cores":4,"cpu":%d.4,"memoryBytes":%d,"memoryTotalBytes":8589934592}\
+                """
+                    .formatted(
+                        node.id(),
+                        node.id().hashCode() & 1,
+                        (2L + (node.id().hashCode() & 3)) << 30))
+            .toList();
+    context.response().end("{\"nodes\":[" + String.join(",", nodes) + "],\"missing\":[]}");
+  }
+
+  private void history(RoutingContext context) {
+    List<String> samples =
+        IntStream.range(0, 60)
+            .mapToObj(i ->
+                """
+                {"cpu":%.3f,"memoryBytes":%d,"receivedPerSecond":%d,"sentPerSecond":%d}\
+                """
+                    .formatted(
+                        0.3 + 0.2 * Math.sin(i / 7.0),
+                        (90L + i + i % 7) << 20,
+                        40_000 + 9_000 * (i % 5),
+                        90_000 + 7_000 * (i % 9)))
+            .toList();
+    context.response().end("{\"samples\":[" + String.join(",", samples) + "]}");
+  }
+
+  InMemoryManager manager() {
+    return manager;
+  }
+
+  /** Returns the socket on which the manager serves its API. */
+  Path socket() {
+    return socket;
+  }
+
+  FakeLogsEngine containers() {
+    return containers;
+  }
+
+  FakeExecEngine shells() {
+    return shells;
+  }
+
+  /** Returns the next dashboard URL that {@code skep dashboard} printed. */
+  String link() throws IOException {
+    return command.link();
+  }
+
+  /** Sends Enter to {@code skep dashboard} to generate a new dashboard URL, and returns the URL. */
+  String newLink() throws IOException {
+    return command.newLink();
+  }
+
+  void apply(String stack, String text) {
+    new DaemonClient(socket)
+        .post(
+            DaemonClient.stackPath(stack),
+            new ApplyRequest(
+                List.of(new ApplyRequest.File(stack + ".yml", text, "", false)),
+                "/",
+                "",
+                Map.of(),
+                List.of(),
+                false,
+                false,
+                false,
+                false,
+                List.of(),
+                "",
+                List.of()));
+  }
+
+  /**
+   * Sends a WebSocket upgrade request for the host {@code skep.example} from the given origin, and
+   * returns the start of the status line.
+   */
+  String upgrade(String path, String origin) throws IOException {
+    String head =
+        """
+        GET %s HTTP/1.1
+        Host: skep.example
+        Origin: %s
+        Connection: Upgrade
+        Upgrade: websocket
+        Sec-WebSocket-Version: 13
+        Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==
+
+        """
+            .formatted(path, origin)
+            .replace("\n", "\r\n");
+    try (HijackedConnection connection =
+        new DaemonClient(socket).hijack(head.getBytes(StandardCharsets.US_ASCII))) {
+      return new String(
+          connection.input().readNBytes("HTTP/1.1 101 ".length()), StandardCharsets.US_ASCII);
+    }
+  }
+
+  /** Makes the manager unavailable to all clients until {@link #resumeServing} is called. */
+  void stopServing() {
+    server.close().await();
+  }
+
+  void resumeServing() {
+    server = UnixListener.listen(vertx, socket, router::handle).await();
+  }
+
+  @Override
+  public void close() throws IOException {
+    shells.close();
+    containerApi.close();
+    vertx.close().await();
+    manager.close();
+  }
+}

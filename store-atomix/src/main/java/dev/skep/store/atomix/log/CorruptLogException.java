@@ -1,0 +1,41 @@
+package dev.skep.store.atomix.log;
+
+/**
+ * Thrown when the Raft files are corrupt or incomplete. The message names the file, describes the
+ * problem and explains how to recover.
+ */
+public final class CorruptLogException extends RuntimeException {
+  public CorruptLogException(String file, String problem) {
+    super(
+        file
+            + ": "
+            + problem
+            + "; this manager's data is unusable: remove the manager from the cluster, move the"
+            + " directory elsewhere and rejoin, or restore from a backup");
+  }
+
+  private CorruptLogException(String message) {
+    super(message);
+  }
+
+  /**
+   * Creates the exception for a cluster's only manager, which cannot recover missing data from a
+   * peer.
+   *
+   * @param hasRemainingData whether the manager can continue with its remaining data
+   */
+  public static CorruptLogException forSingleManager(
+      String file, String problem, boolean hasRemainingData) {
+    return new CorruptLogException(
+        file
+            + ": "
+            + problem
+            + ". There is no other manager to recover the data from, so this manager cannot start."
+            + " To recover, "
+            + (hasRemainingData
+                ? "repair the disk, or run 'skep swarm init --force-new-cluster' to continue"
+                    + " without the lost data"
+                : "restore the data directory from a backup, or run 'skep swarm leave --force' and"
+                    + " then 'skep swarm init' to create an empty cluster"));
+  }
+}

@@ -1,0 +1,90 @@
+package dev.skep.store.atomix.raft;
+
+import dev.skep.store.atomix.log.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Quarantines the Raft log of a manager that has lost its hard state. The manager must be
+ * readmitted and then receives all data from the other managers. The quarantined log is kept as a
+ * last resort in case they never come back.
+ */
+final class LogQuarantine {
+  private static final String LOG_DIRECTORY = "raft";
+
+  /**
+   * The files to move. The log is moved last, so that a move interrupted by a crash is repeated at
+   * the next startup.
+   */
+  private static final List<String> FILE_NAMES = List.of("members", "retained", LOG_DIRECTORY);
+
+  private final Path directory;
+  private final Path quarantineDirectory;
+
+  /**
+   * Creates the quarantine for a store.
+   *
+   * @param directory the store's directory
+   */
+  LogQuarantine(Path directory) {
+    this.directory = directory;
+    this.quarantineDirectory = directory.resolve("quarantine");
+  }
+
+  /**
+   * Moves the log into quarantine. If a log is already quarantined, that one is kept and the
+   * current log is deleted, because nothing has been written since.
+   */
+  void quarantine() throws IOException {
+    if (Files.exists(quarantineDirectory.resolve(LOG_DIRECTORY))) {
+      clear();
+    } else {
+      discard();
+      Files.createDirectories(quarantineDirectory);
+      move(directory, quarantineDirectory);
+    }
+  }
+
+  /** Restores the quarantined log, replacing any log that was created since. */
+  void restore() throws IOException {
+    if (Files.exists(quarantineDirectory.resolve(LOG_DIRECTORY))) {
+      clear();
+      move(quarantineDirectory, directory);
+    }
+  }
+
+  private void clear() throws IOException {
+    for (String name : FILE_NAMES) {
+      delete(directory.resolve(name));
+    }
+  }
+
+  /** Deletes the quarantined log once this manager has been readmitted. */
+  void discard() throws IOException {
+    delete(quarantineDirectory);
+  }
+
+  private static void move(Path from, Path to) throws IOException {
+    for (String name : FILE_NAMES) {
+      if (Files.exists(from.resolve(name))) {
+        Files.move(from.resolve(name), to.resolve(name));
+      }
+    }
+    DurableFiles.syncDirectory(from);
+    DurableFiles.syncDirectory(to);
+  }
+
+  private static void delete(Path path) throws IOException {
+    if (Files.exists(path)) {
+      try (Stream<Path> files = Files.walk(path)) {
+        for (Path file : (Iterable<Path>) files.sorted(Comparator.reverseOrder())::iterator) {
+          Files.delete(file);
+        }
+      }
+    }
+  }
+}

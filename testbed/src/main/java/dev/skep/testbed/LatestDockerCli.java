@@ -1,0 +1,63 @@
+package dev.skep.testbed;
+
+import dev.skep.testbed.process.ExecResult;
+import dev.skep.testbed.process.TestBedException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The latest Docker CLI from Debian sid, with the {@code compose} and {@code buildx} plugins. It
+ * must run on a host that has the latest engine, because it needs the C library installed with that
+ * engine.
+ */
+public final class LatestDockerCli {
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+  private final Host host;
+  private final Path directory;
+
+  private LatestDockerCli(Host host, Path directory) {
+    this.host = host;
+    this.directory = directory;
+  }
+
+  /**
+   * Returns the CLI for a host, downloading it if it is not cached on this machine.
+   *
+   * @throws TestBedException if the download fails
+   */
+  public static LatestDockerCli forHost(Host host, TestBed bed) {
+    Path directory = SidPackages.CLIENT.get(Path.of(bed.script("sid.sh")));
+    Path plugins = host.directory().resolve("newest-cli/cli-plugins");
+    try {
+      if (!Files.exists(plugins)) {
+        Files.createDirectories(plugins.getParent());
+        Files.createSymbolicLink(plugins, directory.resolve("libexec/docker/cli-plugins"));
+      }
+    } catch (IOException e) {
+      throw new TestBedException("cannot link %s: %s".formatted(plugins, e), e);
+    }
+    return new LatestDockerCli(host, directory);
+  }
+
+  /**
+   * Runs the CLI and waits for it to exit.
+   *
+   * @param socket the socket of a Docker-compatible API
+   * @param environment environment variables that Compose files may reference
+   */
+  public ExecResult run(Path socket, Map<String, String> environment, String... arguments) {
+    List<String> command = new ArrayList<>(List.of("env"));
+    environment.forEach((name, value) -> command.add(name + "=" + value));
+    command.add("DOCKER_HOST=unix://" + socket);
+    command.add("DOCKER_CONFIG=" + host.directory().resolve("newest-cli"));
+    command.add(directory.resolve("bin/docker").toString());
+    command.addAll(List.of(arguments));
+    return host.exec(command, TIMEOUT);
+  }
+}

@@ -1,0 +1,191 @@
+package dev.skep.testbed.demo;
+
+import dev.skep.testbed.ExampleImages;
+import dev.skep.testbed.Host;
+import dev.skep.testbed.HostProcess;
+import dev.skep.testbed.TestBed;
+import dev.skep.testbed.process.ProcessSpec;
+import dev.skep.testbed.process.TestBedException;
+import dev.skep.testbed.process.Wait;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The three-host demo. Each host is simulated with Linux namespaces and runs its own Docker Engine.
+ */
+record ThreeHostDemo(Path directory, Path distribution, Path stack) {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final int LOG_LINES = 20;
+  private static final String VOTE_SERVICE = "voting_vote";
+
+  /**
+   * The package cache in the build directory, which is shared with later demo runs and with the
+   * tests.
+   */
+  private static final Path PACKAGE_CACHE = Path.of("target", "packages");
+
+  static void remove(Path directory) {
+    TestBed.remove(directory);
+  }
+
+  void run() {
+    printHeading(
+        "Starting three hosts on this machine, each a network namespace with its own Docker"
+            + " Engine.");
+    TestBed bed = TestBed.builder(directory).hosts(3).registry(true).detached().start();
+    bed.hosts().forEach(host -> System.out.println("  " + host.name() + "  " + host.address()));
+    Path images = publishImages(bed);
+
+    printHeading(
+        "Starting skepd on each host. The first creates a cluster, and the others join as"
+            + " managers.");
+    bed.hosts().forEach(this::startDaemon);
+    Cli first = cli(bed.host(1));
+    first.show("swarm", "init");
+    String token = first.read("swarm", "join-token", "-q", "manager");
+    for (Host host : List.of(bed.host(2), bed.host(3))) {
+      cli(host).show("swarm", "join", "--token", token, bed.host(1).address() + ":2377");
+    }
+    first.show("node", "ls");
+
+    printHeading(
+        "Deploying a Compose file as a stack in one transaction, and waiting until it is running.");
+    first.show("node", "update", "--label-add", "storage=yes", bed.host(2).name());
+    first.show("apply", "--env-file", images.toString(), "-f", stack.toString(), "--wait");
+    first.show("stack", "ps", "voting");
+
+    printHeading(
+        "Cats or dogs? Voting on one host and reading the result on another (web → queue → worker →"
+            + " database → web).");
+    System.out.println("The host addresses are local to this machine, so run curl here.");
+    await("a vote to be accepted", () -> VotingClient.vote(bed.host(1), "a"));
+    await("the vote to be counted", () -> VotingClient.showResultIf(bed.host(3), "Cats 1, dogs 0"));
+
+    printHeading("Scaling the voting service from two replicas to six.");
+    first.show("service", "scale", VOTE_SERVICE + "=6");
+    await("six replicas to run", () -> countRunning(first, VOTE_SERVICE) == 6);
+    first.show("service", "ps", VOTE_SERVICE);
+
+    Host lost = bed.host(3);
+    printHeading("Powering off " + lost.name() + " without warning. Its containers are lost.");
+    lost.killHard();
+    await(lost.name() + " to be down", () -> first.read("node", "ls").contains("Down"));
+    await(
+        "the remaining hosts to run all six replicas",
+        () -> countRunning(first, VOTE_SERVICE) == 6);
+    first.show("node", "ls");
+    first.show("service", "ps", VOTE_SERVICE);
+    System.out.println(
+        "\nThe tasks on "
+            + lost.name()
+            + " still show Running, the last state that the node reported. Their desired state is"
+            + " Shutdown, and they have been replaced.");
+    await("a vote to be accepted", () -> VotingClient.vote(bed.host(1), "b"));
+
+    printHeading(
+        "Powering the host back on. It rejoins automatically and accepts new tasks, but existing"
+            + " tasks are not moved back.");
+    lost.boot();
+    startDaemon(lost);
+    await(
+        lost.name() + " to rejoin",
+        () -> !first.read("node", "ls").matches("(?s).*(Down|Unreachable).*"));
+    first.show("node", "ls");
+    await("both votes to be counted", () -> VotingClient.showResultIf(lost, "Cats 1, dogs 1"));
+
+    printNextSteps(bed.host(1), images);
+  }
+
+  /**
+   * Publishes the images and writes their names to an env file for the stack. The file is in the
+   * test bed's directory, so it is removed with the test bed.
+   */
+  private static Path publishImages(TestBed bed) {
+    Map<String, String> variables = ExampleImages.VOTING.publish(bed, PACKAGE_CACHE);
+    Path file = bed.host(1).directory().resolve("images.env");
+    try {
+      return Files.write(
+          file,
+          variables.entrySet().stream()
+              .map(entry -> entry.getKey() + "=" + entry.getValue())
+              .toList());
+    } catch (IOException e) {
+      throw new TestBedException("cannot write " + file + ": " + e, e);
+    }
+  }
+
+  /** Returns the number of replicas whose current and desired states are both running. */
+  private static long countRunning(Cli cli, String service) {
+    return cli.read("service", "ps", "--no-trunc", service)
+        .lines()
+        .filter(line -> line.matches(".*\\sRunning\\s+Running .*"))
+        .count();
+  }
+
+  private void printNextSteps(Host host, Path images) {
+    printHeading("The cluster is still running. Try these commands:");
+    System.out.println(
+        "  export SKEP_SOCKET=" + cli(host).socket() + " PATH=" + distribution + "/bin:$PATH");
+    System.out.println(
+        "  skep watch                                   # show each change and its cause");
+    System.out.println("  skep service scale voting_vote=9");
+    System.out.println("  skep node update --availability drain node-1");
+    System.out.println(
+        "  skep apply --env-file " + images + " -f " + stack.toAbsolutePath() + " --dry-run");
+    System.out.println("  skep stack rm voting");
+    System.out.printf(
+        "From this machine, vote at http://%1$s:5000/ and see the results at http://%1$s:5001/.%n",
+        host.address());
+    System.out.printf(
+        "To open a shell on %s, run as root: %s bash%n",
+        host.name(), String.join(" ", host.commandPrefix()));
+    System.out.println("Run `make demo-down` to remove the demo.");
+  }
+
+  private Cli cli(Host host) {
+    return new Cli(distribution.resolve("bin/skep"), socket(host));
+  }
+
+  private static Path socket(Host host) {
+    return host.runDirectory().resolve("skep.sock");
+  }
+
+  private void startDaemon(Host host) {
+    HostProcess daemon =
+        host.start(
+            ProcessSpec.of(
+                "skepd",
+                distribution.resolve("bin/skepd").toString(),
+                "--data-dir",
+                host.directory().resolve("skep").toString(),
+                "--socket",
+                socket(host).toString(),
+                "--engine",
+                "unix://" + host.dockerSocket()));
+    await(
+        "skepd on " + host.name(),
+        () -> {
+          if (!daemon.isAlive()) {
+            throw new TestBedException(
+                "skepd on " + host.name() + " exited:\n" + daemon.logTail(LOG_LINES));
+          }
+          return Files.exists(socket(host));
+        });
+  }
+
+  private static void await(String description, BooleanSupplier condition) {
+    if (!Wait.until(TIMEOUT, condition)) {
+      throw new TestBedException(
+          "timed out after " + TIMEOUT.toSeconds() + " s waiting for " + description);
+    }
+  }
+
+  private static void printHeading(String text) {
+    System.out.println("\n── " + text);
+  }
+}
