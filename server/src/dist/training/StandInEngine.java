@@ -1,5 +1,5 @@
-import dev.skep.api.tree.JsonReader;
-import dev.skep.api.tree.JsonWriter;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.JsonWriter;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.net.SocketAddress;

@@ -1,17 +1,17 @@
 package dev.skep.agent;
 
 import dev.skep.api.Id;
-import dev.skep.api.codec.SessionCodec;
 import dev.skep.api.model.Task;
-import dev.skep.api.session.AssignedTask;
-import dev.skep.api.session.NetworkEdit;
-import dev.skep.api.session.NetworkStateLine;
-import dev.skep.api.session.NodeNetworks;
-import dev.skep.api.session.SessionMessage;
-import dev.skep.api.session.SessionMessage.Assignments;
-import dev.skep.api.session.SessionMessage.Networks;
-import dev.skep.api.session.SessionMessage.Reports;
-import dev.skep.api.session.SessionMessage.TaskReport;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.NetworkEdit;
+import dev.skep.api.wire.agent.NetworkStateLine;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.SessionMessage;
+import dev.skep.api.wire.agent.SessionMessage.Assignments;
+import dev.skep.api.wire.agent.SessionMessage.Networks;
+import dev.skep.api.wire.agent.SessionMessage.Reports;
+import dev.skep.api.wire.agent.SessionMessage.TaskReport;
+import dev.skep.api.wire.codec.SessionCodec;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;

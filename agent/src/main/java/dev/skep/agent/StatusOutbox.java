@@ -2,8 +2,8 @@ package dev.skep.agent;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
-import dev.skep.api.session.SessionMessage;
-import dev.skep.api.session.SessionMessage.TaskReport;
+import dev.skep.api.wire.agent.SessionMessage;
+import dev.skep.api.wire.agent.SessionMessage.TaskReport;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;

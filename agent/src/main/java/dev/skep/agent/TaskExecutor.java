@@ -10,7 +10,7 @@ import dev.skep.agent.task.TaskStateMachine;
 import dev.skep.api.Id;
 import dev.skep.api.model.EngineOptions.PullPolicy;
 import dev.skep.api.model.Node;
-import dev.skep.api.session.AssignedTask;
+import dev.skep.api.wire.agent.AssignedTask;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;

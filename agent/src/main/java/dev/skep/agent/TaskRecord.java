@@ -9,8 +9,8 @@ import dev.skep.agent.task.TaskContext;
 import dev.skep.agent.task.TaskContext.Failure;
 import dev.skep.agent.task.TaskGoal;
 import dev.skep.api.model.Task;
-import dev.skep.api.session.AssignedTask;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.AssignedTask;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 

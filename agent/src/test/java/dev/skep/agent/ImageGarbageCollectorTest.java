@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.ImageStore.StoredImage;
-import dev.skep.api.session.AssignedTask;
-import dev.skep.api.session.SessionMessage.ImageUsageRequest;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.SessionMessage.ImageUsageRequest;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.model.ContainerSpec.FileReference;
-import dev.skep.api.session.AssignedTask;
-import dev.skep.api.session.SessionMessage.Payload;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.SessionMessage.Payload;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Task.Status;
-import dev.skep.api.session.SessionMessage;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.SessionMessage;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;

@@ -1,8 +1,8 @@
 package dev.skep.bench;
 
-import dev.skep.api.codec.StoreCodec;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.codec.StoreCodec;
 import dev.skep.testbed.measurement.MeasurementLog;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;

@@ -3,7 +3,6 @@ package dev.skep.controllers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
-import dev.skep.api.codec.StoreCodec;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Metadata;
@@ -21,6 +20,7 @@ import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.codec.StoreCodec;
 import dev.skep.controllers.driver.DriverSettings;
 import dev.skep.controllers.replicated.ReplicatedServiceController;
 import dev.skep.controllers.scheduling.SchedulerController;

@@ -1,7 +1,7 @@
 package dev.skep.manifests;
 
 import dev.skep.api.intent.Problem;
-import dev.skep.api.tree.Mapping;
+import dev.skep.api.wire.json.Mapping;
 import java.util.List;
 
 /** The result of normalizing the files of a stack. */

@@ -1,9 +1,9 @@
 package dev.skep.manifests;
 
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Sequence;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Sequence;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.yaml.YamlReader;
 import java.math.BigDecimal;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.skep.api.intent.Problem;
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Scalar;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Scalar;
 import dev.skep.manifests.ComposeOracle.Case;
 import dev.skep.manifests.normalize.CanonicalForm;
 import dev.skep.manifests.normalize.FileContext;
@@ -104,7 +104,7 @@ class StrictPropertiesTest {
       Mapping tree =
           new YamlReader(new Problems())
               .read(testCase.name(), testCase.source().text())
-              .orElse(Mapping.empty(dev.skep.api.tree.Position.startOf("")));
+              .orElse(Mapping.empty(dev.skep.api.wire.json.Position.startOf("")));
       Mapping mutated =
           mutator.mutate(tree).with("version", Scalar.text(tree.position(), "3." + i % 14));
       String text = YamlWriter.write(mutated);

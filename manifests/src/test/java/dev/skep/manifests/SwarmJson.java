@@ -6,7 +6,7 @@ import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.swarm.ServiceCodec;
+import dev.skep.api.wire.docker.ServiceCodec;
 import java.math.BigDecimal;
 import java.util.Base64;
 import java.util.List;

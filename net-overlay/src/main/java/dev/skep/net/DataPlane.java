@@ -1,6 +1,6 @@
 package dev.skep.net;
 
-import dev.skep.api.session.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks;
 import java.util.concurrent.CompletionStage;
 
 /**

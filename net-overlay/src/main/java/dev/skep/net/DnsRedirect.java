@@ -1,9 +1,9 @@
 package dev.skep.net;
 
-import dev.skep.api.session.NodeNetworks;
-import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.net.dns.ResolvConf;
 import dev.skep.net.nftables.KernelTable;
 import dev.skep.net.nftables.Nftables;

@@ -1,10 +1,10 @@
 package dev.skep.net;
 
-import dev.skep.api.session.NodeNetworks;
-import dev.skep.api.session.NodeNetworks.Backend;
-import dev.skep.api.session.NodeNetworks.Endpoint;
-import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.api.wire.agent.NodeNetworks.Endpoint;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

@@ -10,12 +10,16 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
@@ -180,7 +184,29 @@ class LayeringTest {
 
   @Test
   void topLevelPackagesOfModulesHaveNoDependencyCycles() {
-    slices().matching("dev.skep.(*).(*)..").should().beFreeOfCycles().check(SKEP);
+    slices().assignedFrom(new Subsystems()).should().beFreeOfCycles().check(SKEP);
+  }
+
+  /**
+   * Assigns each class to a top-level package of its module. Packages that only group other
+   * packages, such as {@code api.wire}, do not count as a level.
+   */
+  private static final class Subsystems implements SliceAssignment {
+    private static final Pattern SUBSYSTEM =
+        Pattern.compile("dev\\.skep\\.\\w+\\.(?:(?:wire|validation|cluster|leader|ops)\\.)?\\w+");
+
+    @Override
+    public SliceIdentifier getIdentifierOf(JavaClass type) {
+      Matcher subsystem = SUBSYSTEM.matcher(type.getPackageName());
+      return subsystem.lookingAt()
+          ? SliceIdentifier.of(subsystem.group())
+          : SliceIdentifier.ignore();
+    }
+
+    @Override
+    public String getDescription() {
+      return "subsystems";
+    }
   }
 
   /**

@@ -6,7 +6,7 @@ import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 import com.github.dockerjava.transport.DockerHttpClient;
 import com.github.dockerjava.zerodep.ZerodepDockerHttpClient;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Tree;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ProtocolException;

@@ -4,7 +4,7 @@ import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 
 import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Tree;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

@@ -1,12 +1,12 @@
 package dev.skep.agent.docker;
 
 import dev.skep.api.model.Network;
-import dev.skep.api.session.AssignedTask;
-import dev.skep.api.session.NodeNetworks.Overlay;
-import dev.skep.api.tree.JsonObjectBuilder;
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Tree;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.json.JsonObjectBuilder;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.net.netlink.MacAddress;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -3,9 +3,9 @@ package dev.skep.agent.docker;
 import static java.net.HttpURLConnection.HTTP_INTERNAL_ERROR;
 
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.tree.JsonReader;
-import dev.skep.api.tree.Tree;
 import dev.skep.api.value.MountCredentials;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.Tree;
 import java.io.IOException;
 import java.util.Optional;
 

@@ -3,7 +3,7 @@ package dev.skep.agent.docker;
 import dev.skep.agent.runtime.ContainerRuntime.Watch;
 import dev.skep.agent.runtime.ContainerRuntime.Watcher;
 import dev.skep.api.Id;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Tree;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -3,9 +3,9 @@ package dev.skep.agent.docker;
 import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.EngineOptions.Namespaces;
 import dev.skep.api.model.EngineOptions.Tuning;
-import dev.skep.api.tree.JsonObjectBuilder;
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonObjectBuilder;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Tree;
 import java.util.List;
 
 /** Maps a container's engine-specific options to fields of the container create request. */

@@ -1,7 +1,7 @@
 package dev.skep.agent.docker;
 
-import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.Tree;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

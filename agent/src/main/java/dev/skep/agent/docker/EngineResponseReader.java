@@ -1,7 +1,7 @@
 package dev.skep.agent.docker;
 
-import dev.skep.api.tree.JsonReader;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.Tree;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;

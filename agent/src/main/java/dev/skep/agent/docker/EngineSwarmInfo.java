@@ -1,7 +1,7 @@
 package dev.skep.agent.docker;
 
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Tree;
 import java.util.List;
 
 /**

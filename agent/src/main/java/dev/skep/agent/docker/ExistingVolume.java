@@ -1,8 +1,8 @@
 package dev.skep.agent.docker;
 
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.validation.engine.VolumeOptions;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

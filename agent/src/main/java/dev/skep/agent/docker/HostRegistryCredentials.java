@@ -1,8 +1,8 @@
 package dev.skep.agent.docker;
 
-import dev.skep.api.tree.JsonReader;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.RegistryName;
+import dev.skep.api.wire.json.JsonReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

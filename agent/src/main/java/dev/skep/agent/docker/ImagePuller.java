@@ -2,8 +2,8 @@ package dev.skep.agent.docker;
 
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
-import dev.skep.api.tree.Tree;
 import dev.skep.api.value.ImageName;
+import dev.skep.api.wire.json.Tree;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;

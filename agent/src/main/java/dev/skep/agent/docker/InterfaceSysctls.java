@@ -1,7 +1,7 @@
 package dev.skep.agent.docker;
 
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Tree;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

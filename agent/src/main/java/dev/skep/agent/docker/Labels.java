@@ -2,7 +2,7 @@ package dev.skep.agent.docker;
 
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.api.Id;
-import dev.skep.api.session.AssignedTask;
+import dev.skep.api.wire.agent.AssignedTask;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 package dev.skep.agent.docker;
 
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.session.NodeNetworks.Overlay;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.json.Tree;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 

@@ -1,6 +1,6 @@
 package dev.skep.agent.docker;
 
-import dev.skep.api.session.NodeNetworks.Overlay;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.net.DeviceNames;
 
 /**

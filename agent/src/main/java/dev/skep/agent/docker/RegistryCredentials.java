@@ -2,13 +2,13 @@ package dev.skep.agent.docker;
 
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
-import dev.skep.api.tree.JsonObjectBuilder;
-import dev.skep.api.tree.JsonReader;
-import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Tree;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.RegistryName;
+import dev.skep.api.wire.json.JsonObjectBuilder;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Tree;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.skep.agent.docker;
 
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.session.NodeNetworks.Overlay;
-import dev.skep.api.tree.Tree;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.net.netlink.InterfaceAddresses;
 import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
 import dev.skep.net.netlink.KernelException;

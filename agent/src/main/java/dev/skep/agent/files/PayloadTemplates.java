@@ -5,7 +5,7 @@ import dev.skep.api.Bytes;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Node;
-import dev.skep.api.session.AssignedTask;
+import dev.skep.api.wire.agent.AssignedTask;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;

@@ -6,7 +6,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Node;
-import dev.skep.api.session.AssignedTask;
+import dev.skep.api.wire.agent.AssignedTask;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package dev.skep.agent.runtime;
 
 import dev.skep.api.Id;
-import dev.skep.api.session.AssignedTask;
+import dev.skep.api.wire.agent.AssignedTask;
 import java.time.Duration;
 
 /**

@@ -1,7 +1,7 @@
 package dev.skep.agent.runtime;
 
 import dev.skep.api.Id;
-import dev.skep.api.session.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.net.DataPlane;
 import dev.skep.net.PartialSyncException;
 import java.io.IOException;

@@ -3,8 +3,8 @@ package dev.skep.agent.docker;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.tree.Tree;
 import dev.skep.api.value.ImageName;
+import dev.skep.api.wire.json.Tree;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package dev.skep.agent.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.tree.JsonReader;
+import dev.skep.api.wire.json.JsonReader;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

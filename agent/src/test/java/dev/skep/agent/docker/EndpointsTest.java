@@ -5,9 +5,9 @@ import static dev.skep.agent.Tasks.overlay;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.agent.Tasks;
-import dev.skep.api.session.NodeNetworks.Overlay;
-import dev.skep.api.tree.Tree;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.json.Tree;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;

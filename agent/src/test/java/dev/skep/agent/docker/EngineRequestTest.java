@@ -2,7 +2,7 @@ package dev.skep.agent.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Tree;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -3,7 +3,7 @@ package dev.skep.agent.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Tree;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;

@@ -8,7 +8,7 @@ import dev.skep.agent.Timers;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.SimulatedDataPlane;
 import dev.skep.api.model.Task;
-import dev.skep.api.session.AssignedTask;
+import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.TestBed;

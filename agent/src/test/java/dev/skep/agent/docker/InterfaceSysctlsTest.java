@@ -2,8 +2,8 @@ package dev.skep.agent.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.tree.JsonReader;
-import dev.skep.api.tree.Mapping;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.Mapping;
 import org.junit.jupiter.api.Test;
 
 class InterfaceSysctlsTest {

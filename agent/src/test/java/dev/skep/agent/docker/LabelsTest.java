@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.agent.Tasks;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.api.Id;
-import dev.skep.api.session.AssignedTask;
+import dev.skep.api.wire.agent.AssignedTask;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.agent.Tasks;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.session.NodeNetworks.Overlay;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.json.Tree;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;

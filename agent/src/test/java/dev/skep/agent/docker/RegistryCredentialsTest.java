@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
-import dev.skep.api.tree.JsonReader;
 import dev.skep.api.value.ImageName;
+import dev.skep.api.wire.json.JsonReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

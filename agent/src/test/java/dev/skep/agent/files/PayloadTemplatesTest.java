@@ -11,7 +11,7 @@ import dev.skep.agent.runtime.SimulatedRuntime;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Node;
-import dev.skep.api.session.AssignedTask;
+import dev.skep.api.wire.agent.AssignedTask;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -9,7 +9,7 @@ import dev.skep.agent.runtime.SimulatedRuntime;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Node;
-import dev.skep.api.session.AssignedTask;
+import dev.skep.api.wire.agent.AssignedTask;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

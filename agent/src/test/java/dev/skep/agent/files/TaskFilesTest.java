@@ -11,7 +11,7 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.SimulatedRuntime;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.Node;
-import dev.skep.api.session.AssignedTask;
+import dev.skep.api.wire.agent.AssignedTask;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

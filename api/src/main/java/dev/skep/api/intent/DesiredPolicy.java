@@ -1,7 +1,7 @@
 package dev.skep.api.intent;
 
 import dev.skep.api.model.Policy.Enforcement;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Tree;
 import java.util.Map;
 
 /**

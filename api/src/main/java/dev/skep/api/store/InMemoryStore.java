@@ -1,7 +1,6 @@
 package dev.skep.api.store;
 
 import dev.skep.api.Id;
-import dev.skep.api.codec.StoreCodec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ApplyResult;
 import dev.skep.api.state.ClusterState;
@@ -10,6 +9,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Revision;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.state.TransactionOutcome;
+import dev.skep.api.wire.codec.StoreCodec;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.api.Id;
-import dev.skep.api.codec.StoreCodec;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
@@ -28,6 +27,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.codec.StoreCodec;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

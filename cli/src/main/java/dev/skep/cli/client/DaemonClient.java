@@ -1,11 +1,11 @@
 package dev.skep.cli.client;
 
-import dev.skep.api.http.DaemonInfo;
-import dev.skep.api.http.ErrorResponse;
-import dev.skep.api.tree.JsonReader;
-import dev.skep.api.tree.RecordMapper;
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.DaemonInfo;
+import dev.skep.api.wire.rest.ErrorResponse;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

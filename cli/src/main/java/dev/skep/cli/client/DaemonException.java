@@ -1,8 +1,8 @@
 package dev.skep.cli.client;
 
-import dev.skep.api.http.ErrorResponse;
-import dev.skep.api.tree.JsonReader;
-import dev.skep.api.tree.RecordMapper;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.rest.ErrorResponse;
 import java.util.List;
 
 /** Thrown when a request to the daemon fails. The message is suitable for display to the user. */

@@ -1,8 +1,8 @@
 package dev.skep.cli.client;
 
-import dev.skep.api.tree.JsonReader;
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Tree;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package dev.skep.cli.client;
 
-import dev.skep.api.tree.JsonReader;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.Tree;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,6 @@
 package dev.skep.cli.client;
 
-import dev.skep.api.tree.JsonReader;
+import dev.skep.api.wire.json.JsonReader;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package dev.skep.cli.command;
 
-import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;

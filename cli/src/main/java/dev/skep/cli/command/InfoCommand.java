@@ -1,8 +1,8 @@
 package dev.skep.cli.command;
 
-import dev.skep.api.http.DaemonInfo;
-import dev.skep.api.tree.RecordMapper;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.OutputFormat;
 import dev.skep.cli.command.list.FormatTemplate;

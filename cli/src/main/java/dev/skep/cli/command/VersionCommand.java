@@ -1,6 +1,6 @@
 package dev.skep.cli.command;
 
-import dev.skep.api.http.DaemonInfo;
+import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliVersion;
 import dev.skep.cli.command.base.ClientCommand;

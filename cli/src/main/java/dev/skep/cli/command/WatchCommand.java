@@ -1,9 +1,9 @@
 package dev.skep.cli.command;
 
-import dev.skep.api.http.ErrorResponse;
-import dev.skep.api.http.WatchEntry;
-import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.RecordMapper;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.WatchEntry;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.client.EventStream;

@@ -1,7 +1,7 @@
 package dev.skep.cli.progress;
 
-import dev.skep.api.http.ServiceView;
-import dev.skep.api.http.TaskView;
+import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.text.NaturalOrder;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.skep.cli.template;
 
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Tree;
 import java.util.List;
 
 /** An expression in a template, which evaluates to a value. */

@@ -3,11 +3,11 @@ package dev.skep.cli.template;
 import static java.util.Map.entry;
 import static java.util.stream.Collectors.joining;
 
-import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Sequence;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Sequence;
+import dev.skep.api.wire.json.Tree;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;

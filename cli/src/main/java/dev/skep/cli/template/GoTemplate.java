@@ -1,7 +1,7 @@
 package dev.skep.cli.template;
 
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Tree;
 import java.util.List;
 import java.util.function.UnaryOperator;
 

@@ -1,7 +1,7 @@
 package dev.skep.cli.template;
 
-import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.Tree;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;

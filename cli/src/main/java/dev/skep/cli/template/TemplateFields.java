@@ -1,8 +1,8 @@
 package dev.skep.cli.template;
 
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Tree;
 import java.util.List;
 import java.util.function.UnaryOperator;
 

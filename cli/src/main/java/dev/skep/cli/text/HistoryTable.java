@@ -1,6 +1,6 @@
 package dev.skep.cli.text;
 
-import dev.skep.api.http.StackView;
+import dev.skep.api.wire.rest.StackView;
 import java.time.Instant;
 import java.util.List;
 

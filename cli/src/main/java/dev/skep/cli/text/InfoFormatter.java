@@ -1,8 +1,8 @@
 package dev.skep.cli.text;
 
-import dev.skep.api.http.ClusterView;
-import dev.skep.api.http.DaemonInfo;
-import dev.skep.api.http.HostView;
+import dev.skep.api.wire.rest.ClusterView;
+import dev.skep.api.wire.rest.DaemonInfo;
+import dev.skep.api.wire.rest.HostView;
 import java.time.Duration;
 import java.util.Locale;
 

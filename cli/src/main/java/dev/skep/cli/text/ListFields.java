@@ -1,13 +1,13 @@
 package dev.skep.cli.text;
 
-import dev.skep.api.http.NetworkView;
-import dev.skep.api.http.NodeView;
-import dev.skep.api.http.PayloadView;
-import dev.skep.api.http.ServiceView;
-import dev.skep.api.http.StackView;
-import dev.skep.api.http.TaskView;
-import dev.skep.api.tree.JsonObjectBuilder;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonObjectBuilder;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.NetworkView;
+import dev.skep.api.wire.rest.NodeView;
+import dev.skep.api.wire.rest.PayloadView;
+import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.api.wire.rest.StackView;
+import dev.skep.api.wire.rest.TaskView;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;

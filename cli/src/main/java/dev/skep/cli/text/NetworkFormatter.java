@@ -1,6 +1,6 @@
 package dev.skep.cli.text;
 
-import dev.skep.api.http.NetworkView;
+import dev.skep.api.wire.rest.NetworkView;
 
 /** Formats a network for {@code network inspect --pretty}. */
 public final class NetworkFormatter {

@@ -1,9 +1,9 @@
 package dev.skep.cli.text;
 
-import dev.skep.api.http.HostView;
-import dev.skep.api.http.NodeView;
-import dev.skep.api.swarm.TlsInfo;
-import dev.skep.api.tree.Mapping;
+import dev.skep.api.wire.docker.TlsInfo;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.rest.HostView;
+import dev.skep.api.wire.rest.NodeView;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;

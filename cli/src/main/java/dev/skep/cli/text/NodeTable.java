@@ -1,7 +1,7 @@
 package dev.skep.cli.text;
 
-import dev.skep.api.http.HostView;
-import dev.skep.api.http.NodeView;
+import dev.skep.api.wire.rest.HostView;
+import dev.skep.api.wire.rest.NodeView;
 import dev.skep.cli.text.TextTable.Column;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,10 +1,10 @@
 package dev.skep.cli.text;
 
-import dev.skep.api.http.ApplySetView;
-import dev.skep.api.http.ClusterView;
-import dev.skep.api.http.NotificationView;
-import dev.skep.api.http.PolicyView;
-import dev.skep.api.http.RegistryView;
+import dev.skep.api.wire.rest.ApplySetView;
+import dev.skep.api.wire.rest.ClusterView;
+import dev.skep.api.wire.rest.NotificationView;
+import dev.skep.api.wire.rest.PolicyView;
+import dev.skep.api.wire.rest.RegistryView;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package dev.skep.cli.text;
 
-import dev.skep.api.http.PayloadView;
-import dev.skep.api.tree.RecordMapper;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.PayloadView;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 

@@ -1,6 +1,6 @@
 package dev.skep.cli.text;
 
-import dev.skep.api.http.PortView;
+import dev.skep.api.wire.rest.PortView;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,6 +1,5 @@
 package dev.skep.cli.text;
 
-import dev.skep.api.http.ServiceView;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
@@ -9,7 +8,8 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.TaskSpec;
-import dev.skep.api.swarm.ServiceResponse;
+import dev.skep.api.wire.docker.ServiceResponse;
+import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.manifests.values.GoDuration;
 import java.math.BigDecimal;
 import java.time.Duration;

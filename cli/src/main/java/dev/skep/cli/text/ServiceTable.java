@@ -1,6 +1,6 @@
 package dev.skep.cli.text;
 
-import dev.skep.api.http.ServiceView;
+import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.cli.text.TextTable.Column;
 import java.util.Comparator;
 import java.util.List;

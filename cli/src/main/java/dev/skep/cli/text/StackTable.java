@@ -1,6 +1,6 @@
 package dev.skep.cli.text;
 
-import dev.skep.api.http.StackView;
+import dev.skep.api.wire.rest.StackView;
 import dev.skep.cli.text.TextTable.Column;
 import java.util.Comparator;
 import java.util.List;

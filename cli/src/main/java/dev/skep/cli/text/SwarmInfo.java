@@ -1,10 +1,10 @@
 package dev.skep.cli.text;
 
-import dev.skep.api.http.DaemonInfo;
-import dev.skep.api.http.HostView;
-import dev.skep.api.swarm.ClusterResponse;
-import dev.skep.api.tree.JsonObjectBuilder;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.docker.ClusterResponse;
+import dev.skep.api.wire.json.JsonObjectBuilder;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.DaemonInfo;
+import dev.skep.api.wire.rest.HostView;
 
 /**
  * Converts the status of a node to the JSON format of {@code docker info}, limited to the fields

@@ -1,6 +1,6 @@
 package dev.skep.cli.text;
 
-import dev.skep.api.http.TaskView;
+import dev.skep.api.wire.rest.TaskView;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;

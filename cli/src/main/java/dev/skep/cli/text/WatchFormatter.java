@@ -1,6 +1,6 @@
 package dev.skep.cli.text;
 
-import dev.skep.api.http.WatchEntry;
+import dev.skep.api.wire.rest.WatchEntry;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.skep.api.http.ErrorResponse;
-import dev.skep.api.http.ServiceView;
+import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.ServiceView;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;

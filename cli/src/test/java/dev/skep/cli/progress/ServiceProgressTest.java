@@ -3,9 +3,9 @@ package dev.skep.cli.progress;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.skep.api.http.ErrorResponse;
-import dev.skep.api.http.ServiceView;
-import dev.skep.api.http.TaskView;
+import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonException;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;

@@ -3,8 +3,8 @@ package dev.skep.cli.template;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.skep.api.tree.JsonReader;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.Tree;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

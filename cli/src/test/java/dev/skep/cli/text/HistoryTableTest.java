@@ -2,7 +2,7 @@ package dev.skep.cli.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.http.StackView;
+import dev.skep.api.wire.rest.StackView;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,12 +2,12 @@ package dev.skep.cli.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.http.NodeView;
-import dev.skep.api.swarm.NodeResponse;
-import dev.skep.api.tree.JsonReader;
-import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.RecordMapper;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.docker.NodeResponse;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.NodeView;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the output for a node matches {@code docker node inspect} field by field. */

@@ -2,12 +2,12 @@ package dev.skep.cli.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.http.HostView;
-import dev.skep.api.http.NodeView;
-import dev.skep.api.http.PortView;
-import dev.skep.api.http.ServiceView;
-import dev.skep.api.http.StackView;
-import dev.skep.api.http.TaskView;
+import dev.skep.api.wire.rest.HostView;
+import dev.skep.api.wire.rest.NodeView;
+import dev.skep.api.wire.rest.PortView;
+import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.api.wire.rest.StackView;
+import dev.skep.api.wire.rest.TaskView;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

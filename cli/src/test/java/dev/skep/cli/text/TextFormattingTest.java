@@ -2,11 +2,11 @@ package dev.skep.cli.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.http.PortView;
-import dev.skep.api.http.ServiceView;
-import dev.skep.api.http.WatchEntry;
-import dev.skep.api.tree.JsonReader;
-import dev.skep.api.tree.RecordMapper;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.rest.PortView;
+import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.api.wire.rest.WatchEntry;
 import dev.skep.manifests.values.GoDuration;
 import java.time.Duration;
 import java.time.Instant;

@@ -19,9 +19,9 @@ import dev.skep.api.model.Policy;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.tree.JsonWriter;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.wire.json.JsonWriter;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package dev.skep.admission.decision;
 
-import dev.skep.api.rules.Rule;
-import dev.skep.api.rules.Violation;
+import dev.skep.api.validation.rules.Rule;
+import dev.skep.api.validation.rules.Violation;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;

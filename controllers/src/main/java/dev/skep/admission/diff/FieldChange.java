@@ -1,7 +1,7 @@
 package dev.skep.admission.diff;
 
-import dev.skep.api.compose.ComposeValues;
 import dev.skep.api.value.MountCredentials;
+import dev.skep.api.wire.compose.ComposeValues;
 import java.util.List;
 import java.util.function.UnaryOperator;
 

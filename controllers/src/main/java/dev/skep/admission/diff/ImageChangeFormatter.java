@@ -1,7 +1,7 @@
 package dev.skep.admission.diff;
 
-import dev.skep.api.compose.ComposeValues;
 import dev.skep.api.value.ImageName;
+import dev.skep.api.wire.compose.ComposeValues;
 
 /** Formats an image change for display. The digest is shown only if the tag is unchanged. */
 final class ImageChangeFormatter {

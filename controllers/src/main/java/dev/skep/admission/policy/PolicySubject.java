@@ -2,11 +2,11 @@ package dev.skep.admission.policy;
 
 import dev.skep.admission.decision.PolicyViolation;
 import dev.skep.admission.policy.SchemaValidator.Mismatch;
-import dev.skep.api.compose.ComposeService;
 import dev.skep.api.model.Policy;
 import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.compose.ComposeService;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.Tree;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.skep.admission.policy;
 
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Tree;
 import java.util.List;
 
 /** Validates values against JSON Schemas. The result depends only on the schema and the value. */

@@ -4,7 +4,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.api.Id;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
-import dev.skep.api.rules.PortClaims;
+import dev.skep.api.validation.rules.PortClaims;
 import java.util.Comparator;
 import java.util.SortedMap;
 

@@ -7,7 +7,7 @@ import dev.skep.admission.payload.StackPayloads;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
-import dev.skep.api.rules.ServiceRules;
+import dev.skep.api.validation.rules.ServiceRules;
 import dev.skep.api.value.Kind;
 
 /** Resolves the references in service specs to networks and to versions of secrets and configs. */

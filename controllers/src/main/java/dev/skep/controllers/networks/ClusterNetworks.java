@@ -6,10 +6,10 @@ import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
-import dev.skep.api.session.NodeNetworks;
-import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import java.util.List;
 import java.util.Objects;
 

@@ -1,6 +1,6 @@
 package dev.skep.controllers.networks;
 
-import dev.skep.api.session.NetworkStateLine;
+import dev.skep.api.wire.agent.NetworkStateLine;
 import java.util.HashMap;
 import java.util.Map;
 

@@ -1,18 +1,18 @@
 package dev.skep.controllers.networks;
 
 import dev.skep.api.Id;
-import dev.skep.api.engine.Placeholder;
-import dev.skep.api.engine.PlaceholderContext;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
-import dev.skep.api.session.NodeNetworks.Backend;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.validation.engine.Placeholder;
+import dev.skep.api.validation.engine.PlaceholderContext;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

@@ -1,17 +1,17 @@
 package dev.skep.controllers.networks;
 
 import dev.skep.api.Id;
-import dev.skep.api.engine.OverlayOptions;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
-import dev.skep.api.session.NodeNetworks;
-import dev.skep.api.session.NodeNetworks.Backend;
-import dev.skep.api.session.NodeNetworks.Endpoint;
-import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.state.index.NetworkUsage;
+import dev.skep.api.validation.engine.OverlayOptions;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.api.wire.agent.NodeNetworks.Endpoint;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.skep.controllers.scheduling;
 
 import dev.skep.api.model.Node;
-import dev.skep.api.rules.ConstraintSyntax;
+import dev.skep.api.validation.rules.ConstraintSyntax;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -19,7 +19,7 @@ import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.TaskSpec.Amount;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
-import dev.skep.api.rules.ServiceRules;
+import dev.skep.api.validation.rules.ServiceRules;
 import dev.skep.api.value.Protocol;
 import java.time.Duration;
 import java.util.List;

@@ -2,8 +2,8 @@ package dev.skep.controllers.simulation;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Task.Status;
-import dev.skep.api.session.SessionMessage.Reports;
-import dev.skep.api.session.SessionMessage.TaskReport;
+import dev.skep.api.wire.agent.SessionMessage.Reports;
+import dev.skep.api.wire.agent.SessionMessage.TaskReport;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

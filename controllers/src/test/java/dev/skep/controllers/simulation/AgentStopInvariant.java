@@ -2,9 +2,9 @@ package dev.skep.controllers.simulation;
 
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
-import dev.skep.api.session.AssignedTask;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.AssignedTask;
 import java.util.Optional;
 
 /**

@@ -2,8 +2,8 @@ package dev.skep.controllers.simulation;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Task.Status;
-import dev.skep.api.session.AssignedTask;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.controllers.simulation.SimEngine.Container;
 import java.time.Instant;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.skep.controllers.simulation;
 
 import dev.skep.api.Id;
-import dev.skep.api.session.SessionMessage.Reports;
-import dev.skep.api.session.SessionMessage.TaskReport;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.StoreException;
+import dev.skep.api.wire.agent.SessionMessage.Reports;
+import dev.skep.api.wire.agent.SessionMessage.TaskReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionException;

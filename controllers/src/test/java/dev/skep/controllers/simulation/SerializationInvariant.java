@@ -1,9 +1,9 @@
 package dev.skep.controllers.simulation;
 
-import dev.skep.api.codec.StoreCodec;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Transaction;
+import dev.skep.api.wire.codec.StoreCodec;
 import dev.skep.controllers.driver.DriverSettings;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

@@ -2,10 +2,10 @@ package dev.skep.controllers.simulation;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Task.Status;
-import dev.skep.api.session.AssignedTask;
-import dev.skep.api.session.SessionMessage;
-import dev.skep.api.session.SessionMessage.Assignments;
-import dev.skep.api.session.SessionMessage.Reports;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.SessionMessage;
+import dev.skep.api.wire.agent.SessionMessage.Assignments;
+import dev.skep.api.wire.agent.SessionMessage.Reports;
 import dev.skep.controllers.simulation.SimEngine.Container;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.skep.controllers.simulation;
 
-import dev.skep.api.session.SessionMessage;
+import dev.skep.api.wire.agent.SessionMessage;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Consumer;

@@ -2,7 +2,7 @@ package dev.skep.controllers.simulation;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
-import dev.skep.api.session.AssignedTask;
+import dev.skep.api.wire.agent.AssignedTask;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Iterator;

@@ -2,8 +2,8 @@ package dev.skep.controllers.simulation;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
-import dev.skep.api.session.AssignedTask;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.AssignedTask;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 

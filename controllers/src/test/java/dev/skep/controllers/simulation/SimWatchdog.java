@@ -1,7 +1,7 @@
 package dev.skep.controllers.simulation;
 
 import dev.skep.api.Id;
-import dev.skep.api.session.AssignedTask;
+import dev.skep.api.wire.agent.AssignedTask;
 import java.time.Duration;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;

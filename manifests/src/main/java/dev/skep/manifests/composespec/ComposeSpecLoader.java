@@ -1,10 +1,10 @@
 package dev.skep.manifests.composespec;
 
 import dev.skep.api.Bytes;
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Position;
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Position;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.interpolate.Interpolation;
 import dev.skep.manifests.merge.Merge;
 import dev.skep.manifests.normalize.FileContext;

@@ -1,12 +1,12 @@
 package dev.skep.manifests.composespec;
 
 import dev.skep.api.Bytes;
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Mapping.Entry;
-import dev.skep.api.tree.Position;
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Sequence;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Mapping.Entry;
+import dev.skep.api.wire.json.Position;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Sequence;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.composespec.ComposeSpecLoader.FileScope;
 import dev.skep.manifests.interpolate.DotEnv;
 import dev.skep.manifests.normalize.FileContext;

@@ -1,8 +1,8 @@
 package dev.skep.manifests.composespec;
 
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.interpolate.Interpolation;
 import dev.skep.manifests.tree.ParseMode;
 import dev.skep.manifests.tree.Problems;

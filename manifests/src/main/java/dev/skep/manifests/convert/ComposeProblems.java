@@ -1,8 +1,8 @@
 package dev.skep.manifests.convert;
 
-import dev.skep.api.swarm.InvalidFieldListener;
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.docker.InvalidFieldListener;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.tree.Problems;
 import java.util.Locale;
 

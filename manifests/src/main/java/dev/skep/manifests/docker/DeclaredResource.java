@@ -1,6 +1,6 @@
 package dev.skep.manifests.docker;
 
-import dev.skep.api.tree.Mapping;
+import dev.skep.api.wire.json.Mapping;
 import dev.skep.manifests.tree.Fields;
 import java.util.Optional;
 

@@ -1,8 +1,8 @@
 package dev.skep.manifests.docker;
 
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Position;
-import dev.skep.api.tree.Sequence;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Position;
+import dev.skep.api.wire.json.Sequence;
 import dev.skep.manifests.normalize.FileContext.FileAccess;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.tree.Problems;

@@ -2,7 +2,7 @@ package dev.skep.manifests.kinds;
 
 import dev.skep.api.intent.DesiredCluster;
 import dev.skep.api.model.Cluster;
-import dev.skep.api.rules.NetworkRules;
+import dev.skep.api.validation.rules.NetworkRules;
 import dev.skep.manifests.tree.Fields;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

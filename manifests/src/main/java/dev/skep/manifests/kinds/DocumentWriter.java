@@ -1,6 +1,6 @@
 package dev.skep.manifests.kinds;
 
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.validate.NativeKind;
 import dev.skep.manifests.yaml.YamlWriter;
 import java.util.LinkedHashMap;

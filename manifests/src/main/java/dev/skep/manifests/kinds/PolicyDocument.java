@@ -2,8 +2,8 @@ package dev.skep.manifests.kinds;
 
 import dev.skep.api.intent.DesiredPolicy;
 import dev.skep.api.model.Policy.Enforcement;
-import dev.skep.api.tree.JsonWriter;
 import dev.skep.api.value.NameRules;
+import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.validate.PolicyKeys;
 import java.util.Locale;

@@ -1,9 +1,9 @@
 package dev.skep.manifests.merge;
 
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Mapping.Entry;
-import dev.skep.api.tree.Sequence;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Mapping.Entry;
+import dev.skep.api.wire.json.Sequence;
+import dev.skep.api.wire.json.Tree;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Set;

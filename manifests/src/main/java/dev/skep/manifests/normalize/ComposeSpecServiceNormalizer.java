@@ -1,11 +1,11 @@
 package dev.skep.manifests.normalize;
 
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Position;
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Scalar.Type;
-import dev.skep.api.tree.Sequence;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Position;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Scalar.Type;
+import dev.skep.api.wire.json.Sequence;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.Suggestion;
 import dev.skep.manifests.values.ByteSize;

@@ -1,9 +1,9 @@
 package dev.skep.manifests.normalize;
 
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Sequence;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Sequence;
+import dev.skep.api.wire.json.Tree;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;

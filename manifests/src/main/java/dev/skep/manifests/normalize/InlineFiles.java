@@ -1,8 +1,8 @@
 package dev.skep.manifests.normalize;
 
 import dev.skep.api.Bytes;
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Scalar;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Scalar;
 import dev.skep.manifests.normalize.FileContext.FileAccess;
 import dev.skep.manifests.values.InvalidValueException;
 import java.io.IOException;

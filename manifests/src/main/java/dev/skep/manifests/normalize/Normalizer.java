@@ -1,10 +1,10 @@
 package dev.skep.manifests.normalize;
 
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Position;
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Sequence;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Position;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Sequence;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.tree.ParseMode;
 import dev.skep.manifests.tree.Problems;
 import java.util.List;

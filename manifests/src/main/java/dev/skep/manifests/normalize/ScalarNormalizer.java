@@ -1,8 +1,8 @@
 package dev.skep.manifests.normalize;
 
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Scalar.Type;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Scalar.Type;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.normalize.ValueKind.Plain;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.values.ByteSize;

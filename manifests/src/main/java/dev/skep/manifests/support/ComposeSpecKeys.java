@@ -1,9 +1,9 @@
 package dev.skep.manifests.support;
 
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Mapping.Entry;
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Sequence;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Mapping.Entry;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Sequence;
 import dev.skep.manifests.tree.Problems;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,12 +1,12 @@
 package dev.skep.manifests.support;
 
-import dev.skep.api.rules.ComposePaths;
-import dev.skep.api.rules.Violation;
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Mapping.Entry;
-import dev.skep.api.tree.Position;
-import dev.skep.api.tree.Sequence;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.validation.rules.ComposePaths;
+import dev.skep.api.validation.rules.Violation;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Mapping.Entry;
+import dev.skep.api.wire.json.Position;
+import dev.skep.api.wire.json.Sequence;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.docker.Capabilities;
 import dev.skep.manifests.tree.Problems;
 import java.math.BigDecimal;

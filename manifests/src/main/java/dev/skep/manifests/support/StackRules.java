@@ -1,11 +1,11 @@
 package dev.skep.manifests.support;
 
-import dev.skep.api.engine.Placeholder;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredStack;
-import dev.skep.api.rules.NetworkRules;
-import dev.skep.api.tree.Mapping;
+import dev.skep.api.validation.engine.Placeholder;
+import dev.skep.api.validation.rules.NetworkRules;
 import dev.skep.api.value.NameRules;
+import dev.skep.api.wire.json.Mapping;
 import dev.skep.manifests.docker.Namespace;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.tree.Problems;

@@ -2,11 +2,11 @@ package dev.skep.manifests.support;
 
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.rules.PortClaims;
-import dev.skep.api.rules.ServiceRules;
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Mapping.Entry;
-import dev.skep.api.tree.Position;
+import dev.skep.api.validation.rules.PortClaims;
+import dev.skep.api.validation.rules.ServiceRules;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Mapping.Entry;
+import dev.skep.api.wire.json.Position;
 import dev.skep.manifests.tree.Problems;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package dev.skep.manifests.support;
 
-import dev.skep.api.rules.Rule;
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Position;
-import dev.skep.api.tree.Scalar;
+import dev.skep.api.validation.rules.Rule;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Position;
+import dev.skep.api.wire.json.Scalar;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.values.PortSpec;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.skep.manifests.support;
 
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Position;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Position;
 import dev.skep.manifests.tree.Problems;
 import java.util.Set;
 import java.util.stream.Stream;

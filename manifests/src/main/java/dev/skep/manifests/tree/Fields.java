@@ -1,9 +1,9 @@
 package dev.skep.manifests.tree;
 
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Position;
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Position;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.values.GoDuration;
 import dev.skep.manifests.values.InvalidValueException;
 import java.math.BigDecimal;

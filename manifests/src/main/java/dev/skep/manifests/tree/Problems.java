@@ -2,7 +2,7 @@ package dev.skep.manifests.tree;
 
 import dev.skep.api.intent.Problem;
 import dev.skep.api.intent.Problem.Severity;
-import dev.skep.api.tree.Position;
+import dev.skep.api.wire.json.Position;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;

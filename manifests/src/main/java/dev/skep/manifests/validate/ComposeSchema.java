@@ -13,7 +13,7 @@ import static dev.skep.manifests.validate.ValueSchema.text;
 import static dev.skep.manifests.validate.ValueSchema.textNumberOrNull;
 import static dev.skep.manifests.validate.ValueSchema.textOrNumber;
 
-import dev.skep.api.tree.Scalar.Type;
+import dev.skep.api.wire.json.Scalar.Type;
 import dev.skep.manifests.validate.ValueSchema.AnySchema;
 import dev.skep.manifests.validate.ValueSchema.MapSchema;
 import dev.skep.manifests.validate.ValueSchema.ObjectSchema;

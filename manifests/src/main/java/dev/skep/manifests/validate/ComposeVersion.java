@@ -1,9 +1,9 @@
 package dev.skep.manifests.validate;
 
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Scalar.Type;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Scalar.Type;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.tree.Problems;
 import java.util.Optional;
 import java.util.regex.Matcher;

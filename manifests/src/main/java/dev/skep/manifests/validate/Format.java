@@ -1,7 +1,7 @@
 package dev.skep.manifests.validate;
 
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Scalar.Type;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Scalar.Type;
 import dev.skep.manifests.values.ByteSize;
 import dev.skep.manifests.values.Cpus;
 import dev.skep.manifests.values.FileMode;

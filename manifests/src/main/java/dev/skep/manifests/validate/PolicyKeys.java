@@ -1,7 +1,7 @@
 package dev.skep.manifests.validate;
 
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.ValueSchema.AnySchema;
 import dev.skep.manifests.validate.ValueSchema.ListSchema;

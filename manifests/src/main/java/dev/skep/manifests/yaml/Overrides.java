@@ -1,6 +1,6 @@
 package dev.skep.manifests.yaml;
 
-import dev.skep.api.tree.Mapping;
+import dev.skep.api.wire.json.Mapping;
 import java.util.ArrayList;
 import java.util.List;
 

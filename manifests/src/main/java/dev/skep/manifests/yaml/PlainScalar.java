@@ -1,8 +1,8 @@
 package dev.skep.manifests.yaml;
 
-import dev.skep.api.tree.Position;
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Scalar.Type;
+import dev.skep.api.wire.json.Position;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Scalar.Type;
 import dev.skep.manifests.values.GoTime;
 import java.math.BigDecimal;
 import java.math.BigInteger;

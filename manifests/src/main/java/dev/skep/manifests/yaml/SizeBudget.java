@@ -1,6 +1,6 @@
 package dev.skep.manifests.yaml;
 
-import dev.skep.api.tree.Position;
+import dev.skep.api.wire.json.Position;
 import dev.skep.manifests.yaml.YamlReader.YamlParseException;
 
 /**

@@ -1,6 +1,6 @@
 package dev.skep.manifests.yaml;
 
-import dev.skep.api.tree.Position;
+import dev.skep.api.wire.json.Position;
 import dev.skep.manifests.yaml.YamlReader.YamlParseException;
 
 /** Checks the length and characters of a file before it is parsed. */

@@ -2,8 +2,8 @@ package dev.skep.manifests.merge;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Position;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Position;
 import dev.skep.manifests.normalize.FileContext;
 import dev.skep.manifests.normalize.Normalizer;
 import dev.skep.manifests.tree.ParseMode;

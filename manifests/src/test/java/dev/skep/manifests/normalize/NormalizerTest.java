@@ -3,7 +3,7 @@ package dev.skep.manifests.normalize;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Bytes;
-import dev.skep.api.tree.Mapping;
+import dev.skep.api.wire.json.Mapping;
 import dev.skep.manifests.tree.ParseMode;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.yaml.YamlReader;

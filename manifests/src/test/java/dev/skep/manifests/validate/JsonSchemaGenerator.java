@@ -1,6 +1,6 @@
 package dev.skep.manifests.validate;
 
-import dev.skep.api.tree.Scalar.Type;
+import dev.skep.api.wire.json.Scalar.Type;
 import dev.skep.manifests.validate.ValueSchema.AnySchema;
 import dev.skep.manifests.validate.ValueSchema.EnumSchema;
 import dev.skep.manifests.validate.ValueSchema.Key;

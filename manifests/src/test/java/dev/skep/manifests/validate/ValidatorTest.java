@@ -3,7 +3,7 @@ package dev.skep.manifests.validate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.intent.Problem;
-import dev.skep.api.tree.Mapping;
+import dev.skep.api.wire.json.Mapping;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.yaml.YamlReader;
 import java.util.List;

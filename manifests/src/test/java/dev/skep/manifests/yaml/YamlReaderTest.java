@@ -3,10 +3,10 @@ package dev.skep.manifests.yaml;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.intent.Problem;
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Position;
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Sequence;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Position;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Sequence;
 import dev.skep.manifests.tree.Problems;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;

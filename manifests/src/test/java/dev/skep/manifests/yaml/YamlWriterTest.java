@@ -2,11 +2,11 @@ package dev.skep.manifests.yaml;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.tree.JsonReader;
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Sequence;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Sequence;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.tree.Problems;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.skep.net.dns;
 
 import dev.skep.api.Id;
-import dev.skep.api.session.NodeNetworks;
-import dev.skep.api.session.NodeNetworks.Backend;
-import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import io.netty.handler.codec.dns.DnsRecordType;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,9 +1,9 @@
 package dev.skep.net.dns;
 
 import dev.skep.api.model.Network;
-import dev.skep.api.session.NodeNetworks;
-import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;

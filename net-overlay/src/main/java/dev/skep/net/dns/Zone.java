@@ -1,12 +1,12 @@
 package dev.skep.net.dns;
 
 import dev.skep.api.model.Network;
-import dev.skep.api.session.NodeNetworks.Backend;
-import dev.skep.api.session.NodeNetworks.Backend.State;
-import dev.skep.api.session.NodeNetworks.Overlay;
-import dev.skep.api.session.NodeNetworks.Service;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.api.wire.agent.NodeNetworks.Backend.State;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.agent.NodeNetworks.Service;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.skep.net.overlay;
 
-import dev.skep.api.session.NodeNetworks.IngressPort;
-import dev.skep.api.session.NodeNetworks.Overlay;
-import dev.skep.api.session.NodeNetworks.Service;
+import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.agent.NodeNetworks.Service;
 import dev.skep.net.ServiceConnectionCount;
 import dev.skep.net.netlink.NamespaceDirectory;
 import dev.skep.net.netlink.NetlinkSocket;

@@ -1,6 +1,6 @@
 package dev.skep.net.overlay;
 
-import dev.skep.api.session.NodeNetworks.Service;
+import dev.skep.api.wire.agent.NodeNetworks.Service;
 import dev.skep.net.DeviceNames;
 import dev.skep.net.nftables.Table;
 import dev.skep.net.nftables.Table.Chain;

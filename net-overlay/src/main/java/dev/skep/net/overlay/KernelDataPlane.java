@@ -1,6 +1,6 @@
 package dev.skep.net.overlay;
 
-import dev.skep.api.session.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.net.DataPlane;
 import dev.skep.net.ServiceConnectionCount;
 import dev.skep.net.netlink.NamespaceDirectory;

@@ -1,6 +1,6 @@
 package dev.skep.net.overlay;
 
-import dev.skep.api.session.NodeNetworks.Overlay;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import java.util.Map;
 import java.util.Optional;
 

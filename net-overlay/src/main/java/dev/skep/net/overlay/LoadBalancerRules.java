@@ -1,11 +1,11 @@
 package dev.skep.net.overlay;
 
-import dev.skep.api.session.NodeNetworks.Backend;
-import dev.skep.api.session.NodeNetworks.IngressPort;
-import dev.skep.api.session.NodeNetworks.Overlay;
-import dev.skep.api.session.NodeNetworks.Service;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.agent.NodeNetworks.Service;
 import dev.skep.net.nftables.Table;
 import dev.skep.net.nftables.Table.Chain;
 import dev.skep.net.nftables.Table.NamedSet;

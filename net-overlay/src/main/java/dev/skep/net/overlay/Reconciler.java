@@ -1,7 +1,7 @@
 package dev.skep.net.overlay;
 
-import dev.skep.api.session.NodeNetworks;
-import dev.skep.api.session.NodeNetworks.Overlay;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.net.DataPlane.Drift;
 import dev.skep.net.PartialSyncException;
 import dev.skep.net.netlink.InterfaceAddresses;

@@ -1,11 +1,11 @@
 package dev.skep.net.overlay;
 
 import dev.skep.api.model.Network;
-import dev.skep.api.session.NodeNetworks;
-import dev.skep.api.session.NodeNetworks.Endpoint;
-import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Endpoint;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.net.netlink.Link;
 import dev.skep.net.nftables.Table;
 import java.net.InetAddress;

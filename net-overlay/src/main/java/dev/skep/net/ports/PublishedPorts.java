@@ -1,11 +1,11 @@
 package dev.skep.net.ports;
 
 import dev.skep.api.model.Node;
-import dev.skep.api.session.NodeNetworks;
-import dev.skep.api.session.NodeNetworks.IngressPort;
-import dev.skep.api.session.NodeNetworks.Overlay;
-import dev.skep.api.session.NodeNetworks.Service;
 import dev.skep.api.value.Protocol;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.agent.NodeNetworks.Service;
 import dev.skep.net.DataPlane;
 import dev.skep.net.netlink.NetworkNamespace;
 import java.io.IOException;

@@ -1,16 +1,16 @@
 package dev.skep.net.dns;
 
-import static dev.skep.api.session.NodeNetworks.Backend.State.DRAINING;
-import static dev.skep.api.session.NodeNetworks.Backend.State.SERVING;
-import static dev.skep.api.session.NodeNetworks.Backend.State.UNAVAILABLE;
+import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.DRAINING;
+import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.SERVING;
+import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.UNAVAILABLE;
 import static dev.skep.net.dns.DnsFixtures.internal;
 import static dev.skep.net.dns.DnsFixtures.network;
 import static dev.skep.net.dns.DnsFixtures.service;
 import static dev.skep.net.dns.DnsFixtures.task;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.session.NodeNetworks;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks;
 import io.netty.handler.codec.dns.DnsRecordType;
 import java.util.List;
 import java.util.stream.Collectors;

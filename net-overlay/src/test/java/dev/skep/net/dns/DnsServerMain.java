@@ -1,12 +1,12 @@
 package dev.skep.net.dns;
 
-import static dev.skep.api.session.NodeNetworks.Backend.State.SERVING;
+import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.SERVING;
 import static dev.skep.net.dns.DnsFixtures.internal;
 import static dev.skep.net.dns.DnsFixtures.network;
 import static dev.skep.net.dns.DnsFixtures.service;
 import static dev.skep.net.dns.DnsFixtures.task;
 
-import dev.skep.api.session.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.net.DnsRedirect;
 import java.io.IOException;
 import java.net.InetSocketAddress;

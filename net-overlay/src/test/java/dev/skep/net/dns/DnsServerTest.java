@@ -1,15 +1,15 @@
 package dev.skep.net.dns;
 
-import static dev.skep.api.session.NodeNetworks.Backend.State.SERVING;
+import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.SERVING;
 import static dev.skep.net.dns.DnsFixtures.network;
 import static dev.skep.net.dns.DnsFixtures.service;
 import static dev.skep.net.dns.DnsFixtures.task;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.skep.api.session.NodeNetworks;
-import dev.skep.api.session.NodeNetworks.Backend;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.net.DataPlane;
 import dev.skep.net.DnsDataPlane;
 import io.netty.channel.EventLoopGroup;

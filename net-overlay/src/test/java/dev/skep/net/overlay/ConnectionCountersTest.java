@@ -2,8 +2,8 @@ package dev.skep.net.overlay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.net.ServiceConnectionCount;
 import java.io.IOException;
 import java.io.UncheckedIOException;

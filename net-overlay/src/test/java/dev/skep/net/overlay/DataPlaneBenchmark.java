@@ -1,10 +1,10 @@
 package dev.skep.net.overlay;
 
-import dev.skep.api.session.NodeNetworks;
-import dev.skep.api.session.NodeNetworks.Backend;
-import dev.skep.api.session.NodeNetworks.Endpoint;
-import dev.skep.api.session.NodeNetworks.Service;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.api.wire.agent.NodeNetworks.Endpoint;
+import dev.skep.api.wire.agent.NodeNetworks.Service;
 import dev.skep.net.DataPlane.Drift;
 import dev.skep.testbed.measurement.MeasurementLog;
 import java.io.File;

@@ -2,9 +2,9 @@ package dev.skep.net.overlay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.session.NodeNetworks.IngressPort;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
+import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
 import dev.skep.net.netlink.Link;
 import dev.skep.net.nftables.KernelTable;
 import java.util.List;

@@ -2,10 +2,10 @@ package dev.skep.net.overlay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.session.NodeNetworks.Backend;
-import dev.skep.api.session.NodeNetworks.IngressPort;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
 import dev.skep.net.netlink.Ipvs;
 import dev.skep.net.netlink.Ipvs.Destination;
 import dev.skep.net.netlink.Ipvs.Service;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.as;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
-import dev.skep.api.session.NodeNetworks.Backend;
-import dev.skep.api.session.NodeNetworks.IngressPort;
-import dev.skep.api.session.NodeNetworks.Overlay;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.net.netlink.Link;
 import dev.skep.net.netlink.MacAddress;
 import dev.skep.net.nftables.KernelTable;

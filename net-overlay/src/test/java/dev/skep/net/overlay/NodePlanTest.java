@@ -2,11 +2,11 @@ package dev.skep.net.overlay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.session.NodeNetworks.Endpoint;
-import dev.skep.api.session.NodeNetworks.IngressPort;
-import dev.skep.api.session.NodeNetworks.Service;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
+import dev.skep.api.wire.agent.NodeNetworks.Endpoint;
+import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
+import dev.skep.api.wire.agent.NodeNetworks.Service;
 import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
 import dev.skep.net.netlink.Link;
 import dev.skep.net.netlink.MacAddress;

@@ -1,6 +1,6 @@
 package dev.skep.server.daemon;
 
-import dev.skep.server.keys.PrivateFile;
+import dev.skep.server.cluster.pki.PrivateFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

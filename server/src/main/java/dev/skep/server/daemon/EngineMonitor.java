@@ -4,7 +4,7 @@ import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.Node;
-import dev.skep.server.node.LocalHost;
+import dev.skep.server.cluster.membership.LocalHost;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

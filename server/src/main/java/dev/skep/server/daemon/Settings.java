@@ -1,7 +1,7 @@
 package dev.skep.server.daemon;
 
-import dev.skep.api.engine.SpellingSuggester;
-import dev.skep.server.session.HostPort;
+import dev.skep.api.validation.engine.SpellingSuggester;
+import dev.skep.server.cluster.dispatcher.HostPort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package dev.skep.server.daemon;
 
-import dev.skep.api.session.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.net.DataPlane;
 import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.overlay.NetworkSupport;

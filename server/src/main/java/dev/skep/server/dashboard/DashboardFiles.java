@@ -1,6 +1,6 @@
 package dev.skep.server.dashboard;
 
-import dev.skep.server.http.NativeApi;
+import dev.skep.server.rest.NativeApi;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.Router;

@@ -3,7 +3,7 @@ package dev.skep.server.metrics;
 import dev.skep.agent.usage.ContainerCounters;
 import dev.skep.agent.usage.HostCounters;
 import dev.skep.agent.usage.NodeCounters;
-import dev.skep.api.session.AssignedTask;
+import dev.skep.api.wire.agent.AssignedTask;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;

@@ -1,6 +1,6 @@
 package dev.skep.server.metrics;
 
-import dev.skep.api.session.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.net.DataPlane;
 import java.util.List;
 import java.util.concurrent.CompletionStage;

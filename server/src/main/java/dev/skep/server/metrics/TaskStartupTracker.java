@@ -1,10 +1,10 @@
 package dev.skep.server.metrics;
 
 import dev.skep.api.Id;
-import dev.skep.api.session.AssignedTask;
-import dev.skep.api.session.SessionMessage.Assignments;
-import dev.skep.api.session.SessionMessage.TaskReport;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.SessionMessage.Assignments;
+import dev.skep.api.wire.agent.SessionMessage.TaskReport;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

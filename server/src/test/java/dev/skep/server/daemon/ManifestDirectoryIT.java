@@ -3,9 +3,9 @@ package dev.skep.server.daemon;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.skep.api.http.ApplySetView;
-import dev.skep.api.http.ClusterView;
-import dev.skep.api.http.NodeView;
+import dev.skep.api.wire.rest.ApplySetView;
+import dev.skep.api.wire.rest.ClusterView;
+import dev.skep.api.wire.rest.NodeView;
 import dev.skep.server.InProcessCli;
 import dev.skep.testbed.process.ExecResult;
 import java.io.IOException;

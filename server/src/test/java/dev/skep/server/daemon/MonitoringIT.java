@@ -37,7 +37,7 @@ import tools.jackson.databind.json.JsonMapper;
 class MonitoringIT {
   private static final Path EXAMPLE = Path.of("..", "examples", "monitoring");
   private static final Path CASES =
-      Path.of("src", "test", "resources", "dev/skep/server/monitoring/alerts-test.yaml");
+      Path.of("src", "test", "resources", "dev/skep/server/prometheus/alerts-test.yaml");
   private static final Duration TIMEOUT = Duration.ofSeconds(120);
   private static final String STACK =
       """

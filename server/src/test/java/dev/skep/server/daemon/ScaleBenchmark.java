@@ -2,12 +2,12 @@ package dev.skep.server.daemon;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import dev.skep.api.http.SwarmInitRequest;
-import dev.skep.api.http.SwarmJoinRequest;
+import dev.skep.api.wire.rest.SwarmInitRequest;
+import dev.skep.api.wire.rest.SwarmJoinRequest;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.server.InProcessCli;
-import dev.skep.server.ca.SwarmJoinToken;
-import dev.skep.server.session.HostPort;
+import dev.skep.server.cluster.dispatcher.HostPort;
+import dev.skep.server.cluster.pki.SwarmJoinToken;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.Wait;
 import java.io.IOException;

@@ -3,9 +3,9 @@ package dev.skep.server.daemon;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.skep.api.http.ChangeReport;
-import dev.skep.api.http.DaemonInfo;
-import dev.skep.api.http.ServiceView;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.DaemonInfo;
+import dev.skep.api.wire.rest.ServiceView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

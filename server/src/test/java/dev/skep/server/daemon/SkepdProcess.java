@@ -3,13 +3,13 @@ package dev.skep.server.daemon;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.skep.api.http.ApplyRequest;
-import dev.skep.api.http.ChangeReport;
-import dev.skep.api.http.DaemonInfo;
-import dev.skep.api.http.NodeView;
-import dev.skep.api.http.ServiceView;
-import dev.skep.api.http.SwarmInitRequest;
-import dev.skep.api.http.SwarmJoinRequest;
+import dev.skep.api.wire.rest.ApplyRequest;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.DaemonInfo;
+import dev.skep.api.wire.rest.NodeView;
+import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.api.wire.rest.SwarmInitRequest;
+import dev.skep.api.wire.rest.SwarmJoinRequest;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.server.SkepdCommand;
@@ -154,7 +154,8 @@ final class SkepdProcess implements AutoCloseable {
   }
 
   String token(String role) {
-    return api.get("/swarm/join-token?role=" + role, dev.skep.api.http.JoinToken.class).token();
+    return api.get("/swarm/join-token?role=" + role, dev.skep.api.wire.rest.JoinToken.class)
+        .token();
   }
 
   ChangeReport apply(String stack, String text) {

@@ -1,6 +1,6 @@
 package dev.skep.server.dashboard;
 
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.testbed.process.Command;
 import java.io.IOException;
 import java.nio.file.Files;

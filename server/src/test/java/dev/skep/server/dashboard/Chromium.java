@@ -2,9 +2,9 @@ package dev.skep.server.dashboard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.tree.JsonReader;
-import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.Tree;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -1,17 +1,17 @@
 package dev.skep.server.dashboard;
 
-import dev.skep.api.http.ApplyRequest;
+import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.HijackedConnection;
-import dev.skep.server.containers.ContainerApi;
-import dev.skep.server.docker.proxy.EngineAddress;
-import dev.skep.server.http.InMemoryManager;
-import dev.skep.server.http.NativeApi;
-import dev.skep.server.http.UnixListener;
-import dev.skep.server.images.ImageLookup;
-import dev.skep.server.logs.ClusterLogs;
-import dev.skep.server.logs.FakeLogsEngine;
-import dev.skep.server.node.InitRequest;
+import dev.skep.server.cluster.membership.InitRequest;
+import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.ops.containers.ContainerApi;
+import dev.skep.server.ops.images.ImageLookup;
+import dev.skep.server.ops.logs.ClusterLogs;
+import dev.skep.server.ops.logs.FakeLogsEngine;
+import dev.skep.server.rest.InMemoryManager;
+import dev.skep.server.rest.NativeApi;
+import dev.skep.server.rest.UnixListener;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.http.HttpServer;

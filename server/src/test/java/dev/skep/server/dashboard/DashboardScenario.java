@@ -2,7 +2,7 @@ package dev.skep.server.dashboard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.server.cluster.RealCluster;
+import dev.skep.server.e2e.RealCluster;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;

@@ -3,10 +3,10 @@ package dev.skep.server.dashboard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
-import dev.skep.api.http.NodeView;
-import dev.skep.api.http.TaskView;
+import dev.skep.api.wire.rest.NodeView;
+import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
-import dev.skep.server.http.InMemoryManager;
+import dev.skep.server.rest.InMemoryManager;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Path;

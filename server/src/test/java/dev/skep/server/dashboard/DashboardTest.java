@@ -3,9 +3,9 @@ package dev.skep.server.dashboard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
-import dev.skep.api.tree.Tree;
 import dev.skep.api.value.TaskState;
-import dev.skep.server.http.InMemoryManager;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.server.rest.InMemoryManager;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
-import dev.skep.api.session.AssignedTask;
-import dev.skep.api.session.SessionMessage.Assignments;
-import dev.skep.api.session.SessionMessage.TaskReport;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.SessionMessage.Assignments;
+import dev.skep.api.wire.agent.SessionMessage.TaskReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,6 @@
 package dev.skep.store.atomix;
 
 import dev.skep.api.Id;
-import dev.skep.api.codec.StoreCodec;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Revision;
@@ -13,6 +12,7 @@ import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.store.Subscription;
 import dev.skep.api.store.TransactionSize;
+import dev.skep.api.wire.codec.StoreCodec;
 import dev.skep.store.atomix.log.RaftSettings;
 import dev.skep.store.atomix.proposal.ProposalException;
 import dev.skep.store.atomix.raft.LeaderView;

@@ -1,11 +1,11 @@
 package dev.skep.store.atomix;
 
 import dev.skep.api.Id;
-import dev.skep.api.codec.StoreCodec;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.store.Leadership;
+import dev.skep.api.wire.codec.StoreCodec;
 import dev.skep.store.atomix.PeerRequest.Response;
 import dev.skep.store.atomix.PeerRequest.Status;
 import dev.skep.store.atomix.log.RaftSettings;

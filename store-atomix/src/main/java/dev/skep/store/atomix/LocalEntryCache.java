@@ -1,7 +1,7 @@
 package dev.skep.store.atomix;
 
-import dev.skep.api.codec.StoreCodec;
 import dev.skep.api.state.LogEntry;
+import dev.skep.api.wire.codec.StoreCodec;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

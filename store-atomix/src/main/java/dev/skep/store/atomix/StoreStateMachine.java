@@ -1,7 +1,6 @@
 package dev.skep.store.atomix;
 
 import dev.skep.api.Id;
-import dev.skep.api.codec.StoreCodec;
 import dev.skep.api.state.ApplyResult;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -11,6 +10,7 @@ import dev.skep.api.state.Transaction;
 import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.WatchHub;
+import dev.skep.api.wire.codec.StoreCodec;
 import dev.skep.store.atomix.snapshot.ReplicatedStateMachine;
 import dev.skep.store.atomix.snapshot.files.StateSnapshot;
 import java.io.IOException;

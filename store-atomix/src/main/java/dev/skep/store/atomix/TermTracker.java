@@ -1,11 +1,11 @@
 package dev.skep.store.atomix;
 
 import dev.skep.api.Id;
-import dev.skep.api.codec.StoreCodec;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.Leadership;
+import dev.skep.api.wire.codec.StoreCodec;
 import dev.skep.store.atomix.proposal.ProposalException;
 import dev.skep.store.atomix.proposal.ProposalResult;
 import dev.skep.store.atomix.raft.LeaderView;

@@ -3,9 +3,9 @@ package dev.skep.store.atomix;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
-import dev.skep.api.codec.StoreCodec;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Transaction;
+import dev.skep.api.wire.codec.StoreCodec;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;

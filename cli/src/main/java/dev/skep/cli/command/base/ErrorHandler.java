@@ -1,6 +1,6 @@
 package dev.skep.cli.command.base;
 
-import dev.skep.api.http.ErrorResponse;
+import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.cli.client.DaemonException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;

@@ -1,7 +1,7 @@
 package dev.skep.cli.command.base;
 
-import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.yaml.YamlWriter;
 import java.util.function.Supplier;
 import picocli.CommandLine.Option;

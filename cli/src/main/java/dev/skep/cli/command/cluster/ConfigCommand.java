@@ -1,9 +1,9 @@
 package dev.skep.cli.command.cluster;
 
-import dev.skep.api.http.ManifestProblem;
-import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.Mapping;
 import dev.skep.api.value.Kind;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.base.ExitCode;

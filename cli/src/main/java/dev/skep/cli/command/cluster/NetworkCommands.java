@@ -1,11 +1,11 @@
 package dev.skep.cli.command.cluster;
 
-import dev.skep.api.http.ChangeReport;
-import dev.skep.api.http.NetworkView;
 import dev.skep.api.model.Network;
-import dev.skep.api.swarm.NetworkResponse;
-import dev.skep.api.tree.RecordMapper;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.docker.NetworkResponse;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.NetworkView;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;

@@ -1,9 +1,9 @@
 package dev.skep.cli.command.cluster;
 
-import dev.skep.api.http.NodeView;
-import dev.skep.api.swarm.NodeResponse;
-import dev.skep.api.tree.RecordMapper;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.docker.NodeResponse;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.NodeView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;

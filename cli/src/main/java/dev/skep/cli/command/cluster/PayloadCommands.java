@@ -1,12 +1,12 @@
 package dev.skep.cli.command.cluster;
 
-import dev.skep.api.http.ChangeReport;
-import dev.skep.api.http.PayloadView;
 import dev.skep.api.intent.DesiredPayload;
-import dev.skep.api.swarm.PayloadResponse;
-import dev.skep.api.tree.RecordMapper;
-import dev.skep.api.tree.Tree;
 import dev.skep.api.value.Kind;
+import dev.skep.api.wire.docker.PayloadResponse;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.KeyValues;

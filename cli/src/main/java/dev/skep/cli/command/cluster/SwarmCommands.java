@@ -1,11 +1,11 @@
 package dev.skep.cli.command.cluster;
 
-import dev.skep.api.http.ClusterView;
-import dev.skep.api.http.JoinToken;
-import dev.skep.api.http.SwarmInitRequest;
-import dev.skep.api.http.SwarmJoinRequest;
-import dev.skep.api.http.SwarmLeaveRequest;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.wire.rest.ClusterView;
+import dev.skep.api.wire.rest.JoinToken;
+import dev.skep.api.wire.rest.SwarmInitRequest;
+import dev.skep.api.wire.rest.SwarmJoinRequest;
+import dev.skep.api.wire.rest.SwarmLeaveRequest;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;

@@ -1,8 +1,8 @@
 package dev.skep.cli.command.container;
 
-import dev.skep.api.http.TaskView;
-import dev.skep.api.tree.JsonObjectBuilder;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonObjectBuilder;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.client.HijackedConnection;

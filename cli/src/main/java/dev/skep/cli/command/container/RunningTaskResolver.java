@@ -1,7 +1,7 @@
 package dev.skep.cli.command.container;
 
-import dev.skep.api.http.ErrorResponse;
-import dev.skep.api.http.TaskView;
+import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;

@@ -1,7 +1,7 @@
 package dev.skep.cli.command.dashboard;
 
-import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.Tree;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.skep.cli.command.dashboard;
 
-import dev.skep.api.http.DaemonInfo;
+import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;

@@ -1,6 +1,6 @@
 package dev.skep.cli.command.help;
 
-import dev.skep.api.http.TaskView;
+import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.Invocation;

@@ -1,6 +1,6 @@
 package dev.skep.cli.command.list;
 
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.cli.command.base.CliException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

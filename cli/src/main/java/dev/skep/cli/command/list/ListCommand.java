@@ -1,7 +1,7 @@
 package dev.skep.cli.command.list;
 
-import dev.skep.api.http.ErrorResponse;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;

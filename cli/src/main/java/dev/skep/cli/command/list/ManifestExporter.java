@@ -1,7 +1,7 @@
 package dev.skep.cli.command.list;
 
-import dev.skep.api.tree.Scalar;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.kinds.DocumentWriter;
 import dev.skep.manifests.validate.NativeKind;
 import java.nio.ByteBuffer;

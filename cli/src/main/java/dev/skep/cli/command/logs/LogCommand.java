@@ -1,6 +1,6 @@
 package dev.skep.cli.command.logs;
 
-import dev.skep.api.http.ErrorResponse;
+import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;

@@ -1,6 +1,6 @@
 package dev.skep.cli.command.logs;
 
-import dev.skep.api.http.TaskLogLine;
+import dev.skep.api.wire.rest.TaskLogLine;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;

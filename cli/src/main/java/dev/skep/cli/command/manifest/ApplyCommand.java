@@ -1,7 +1,7 @@
 package dev.skep.cli.command.manifest;
 
-import dev.skep.api.http.ChangeReport;
-import dev.skep.api.tree.RecordMapper;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;

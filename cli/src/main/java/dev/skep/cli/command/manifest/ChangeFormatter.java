@@ -1,6 +1,6 @@
 package dev.skep.cli.command.manifest;
 
-import dev.skep.api.http.ChangeReport.ObjectChange;
+import dev.skep.api.wire.rest.ChangeReport.ObjectChange;
 
 /** Formats an applied change with the same wording as {@code docker stack deploy}. */
 public final class ChangeFormatter {

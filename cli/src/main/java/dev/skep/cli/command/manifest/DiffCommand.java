@@ -1,9 +1,9 @@
 package dev.skep.cli.command.manifest;
 
-import dev.skep.api.http.ChangeReport;
-import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.RecordMapper;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;

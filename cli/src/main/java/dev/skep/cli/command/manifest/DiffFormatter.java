@@ -1,8 +1,8 @@
 package dev.skep.cli.command.manifest;
 
-import dev.skep.api.http.ChangeReport;
-import dev.skep.api.http.ChangeReport.FieldChange;
-import dev.skep.api.http.ChangeReport.ObjectChange;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.ChangeReport.FieldChange;
+import dev.skep.api.wire.rest.ChangeReport.ObjectChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -1,17 +1,17 @@
 package dev.skep.cli.command.manifest;
 
-import dev.skep.api.http.ApplyRequest;
-import dev.skep.api.http.ApplySetDeleteRequest;
-import dev.skep.api.http.ChangeReport;
-import dev.skep.api.http.ErrorResponse;
-import dev.skep.api.http.ManifestProblem;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.Cluster;
-import dev.skep.api.tree.RecordMapper;
-import dev.skep.api.tree.Tree;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.ApplyRequest;
+import dev.skep.api.wire.rest.ApplySetDeleteRequest;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;

@@ -1,7 +1,7 @@
 package dev.skep.cli.command.manifest;
 
 import dev.skep.api.Bytes;
-import dev.skep.api.http.ManifestProblem;
+import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.manifests.Source;
 import java.util.HashMap;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.skep.cli.command.manifest;
 
-import dev.skep.api.http.ManifestProblem;
-import dev.skep.api.tree.JsonObjectBuilder;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonObjectBuilder;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.ManifestProblem;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;

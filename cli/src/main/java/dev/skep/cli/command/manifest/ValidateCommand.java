@@ -1,7 +1,7 @@
 package dev.skep.cli.command.manifest;
 
-import dev.skep.api.http.ManifestProblem;
-import dev.skep.api.tree.JsonWriter;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.cli.command.base.CliVersion;
 import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.Subcommand;

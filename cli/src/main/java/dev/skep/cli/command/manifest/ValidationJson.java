@@ -1,9 +1,9 @@
 package dev.skep.cli.command.manifest;
 
-import dev.skep.api.http.ManifestProblem;
-import dev.skep.api.tree.JsonObjectBuilder;
-import dev.skep.api.tree.RecordMapper;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonObjectBuilder;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.ManifestProblem;
 import java.util.List;
 
 /**

@@ -1,9 +1,9 @@
 package dev.skep.cli.command.manifest;
 
-import dev.skep.api.http.ChangeReport;
-import dev.skep.api.http.ErrorResponse;
-import dev.skep.api.http.ServiceView;
-import dev.skep.api.http.TaskView;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;

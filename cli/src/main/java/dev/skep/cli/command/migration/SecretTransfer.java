@@ -1,8 +1,8 @@
 package dev.skep.cli.command.migration;
 
-import dev.skep.api.http.PayloadView;
-import dev.skep.api.tree.JsonObjectBuilder;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonObjectBuilder;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.EngineClient;
 import dev.skep.cli.command.base.CliException;

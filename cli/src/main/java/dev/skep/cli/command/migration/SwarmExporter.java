@@ -1,9 +1,9 @@
 package dev.skep.cli.command.migration;
 
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.EngineClient;
-import dev.skep.manifests.swarm.SwarmSnapshot;
+import dev.skep.manifests.swarmimport.SwarmSnapshot;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -1,13 +1,13 @@
 package dev.skep.cli.command.registry;
 
-import dev.skep.api.http.RegistryView.Login;
-import dev.skep.api.tree.JsonObjectBuilder;
-import dev.skep.api.tree.JsonReader;
-import dev.skep.api.tree.JsonWriter;
-import dev.skep.api.tree.Mapping;
-import dev.skep.api.tree.Tree;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.RegistryName;
+import dev.skep.api.wire.json.JsonObjectBuilder;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.RegistryView.Login;
 import dev.skep.cli.command.base.CliException;
 import java.io.IOException;
 import java.io.PrintStream;

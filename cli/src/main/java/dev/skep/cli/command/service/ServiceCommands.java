@@ -1,11 +1,11 @@
 package dev.skep.cli.command.service;
 
-import dev.skep.api.http.ChangeReport;
-import dev.skep.api.http.ErrorResponse;
-import dev.skep.api.http.ServiceView;
-import dev.skep.api.swarm.ServiceResponse;
-import dev.skep.api.tree.RecordMapper;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.docker.ServiceResponse;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;

@@ -1,9 +1,9 @@
 package dev.skep.cli.command.service;
 
-import dev.skep.api.http.ChangeReport;
-import dev.skep.api.http.RegistryView;
-import dev.skep.api.http.ServiceView;
-import dev.skep.api.tree.RecordMapper;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.RegistryView;
+import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.EnvironmentResolver;

@@ -1,6 +1,6 @@
 package dev.skep.cli.command.service;
 
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.cli.command.list.Filters;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;

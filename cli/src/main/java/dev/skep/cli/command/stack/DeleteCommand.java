@@ -1,6 +1,6 @@
 package dev.skep.cli.command.stack;
 
-import dev.skep.api.http.ChangeReport;
+import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.manifest.ChangeFormatter;

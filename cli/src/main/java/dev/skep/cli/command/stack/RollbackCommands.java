@@ -1,7 +1,7 @@
 package dev.skep.cli.command.stack;
 
-import dev.skep.api.http.ChangeReport;
-import dev.skep.api.http.StackView;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.StackView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;

@@ -1,7 +1,7 @@
 package dev.skep.cli.command.stack;
 
-import dev.skep.api.http.ChangeReport;
-import dev.skep.api.http.ErrorResponse;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.ClientCommand;
@@ -35,7 +35,7 @@ public final class StackCommands extends CommandGroup {
   static void remove(ClientCommand command, String stack) {
     try {
       ChangeReport changes =
-          dev.skep.api.tree.RecordMapper.read(
+          dev.skep.api.wire.json.RecordMapper.read(
               command.daemon().delete(DaemonClient.stackPath(stack)), ChangeReport.class);
       changes.changes().forEach(change -> command.println(ChangeFormatter.format(change)));
     } catch (DaemonException e) {

@@ -1,9 +1,9 @@
 package dev.skep.cli.command.stack;
 
-import dev.skep.api.http.ChangeReport;
-import dev.skep.api.http.ChangeReport.ObjectChange;
-import dev.skep.api.tree.RecordMapper;
 import dev.skep.api.value.NameRules;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.ChangeReport.ObjectChange;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;

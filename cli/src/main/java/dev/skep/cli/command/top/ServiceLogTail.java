@@ -1,7 +1,7 @@
 package dev.skep.cli.command.top;
 
-import dev.skep.api.http.TaskLogLine;
-import dev.skep.api.tree.RecordMapper;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.rest.TaskLogLine;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.client.EventStream;

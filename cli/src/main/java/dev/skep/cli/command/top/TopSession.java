@@ -1,8 +1,8 @@
 package dev.skep.cli.command.top;
 
-import dev.skep.api.http.ServiceView;
-import dev.skep.api.http.TaskView;
-import dev.skep.api.http.UsageView;
+import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.api.wire.rest.TaskView;
+import dev.skep.api.wire.rest.UsageView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.Invocation;

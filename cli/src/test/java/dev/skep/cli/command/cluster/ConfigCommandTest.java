@@ -2,8 +2,8 @@ package dev.skep.cli.command.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.tree.JsonReader;
-import dev.skep.api.tree.Tree;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
 import java.io.ByteArrayInputStream;

@@ -3,9 +3,9 @@ package dev.skep.cli.command.container;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.skep.api.http.TaskView;
-import dev.skep.api.tree.JsonReader;
-import dev.skep.api.tree.RecordMapper;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.command.base.CliException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

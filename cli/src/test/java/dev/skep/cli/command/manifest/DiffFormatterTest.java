@@ -2,9 +2,9 @@ package dev.skep.cli.command.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.http.ChangeReport;
-import dev.skep.api.http.ChangeReport.FieldChange;
-import dev.skep.api.http.ChangeReport.ObjectChange;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.ChangeReport.FieldChange;
+import dev.skep.api.wire.rest.ChangeReport.ObjectChange;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

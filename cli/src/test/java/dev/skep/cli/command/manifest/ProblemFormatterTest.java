@@ -3,7 +3,7 @@ package dev.skep.cli.command.manifest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Bytes;
-import dev.skep.api.http.ManifestProblem;
+import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.manifests.Source;
 import java.util.List;
 import java.util.Map;

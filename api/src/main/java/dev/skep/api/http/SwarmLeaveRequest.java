@@ -1,8 +1,0 @@
-package dev.skep.api.http;
-
-/**
- * A request to leave the cluster.
- *
- * @param force whether to leave even if this breaks quorum or removes the last manager
- */
-public record SwarmLeaveRequest(boolean force) {}

@@ -1,0 +1,80 @@
+package dev.skep.api.validation.engine;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.validation.engine.Placeholder.Expression;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The values used to expand the {@link Placeholder}s of one task. Agents and managers have the same
+ * values, so a templated hostname can be published to other nodes.
+ *
+ * @param service the ID of the task's service
+ * @param serviceName the name of the task's service
+ * @param serviceLabels the labels of the task's service
+ * @param node the ID of the node that runs the task
+ * @param host the description of that node
+ * @param task the task ID
+ * @param taskName the name of the task's container
+ * @param slot the task's slot number, or 0 for a task of a global service
+ */
+public record PlaceholderContext(
+    Id service,
+    String serviceName,
+    Map<String, String> serviceLabels,
+    Id node,
+    Node.Description host,
+    Id task,
+    String taskName,
+    long slot) {
+  /**
+   * Returns the value of a placeholder, or empty if the placeholder is unsupported or refers to a
+   * required label that is missing.
+   */
+  public Optional<String> value(Placeholder placeholder) {
+    return switch (placeholder.parseExpression()) {
+      case Expression.Field(String name) -> Optional.of(field(name));
+      case Expression.Label(String name, boolean required) -> {
+        @Nullable String label = serviceLabels.get(name);
+        yield label == null && !required ? Optional.of("") : Optional.ofNullable(label);
+      }
+      case Expression.Literal(String text) -> Optional.of(text);
+      case Expression.Unsupported _ -> Optional.empty();
+    };
+  }
+
+  private String field(String name) {
+    return switch (name) {
+      case ".Service.ID" -> service.toString();
+      case ".Service.Name" -> serviceName;
+      case ".Node.ID" -> node.toString();
+      case ".Node.Hostname" -> host.hostname();
+      case ".Node.Platform.OS" -> host.os();
+      case ".Node.Platform.Architecture" -> host.architecture();
+      case ".Task.ID" -> task.toString();
+      case ".Task.Name" -> taskName;
+      case ".Task.Slot" -> slot == 0 ? node.toString() : String.valueOf(slot);
+      default -> throw new IllegalStateException("unknown placeholder field: " + name);
+    };
+  }
+
+  /** Expands all placeholders in a string. Returns empty if any placeholder cannot be expanded. */
+  public Optional<String> expand(String text) {
+    StringBuilder expanded = new StringBuilder();
+    int position = 0;
+    for (int open = text.indexOf(Placeholder.OPEN);
+        open >= 0;
+        open = text.indexOf(Placeholder.OPEN, position)) {
+      Optional<Placeholder> placeholder = Placeholder.parseAt(text, open);
+      Optional<String> value = placeholder.flatMap(this::value);
+      if (value.isEmpty()) {
+        return Optional.empty();
+      }
+      expanded.append(text, position, open).append(value.get());
+      position = placeholder.get().end();
+    }
+    return Optional.of(expanded.append(text, position, text.length()).toString());
+  }
+}

@@ -1,0 +1,73 @@
+package dev.skep.api.validation.engine;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Validates options of the built-in {@code local} volume driver in the same way as Docker Engine
+ * 20.10 to 28 does when it creates a volume. Options of other drivers are not validated.
+ */
+public final class VolumeOptions {
+  /** Name of the default volume driver. */
+  public static final String LOCAL = "local";
+
+  private static final String TYPE = "type";
+  private static final String DEVICE = "device";
+  private static final String MOUNT_OPTIONS = "o";
+  private static final List<String> SUPPORTED_OPTIONS =
+      List.of(TYPE, DEVICE, MOUNT_OPTIONS, "size");
+
+  private VolumeOptions() {}
+
+  /**
+   * Validates an option name. Returns an error message with a suggestion, or empty if the driver
+   * supports the option.
+   */
+  public static Optional<String> validateOptionName(String driver, String name) {
+    if (!isLocal(driver) || SUPPORTED_OPTIONS.contains(name)) {
+      return Optional.empty();
+    }
+    String suggestion = SpellingSuggester.suggestion(name, SUPPORTED_OPTIONS);
+    return Optional.of(
+        "the local volume driver has no option '"
+            + name
+            + "'"
+            + (suggestion.isEmpty()
+                ? "; supported options: " + String.join(", ", SUPPORTED_OPTIONS)
+                : suggestion));
+  }
+
+  /**
+   * Checks that no required volume driver option is missing, since some options depend on others.
+   * Returns an error message with an example, or empty if nothing is missing.
+   */
+  public static Optional<String> checkRequiredOptions(String driver, Map<String, String> options) {
+    return isLocal(driver) && SUPPORTED_OPTIONS.containsAll(options.keySet())
+        ? checkRequiredOptions(options)
+        : Optional.empty();
+  }
+
+  private static Optional<String> checkRequiredOptions(Map<String, String> options) {
+    boolean hasMountOptions =
+        has(options, TYPE) || has(options, DEVICE) || has(options, MOUNT_OPTIONS);
+    for (String required : List.of(TYPE, DEVICE)) {
+      if (hasMountOptions && !has(options, required)) {
+        return Optional.of(
+            "the local volume driver also requires the option '"
+                + required
+                + "', for example {type: tmpfs, device: tmpfs, o: size=64m} or {type: none, device:"
+                + " /srv/data, o: bind}");
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static boolean has(Map<String, String> options, String name) {
+    return !options.getOrDefault(name, "").isEmpty();
+  }
+
+  private static boolean isLocal(String driver) {
+    return driver.isEmpty() || driver.equals(LOCAL);
+  }
+}

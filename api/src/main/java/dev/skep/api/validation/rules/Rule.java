@@ -1,0 +1,130 @@
+package dev.skep.api.validation.rules;
+
+import dev.skep.api.value.NameRules;
+import java.util.Locale;
+
+/** The validation rules, each with its error messages for API requests and for manifests. */
+public enum Rule {
+  NAME_REQUIRED("%s", "the service's %s"),
+  NAME_TOO_LONG(
+      "name must be " + NameRules.MAX_OBJECT_NAME_LENGTH + " characters or fewer",
+      "the service's %s"),
+  INVALID_NAME("name must be valid as a DNS name component", "the service's %s"),
+  IMAGE_REQUIRED("ContainerSpec: image reference must be provided", "the service has no image"),
+  MIN_CPUS("invalid cpu value %s: Must be at least 0.001", "'cpus' must be at least %2$s"),
+  MIN_MEMORY("invalid memory value %s: Must be at least 4MiB", "'memory' must be at least %2$s"),
+  NOT_NEGATIVE("TaskSpec: %s cannot be negative", "'%2$s' must not be negative"),
+  FAILURE_RATIO(
+      "TaskSpec: %s-maxfailureratio cannot be less than 0 or bigger than 1",
+      "'max_failure_ratio' must be between 0 and 1"),
+  HEALTH_DURATION(
+      "ContainerSpec: %s in HealthConfig cannot be less than 1ms", "'%2$s' must be at least 1ms"),
+  HEALTH_RETRIES(
+      "ContainerSpec: Retries in HealthConfig cannot be negative",
+      "'retries' must not be negative"),
+
+  CONSTRAINT(
+      "constraint expected one operator from ==, !=",
+      "invalid constraint '%s': use == or !=, as in node.labels.disk == ssd"),
+  CONSTRAINT_KEY("key '%s' is invalid", "invalid constraint key '%s'"),
+  CONSTRAINT_VALUE("value '%s' is invalid", "constraint value '%s' contains an invalid character"),
+  CONSTRAINT_WITHOUT_VALUE("value '' is invalid", "the constraint '%s' has no value"),
+
+  MOUNT_TARGET(
+      "invalid mount target, must be an absolute path: %s",
+      "the container path '%s' must start with '/'"),
+  DRIVE_AS_TARGET(
+      MOUNT_TARGET.requestMessage,
+      MOUNT_TARGET.manifestMessage
+          + "; a single letter before ':' is read as a Windows drive, so give the volume a longer"
+          + " name"),
+  DUPLICATE_MOUNT("ContainerSpec: duplicate mount point: %s", "duplicate mount point %s"),
+  DUPLICATE_FILE_TARGET(
+      "%s references '%s' and '%s' have a conflicting target: '%s'",
+      "another %s already uses the target '%4$s'"),
+
+  INGRESS_PORT_WITH_DNSRR(
+      "EndpointSpec: port published with ingress mode can't be used with dnsrr mode",
+      "endpoint_mode dnsrr requires all ports to use mode host; change the endpoint mode or the"
+          + " port mode"),
+  DUPLICATE_PORT(
+      "EndpointSpec: duplicate published ports provided", "port %s is already published"),
+  INGRESS_ATTACHMENT(
+      "Service cannot be explicitly attached to the ingress network \"ingress\"",
+      "services cannot attach to the ingress network directly; publish a port instead"),
+
+  REPLICAS("Number of replicas must be non-negative", "'replicas' must not be negative"),
+  MAX_TASKS("%s %s exceed the limit of " + ServiceRules.MAX_REPLICAS),
+  CONCURRENT_TASKS(
+      "Maximum concurrent jobs must not be negative", "'replicas' must not be negative"),
+  COMPLETIONS("Total completed jobs must not be negative", "'replicas' must not be negative"),
+  ZERO_CONCURRENCY(
+      "a job with a concurrency of 0 never completes; allow at least 1 concurrent task"),
+  JOB_UPDATE_CONFIG(
+      "Jobs may not have an update config",
+      "'update_config' is not supported for jobs: changing a job runs it again"),
+
+  ISOLATED_JOB("'disconnect' and 'singleton' apply only to long-running services, not to jobs"),
+  ISOLATION_TIME("'%s' must be between %ss and %ss"),
+  SINGLETON_REPLICAS(
+      "a singleton can have at most one replica; set replicas to 1 or remove 'singleton'"),
+  SINGLETON_ORDER(
+      "a singleton cannot use start-first because two tasks would run at the same time; set order:"
+          + " stop-first or remove 'singleton'"),
+  SINGLETON_GRACE(
+      "'singleton_lease' (%ss) must be longer than 'stop_grace_period' (%ss), because a singleton"
+          + " must stop before its lease expires"),
+  SINGLETON_DISCONNECT(
+      "'disconnect_after' (%ss) must be shorter than 'singleton_lease' (%ss), because the task is"
+          + " always stopped when its lease expires"),
+
+  EMPTY_PAYLOAD(
+      "%s data must be larger than 0 and less than %s bytes",
+      "the content is empty; a %s must contain at least one byte"),
+  PAYLOAD_TOO_LARGE(
+      EMPTY_PAYLOAD.requestMessage, "the content is too large; a %s must be smaller than %s bytes"),
+
+  NETWORK_OPTION("%s"),
+  MULTIPLE_SUBNETS(
+      "multiple subnets (%s) are not supported because each node's bridge can have only one; use"
+          + " one larger subnet or create several networks"),
+  SUBNET("invalid subnet %s: use IPv4 CIDR notation, such as 10.1.0.0/16"),
+  SUBNET_TOO_SMALL("subnet %s is too small; the smallest supported size is /%s"),
+  ADDRESS_POOL("invalid address pool %s: use IPv4 CIDR notation, such as 10.0.0.0/8"),
+  SUBNET_SIZE("the subnet prefix length for address pool %s must be between %s and %s, not %s"),
+
+  /**
+   * Violated by a setting that the Docker Engine always rejects. The format arguments are the error
+   * message and a prefix that names the affected item.
+   */
+  ENGINE("%2$s%1$s", "%1$s"),
+  MIN_CPU_LIMIT("the CPU limit must be at least 0.01", "'cpus' must be at least 0.01"),
+  MIN_MEMORY_LIMIT("the memory limit must be at least 6m", "'memory' must be at least 6m");
+
+  private final String requestMessage;
+  private final String manifestMessage;
+
+  /**
+   * Creates a rule that has no equivalent in Swarm and uses the same message for API requests and
+   * manifests.
+   */
+  Rule(String message) {
+    this("", message);
+  }
+
+  Rule(String requestMessage, String manifestMessage) {
+    this.requestMessage = requestMessage;
+    this.manifestMessage = manifestMessage;
+  }
+
+  /** Formats the error message for a manifest, where the file location provides the context. */
+  public String manifestMessage(Object... values) {
+    return String.format(Locale.ROOT, manifestMessage, values);
+  }
+
+  String requestMessage(String subject, Object... values) {
+    return requestMessage.isEmpty()
+        ? subject + ": " + manifestMessage(values)
+        : String.format(Locale.ROOT, requestMessage, values);
+  }
+}

@@ -1,0 +1,82 @@
+package dev.skep.api.wire.agent;
+
+import dev.skep.api.Id;
+import dev.skep.api.Withers;
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.TaskSpec;
+import dev.skep.api.value.Immutable;
+import dev.skep.api.value.Ipv4;
+import dev.skep.api.value.TaskState;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A task assignment, with everything that a node needs to run the task.
+ *
+ * @param id the task ID
+ * @param service the ID of the task's service
+ * @param serviceName the service name, used in the container's name and labels
+ * @param serviceLabels the service's labels, used to expand placeholders
+ * @param slot the slot number, starting at 1; 0 for global services
+ * @param node the ID of the assigned node
+ * @param desired the desired state
+ * @param spec the task spec
+ * @param hostPorts the ports to publish on this host
+ * @param addresses the task's addresses on cluster networks, in attachment order
+ * @param login the digest of the registry credentials used to pull the image, or empty if there are
+ *     none
+ */
+@Withers
+public record AssignedTask(
+    Id id,
+    Id service,
+    String serviceName,
+    Map<String, String> serviceLabels,
+    int slot,
+    Id node,
+    TaskState desired,
+    TaskSpec spec,
+    List<ServiceSpec.PublishedPort> hostPorts,
+    List<NetworkAddress> addresses,
+    String login)
+    implements AssignedTaskBuilder.With {
+  public AssignedTask {
+    serviceLabels = Map.copyOf(serviceLabels);
+    hostPorts = List.copyOf(hostPorts);
+    addresses = List.copyOf(addresses);
+    login = Immutable.string(login);
+  }
+
+  /**
+   * A task's address on a cluster network.
+   *
+   * @param network the network ID
+   * @param name the network name
+   * @param address the task's address
+   */
+  public record NetworkAddress(Id network, String name, Ipv4 address) {}
+
+  /** Returns a copy with the given container spec. */
+  public AssignedTask withContainer(ContainerSpec container) {
+    return withSpec(spec.withContainer(container));
+  }
+
+  /**
+   * Returns a copy that is attached only to the engine's predefined networks, for nodes that do not
+   * support cluster networks.
+   */
+  public AssignedTask withoutNetworks() {
+    List<TaskSpec.NetworkAttachment> predefined =
+        spec.networks().stream()
+            .filter(attachment -> Network.PREDEFINED.contains(attachment.network()))
+            .toList();
+    return withSpec(spec.withNetworks(predefined)).withAddresses(List.of());
+  }
+
+  /** Returns the Swarm task name, which is also the container name. */
+  public String name() {
+    return serviceName + "." + (slot == 0 ? node.toString() : String.valueOf(slot)) + "." + id;
+  }
+}

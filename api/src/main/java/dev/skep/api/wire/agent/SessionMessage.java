@@ -1,0 +1,295 @@
+package dev.skep.api.wire.agent;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import dev.skep.api.Bytes;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Task;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A message of the agent session protocol. Types and fields may be added, but their meaning never
+ * changes. A peer ignores unknown message types, so a sender must not rely on getting a response to
+ * a newly added type.
+ */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
+@JsonSubTypes({
+  @Type(value = SessionMessage.Hello.class, name = "hello"),
+  @Type(value = SessionMessage.Heartbeat.class, name = "heartbeat"),
+  @Type(value = SessionMessage.Reports.class, name = "reports"),
+  @Type(value = SessionMessage.Welcome.class, name = "welcome"),
+  @Type(value = SessionMessage.Redirect.class, name = "redirect"),
+  @Type(value = SessionMessage.Assignments.class, name = "assignments"),
+  @Type(value = SessionMessage.ReportsAck.class, name = "reports-ack"),
+  @Type(value = SessionMessage.Managers.class, name = "managers"),
+  @Type(value = SessionMessage.LeaseRequest.class, name = "lease-request"),
+  @Type(value = SessionMessage.LeaseGrant.class, name = "lease-grant"),
+  @Type(value = SessionMessage.Networks.class, name = "networks"),
+  @Type(value = SessionMessage.ImageUsageRequest.class, name = "image-usage-request"),
+  @Type(value = SessionMessage.UnusedImages.class, name = "unused-images"),
+  @Type(value = SessionMessage.EngineTunnelRequest.class, name = "engine-tunnel-request"),
+  @Type(value = SessionMessage.TunnelRejected.class, name = "tunnel-rejected"),
+  @Type(value = SessionMessage.ConnectEngine.class, name = "connect-engine"),
+  @Type(value = SessionMessage.PortTunnelRequest.class, name = "port-tunnel-request"),
+  @Type(value = SessionMessage.ConnectPort.class, name = "connect-port"),
+  @Type(value = SessionMessage.DaemonTunnelRequest.class, name = "daemon-tunnel-request"),
+  @Type(value = SessionMessage.ConnectDaemon.class, name = "connect-daemon")
+})
+public sealed interface SessionMessage {
+  /**
+   * The agent's first message, which identifies the node and describes its host. The node ID must
+   * match the ID in the node's certificate.
+   *
+   * @param process a random ID generated at each daemon start, used to detect two machines with the
+   *     same identity; null for builds that do not send it
+   */
+  record Hello(Id node, Node.Description description, @Nullable Id process)
+      implements SessionMessage {}
+
+  /**
+   * Sent by the agent once per heartbeat period.
+   *
+   * @param networkRevision the revision of the latest {@link Networks} that the node has applied,
+   *     or 0 if it has applied none
+   * @param conflictingPorts the routing mesh ports that another process on the host already uses;
+   *     see {@link Node.Description}
+   */
+  record Heartbeat(long networkRevision, List<Node.Port> conflictingPorts)
+      implements SessionMessage {
+    public Heartbeat {
+      conflictingPorts = List.copyOf(conflictingPorts);
+    }
+
+    /** Creates a heartbeat that reports no port conflicts. */
+    public Heartbeat(long networkRevision) {
+      this(networkRevision, List.of());
+    }
+  }
+
+  /**
+   * Sent by the agent to report task status changes.
+   *
+   * @param number the sequence number of the report in this session, starting at 1
+   * @param tasks the changed task statuses, at most {@link #MAX_REPORTS}
+   */
+  record Reports(long number, List<TaskReport> tasks) implements SessionMessage {
+    /**
+     * Maximum number of task reports per message. Additional reports are sent in later messages.
+     */
+    public static final int MAX_REPORTS = 1_000;
+
+    public Reports {
+      tasks = List.copyOf(tasks);
+    }
+  }
+
+  /** The status of one task, as observed by its node. */
+  record TaskReport(Id task, Task.Status status) {}
+
+  /** The leader's response to a {@link Hello}. */
+  record Welcome(Duration heartbeatPeriod, Duration lease, List<ManagerAddress> managers)
+      implements SessionMessage {
+    public Welcome {
+      managers = List.copyOf(managers);
+    }
+  }
+
+  /**
+   * The response to a {@link Hello} from a manager that is not the leader.
+   *
+   * @param leaderAddress the host:port of the leader's session endpoint, or empty if there is
+   *     currently no leader
+   */
+  record Redirect(String leaderAddress, List<ManagerAddress> managers) implements SessionMessage {
+    public Redirect {
+      managers = List.copyOf(managers);
+    }
+  }
+
+  /** Sent by the leader when the list of managers changes. */
+  record Managers(List<ManagerAddress> managers) implements SessionMessage {
+    public Managers {
+      managers = List.copyOf(managers);
+    }
+  }
+
+  /** A manager's node ID and the address of its session endpoint. */
+  record ManagerAddress(Id node, String address) {}
+
+  /**
+   * Sent by the leader to specify the tasks that the node must run.
+   *
+   * @param number the sequence number of this message in the session, starting at 1; the agent
+   *     reconnects if it detects a gap
+   * @param complete whether {@code put} is the full set, in which case all other tasks must be
+   *     removed
+   * @param put the new or changed tasks
+   * @param removed the IDs of the tasks that the node must remove, stopping them if they are
+   *     running
+   * @param payloads the secrets, configs, and registry credentials that {@code put} refers to and
+   *     that have not been sent in this session yet
+   */
+  record Assignments(
+      long number,
+      boolean complete,
+      List<AssignedTask> put,
+      List<Id> removed,
+      List<Payload> payloads)
+      implements SessionMessage {
+    public Assignments {
+      put = List.copyOf(put);
+      removed = List.copyOf(removed);
+      payloads = List.copyOf(payloads);
+    }
+  }
+
+  /**
+   * The content of a secret, config, or registry login, identified by its digest. It must never be
+   * logged.
+   */
+  record Payload(String digest, Bytes content) {}
+
+  /**
+   * Sent by the leader to confirm that all reports up to the given sequence number are committed.
+   */
+  record ReportsAck(long number) implements SessionMessage {}
+
+  /**
+   * Sent by the agent once per heartbeat period to renew the leases of tasks that must not run
+   * without contact with a manager.
+   *
+   * @param number the sequence number of the request in this session, starting at 1
+   * @param tasks the IDs of the tasks that need a lease, at most {@link #MAX_TASKS}
+   */
+  record LeaseRequest(long number, List<Id> tasks) implements SessionMessage {
+    /** Maximum number of tasks per lease request. It is far more than a node runs in practice. */
+    public static final int MAX_TASKS = 10_000;
+
+    public LeaseRequest {
+      tasks = List.copyOf(tasks);
+    }
+  }
+
+  /**
+   * The leader's response to a lease request. The listed tasks may run for one lease duration,
+   * measured from when the request was sent. The leader bases its decision on cluster state that is
+   * at least as recent as the request.
+   *
+   * @param number the sequence number of the request
+   * @param tasks the IDs of the requested tasks that should keep running
+   */
+  record LeaseGrant(long number, List<Id> tasks) implements SessionMessage {
+    public LeaseGrant {
+      tasks = List.copyOf(tasks);
+    }
+  }
+
+  /**
+   * Sent by the agent when disk usage is high, to check whether images that no local task uses are
+   * still needed.
+   *
+   * @param images the image references as they appear in service specs, at most {@link #MAX_IMAGES}
+   */
+  record ImageUsageRequest(List<String> images) implements SessionMessage {
+    /** Maximum number of images per request. Additional images are included in the next request. */
+    public static final int MAX_IMAGES = 1_000;
+
+    public ImageUsageRequest {
+      images = List.copyOf(images);
+    }
+  }
+
+  /**
+   * The leader's response to {@link ImageUsageRequest}. It lists the images that no service uses or
+   * can roll back to.
+   */
+  record UnusedImages(List<String> images) implements SessionMessage {
+    public UnusedImages {
+      images = List.copyOf(images);
+    }
+  }
+
+  /**
+   * Sent by the leader to update the node's networks. The state is a list of lines that is empty at
+   * the start of each session. The node keeps its current configuration until the new state is
+   * complete.
+   *
+   * @param number the sequence number of this message in the session, starting at 1; the agent
+   *     reconnects if it detects a gap
+   * @param revision the cluster revision that the list now reflects, or 0 if more edits follow
+   * @param port the UDP port for traffic between nodes
+   * @param edits the edits to the list that resulted from the previous message, adding at most
+   *     {@link #MAX_LINES} lines
+   */
+  record Networks(long number, long revision, int port, List<NetworkEdit> edits)
+      implements SessionMessage {
+    /** Maximum number of added lines per message, which limits a message to about 400 kB. */
+    public static final int MAX_LINES = 2_000;
+
+    public Networks {
+      edits = List.copyOf(edits);
+    }
+  }
+
+  /**
+   * Sent by a manager's agent to request that a node open a reverse tunnel to that manager. Each
+   * kind of target has its own message type, so that an older node ignores an unknown kind instead
+   * of connecting to the wrong target.
+   */
+  sealed interface TunnelRequest extends SessionMessage {
+    /**
+     * Returns the random single-use token that the node presents to authenticate the tunnel
+     * connection.
+     */
+    String token();
+
+    /** Returns the ID of the node that must open the connection. */
+    Id node();
+  }
+
+  /** Requests a tunnel to the node's Docker Engine. */
+  record EngineTunnelRequest(String token, Id node) implements TunnelRequest {}
+
+  /** Requests a tunnel to a port in a container. */
+  record PortTunnelRequest(String token, Id node, ContainerPort port) implements TunnelRequest {}
+
+  /** Requests a tunnel to the node's daemon API, as served on its local socket. */
+  record DaemonTunnelRequest(String token, Id node) implements TunnelRequest {}
+
+  /** A port inside a container. The listener may be bound to the container's loopback address. */
+  record ContainerPort(String container, int port) {}
+
+  /**
+   * Sent by the leader when it cannot forward a tunnel request to the target node.
+   *
+   * @param token the token of the request
+   * @param reason a human-readable explanation
+   */
+  record TunnelRejected(String token, String reason) implements SessionMessage {}
+
+  /**
+   * Sent by the leader to instruct a node to connect to a manager, present the token, and relay the
+   * connection to the requested target.
+   */
+  sealed interface TunnelCommand extends SessionMessage {
+    /** Returns the token of the tunnel request. */
+    String token();
+
+    /** Returns the manager that requested the tunnel. */
+    ManagerAddress manager();
+  }
+
+  /** Instructs the node to open a tunnel to its Docker Engine. */
+  record ConnectEngine(String token, ManagerAddress manager) implements TunnelCommand {}
+
+  /** Instructs the node to open a tunnel to its daemon API. */
+  record ConnectDaemon(String token, ManagerAddress manager) implements TunnelCommand {}
+
+  /** Instructs the node to open a tunnel to a port in a container. */
+  record ConnectPort(String token, ManagerAddress manager, ContainerPort port)
+      implements TunnelCommand {}
+}

@@ -1,0 +1,63 @@
+package dev.skep.api.wire.codec;
+
+import dev.skep.api.wire.agent.SessionMessage;
+import java.util.regex.Pattern;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.exc.InvalidTypeIdException;
+
+/**
+ * Encodes and decodes session messages as CBOR. Unknown fields are ignored. An unknown message type
+ * is reported differently from corrupt data.
+ */
+public final class SessionCodec {
+  /**
+   * Pattern for valid message type names. Any other name indicates corrupt data and must not be
+   * logged.
+   */
+  private static final Pattern TYPE_NAME_PATTERN = Pattern.compile("[a-zA-Z-]{1,40}");
+
+  private static final ObjectWriter WRITER = Mappers.LENIENT.writerFor(SessionMessage.class);
+  private static final ObjectReader READER = Mappers.LENIENT.readerFor(SessionMessage.class);
+
+  private SessionCodec() {}
+
+  /** Encodes a message as CBOR. */
+  public static byte[] encode(SessionMessage message) {
+    return WRITER.writeValueAsBytes(message);
+  }
+
+  /**
+   * Decodes a message from CBOR.
+   *
+   * @throws UnknownMessageException if the message type was added in a newer version
+   * @throws IllegalArgumentException if the bytes are not a valid session message
+   */
+  public static SessionMessage decode(byte[] bytes) {
+    try {
+      return READER.readValue(bytes);
+    } catch (InvalidTypeIdException e) {
+      throw isUnknownMessageType(e)
+          ? new UnknownMessageException(e.getTypeId())
+          : invalidMessage(e);
+    } catch (JacksonException e) {
+      throw invalidMessage(e);
+    }
+  }
+
+  /**
+   * Returns whether the exception was caused by an unknown top-level message type. An unknown
+   * nested type is not tolerated, because the rest of the message could be misinterpreted without
+   * it.
+   */
+  private static boolean isUnknownMessageType(InvalidTypeIdException e) {
+    return e.getBaseType().hasRawClass(SessionMessage.class)
+        && e.getTypeId() != null
+        && TYPE_NAME_PATTERN.matcher(e.getTypeId()).matches();
+  }
+
+  private static IllegalArgumentException invalidMessage(JacksonException e) {
+    return new IllegalArgumentException("invalid session message: " + e.getOriginalMessage(), e);
+  }
+}

@@ -1,0 +1,96 @@
+package dev.skep.api.wire.rest;
+
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A request to apply a stack's Compose files, or an apply set's manifests, in one transaction.
+ *
+ * @param files the manifests, at least one; among the Compose files of one stack, later files
+ *     override earlier ones
+ * @param directory the absolute client directory against which relative paths in a stack's files
+ *     are resolved
+ * @param stack for an apply set, the name of the stack formed by the explicitly named Compose
+ *     files; empty to use the name of the first file's directory
+ * @param environment the variables that the manifests refer to and that are set on the client; no
+ *     other client variables are sent
+ * @param referenced the files that the manifests refer to
+ * @param dryRun whether to report the changes without applying them
+ * @param prune for an apply set, whether to delete objects that it owns and that are no longer in
+ *     the manifests
+ * @param noPrune for a stack, whether objects that are no longer in the files are kept as part of
+ *     the stack
+ * @param strict for a stack, whether to parse the files exactly as the docker CLI does
+ * @param profiles the profiles to enable in addition to services without a profile; {@code *}
+ *     enables all profiles
+ * @param resolveImage when to resolve image tags to digests: {@code always} (the default if empty),
+ *     {@code changed} (only for new services and changed tags), or {@code never}
+ * @param logins registry credentials; each service stores the credentials for its image's registry
+ */
+public record ApplyRequest(
+    List<File> files,
+    String directory,
+    String stack,
+    Map<String, String> environment,
+    List<ReferencedFile> referenced,
+    boolean dryRun,
+    boolean prune,
+    boolean noPrune,
+    boolean strict,
+    List<String> profiles,
+    String resolveImage,
+    List<RegistryView.Login> logins) {
+  public ApplyRequest {
+    files = WireDefaults.list(files);
+    directory = WireDefaults.string(directory);
+    stack = WireDefaults.string(stack);
+    environment = WireDefaults.map(environment);
+    referenced = WireDefaults.list(referenced);
+    profiles = WireDefaults.list(profiles);
+    resolveImage = WireDefaults.string(resolveImage);
+    logins = WireDefaults.list(logins);
+  }
+
+  /**
+   * A manifest file.
+   *
+   * @param name the file name used in error messages, based on the file or directory that the user
+   *     specified; {@code -} for standard input
+   * @param text the file content
+   * @param path for an apply set, the absolute path on the client; relative paths in the manifest
+   *     are resolved against its directory
+   * @param named for an apply set, whether the user specified this file explicitly. Explicitly
+   *     specified Compose files are merged into one stack, while each Compose file found in a
+   *     directory is a separate stack.
+   */
+  public record File(String name, String text, String path, boolean named) {
+    public File {
+      name = WireDefaults.string(name);
+      text = WireDefaults.string(text);
+      path = WireDefaults.string(path);
+    }
+  }
+
+  /**
+   * A file that a manifest refers to, such as the content of a secret.
+   *
+   * @param path the absolute path on the client
+   * @param content the file content, encoded in base64 (RFC 4648)
+   */
+  public record ReferencedFile(String path, String content) {
+    /** Returns a string representation that omits the file content, which may be secret. */
+    @Override
+    public String toString() {
+      return "ReferencedFile[" + path + "]";
+    }
+  }
+
+  /**
+   * Returns a string representation that omits the values of environment variables, which may be
+   * secret.
+   */
+  @Override
+  public String toString() {
+    return "ApplyRequest[" + files.stream().map(File::name).toList() + "]";
+  }
+}

@@ -1,0 +1,30 @@
+package dev.skep.api.wire.rest;
+
+import java.util.List;
+
+/**
+ * A request to delete objects that were created by an apply set. For nodes and the cluster, only
+ * the labels that the apply set owns are removed.
+ *
+ * @param objects the objects to delete; objects that do not exist are ignored
+ * @param dryRun whether to report the changes without applying them
+ */
+public record ApplySetDeleteRequest(List<Item> objects, boolean dryRun) {
+  public ApplySetDeleteRequest {
+    objects = WireDefaults.list(objects);
+  }
+
+  /**
+   * A reference to an object to delete.
+   *
+   * @param kind {@code stack}, {@code network}, {@code secret}, {@code config}, {@code policy},
+   *     {@code notification}, {@code node}, or {@code cluster}
+   * @param name the object's name; a node can also be specified by ID
+   */
+  public record Item(String kind, String name) {
+    public Item {
+      kind = WireDefaults.string(kind);
+      name = WireDefaults.string(name);
+    }
+  }
+}

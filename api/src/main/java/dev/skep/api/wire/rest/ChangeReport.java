@@ -1,0 +1,68 @@
+package dev.skep.api.wire.rest;
+
+import java.util.List;
+
+/**
+ * The changes that a request applied, or would apply in a dry run.
+ *
+ * @param stack the name of the target stack, or empty if the request did not target a stack
+ * @param set the name of the target apply set, or empty if the request did not target an apply set
+ * @param revision the revision of the commit; for a dry run, the revision of the state that was
+ *     evaluated
+ * @param dryRun whether this was a dry run, in which case nothing was changed
+ * @param changes the changes in display order, with dependencies before the objects that use them
+ * @param warnings warnings about the manifests
+ */
+public record ChangeReport(
+    String stack,
+    String set,
+    long revision,
+    boolean dryRun,
+    List<ObjectChange> changes,
+    List<ManifestProblem> warnings) {
+  public ChangeReport {
+    stack = WireDefaults.string(stack);
+    set = WireDefaults.string(set);
+    changes = WireDefaults.list(changes);
+    warnings = WireDefaults.list(warnings);
+  }
+
+  /**
+   * The change to one object.
+   *
+   * @param action {@code created}, {@code updated}, {@code unchanged}, {@code removed}, or {@code
+   *     kept} for an object that is no longer in the files but was not deleted
+   * @param kind {@code cluster}, {@code node}, {@code network}, {@code secret}, {@code config},
+   *     {@code policy}, {@code notification}, or {@code service}
+   * @param name the object's name
+   * @param id the object's ID, or empty if it does not exist yet
+   * @param stack the stack that the object belongs to, or empty if it has none or does not exist
+   * @param replacesTasks whether the service's tasks are replaced; if false, the service is updated
+   *     in place
+   * @param fields the changed fields, by path
+   */
+  public record ObjectChange(
+      String action,
+      String kind,
+      String name,
+      String id,
+      String stack,
+      boolean replacesTasks,
+      List<FieldChange> fields) {
+    public ObjectChange {
+      fields = WireDefaults.list(fields);
+    }
+  }
+
+  /**
+   * A change to one field. The content of a secret or config is represented only by a prefix of its
+   * keyed digest.
+   *
+   * @param path the field's path in Compose syntax, for example {@code deploy.replicas}
+   * @param before the old value, or empty if the field was not set
+   * @param after the new value, or empty if the field is removed
+   * @param setBy the operation that set the old value if it was not the last apply, such as {@code
+   *     scale}, or {@code manual} if the operation is no longer known; otherwise empty
+   */
+  public record FieldChange(String path, String before, String after, String setBy) {}
+}

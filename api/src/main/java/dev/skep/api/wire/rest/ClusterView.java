@@ -1,0 +1,40 @@
+package dev.skep.api.wire.rest;
+
+import java.time.Instant;
+import java.util.Map;
+
+/**
+ * The cluster's settings.
+ *
+ * @param id the cluster ID
+ * @param name the cluster name, which is always {@code default}
+ * @param labels the cluster's labels
+ * @param heartbeatPeriod the interval between agent heartbeats, for example {@code 1s}
+ * @param missedHeartbeats the number of missed heartbeats after which a node is marked down
+ * @param taskHistoryLimit the number of tasks retained per slot; a negative value retains all tasks
+ * @param addressPool the CIDR block from which network subnets are allocated
+ * @param subnetSize the prefix length of allocated subnets
+ * @param dataPathPort the UDP port for container traffic between nodes
+ * @param certificateExpiry the validity period of node certificates, for example {@code 2160h}
+ * @param version the revision at which the settings were last written
+ * @param createdAt the time at which the cluster was created
+ * @param updatedAt the commit time of the last update
+ */
+public record ClusterView(
+    String id,
+    String name,
+    Map<String, String> labels,
+    String heartbeatPeriod,
+    int missedHeartbeats,
+    int taskHistoryLimit,
+    String addressPool,
+    int subnetSize,
+    int dataPathPort,
+    String certificateExpiry,
+    long version,
+    Instant createdAt,
+    Instant updatedAt) {
+  public ClusterView {
+    labels = WireDefaults.map(labels);
+  }
+}

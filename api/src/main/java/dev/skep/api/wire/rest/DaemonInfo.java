@@ -1,0 +1,83 @@
+package dev.skep.api.wire.rest;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The status of a daemon. Every node serves this information.
+ *
+ * @param version the daemon version
+ * @param state the node's membership state: {@code inactive}, {@code pending}, {@code loading},
+ *     {@code active}, or {@code error}; a manager is {@code loading} until it has loaded the
+ *     cluster state
+ * @param nodeId this node's ID, or empty if it is not in a cluster
+ * @param clusterId the cluster ID, or empty if this node is not in a cluster
+ * @param role {@code worker} or {@code manager}, or empty if this node is not in a cluster
+ * @param address this node's advertised address, or empty if it is not in a cluster
+ * @param controlAvailable whether this node is a running manager that serves the cluster state
+ * @param leader whether this node is the leader
+ * @param error the error from the last attempt to join or rejoin the cluster, or empty if there was
+ *     none
+ * @param managers the managers known to this node
+ * @param host the host's resources and software versions
+ * @param engineError the reason why the container engine is unavailable, or empty if it is
+ *     available
+ * @param cluster cluster statistics, or null if this node does not serve the cluster state
+ * @param settings the cluster's settings, or null if this node does not serve the cluster state
+ * @param raft the Raft timing settings, or null if this node does not serve the cluster state
+ * @param alarms the alarms raised by this manager and by the managers that it is in contact with;
+ *     empty on workers
+ */
+public record DaemonInfo(
+    String version,
+    String state,
+    String nodeId,
+    String clusterId,
+    String role,
+    String address,
+    boolean controlAvailable,
+    boolean leader,
+    String error,
+    List<Manager> managers,
+    HostView host,
+    String engineError,
+    @Nullable ClusterStats cluster,
+    @Nullable ClusterView settings,
+    @Nullable Raft raft,
+    List<Alarm> alarms) {
+  public DaemonInfo {
+    managers = WireDefaults.list(managers);
+    alarms = WireDefaults.list(alarms);
+  }
+
+  /**
+   * A condition that prevents a manager from working and requires operator action.
+   *
+   * @param nodeId the manager's node ID
+   * @param hostname the manager's hostname
+   * @param message a description of the problem and how to fix it
+   */
+  public record Alarm(String nodeId, String hostname, String message) {}
+
+  /** A manager's node ID and API address. */
+  public record Manager(String nodeId, String address) {}
+
+  /**
+   * Raft timing settings.
+   *
+   * @param heartbeatInterval the interval between the leader's heartbeats, for example {@code
+   *     0.15s}
+   * @param electionTimeout how long followers wait without a heartbeat before they start an
+   *     election
+   */
+  public record Raft(String heartbeatInterval, String electionTimeout) {}
+
+  /**
+   * Cluster statistics, including object counts.
+   *
+   * @param revision the latest revision applied on this manager
+   * @param term the term of the leader that wrote the latest revision
+   */
+  public record ClusterStats(
+      long revision, long term, int nodes, int managers, int stacks, int services, int tasks) {}
+}

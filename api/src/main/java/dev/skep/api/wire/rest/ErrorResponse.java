@@ -1,0 +1,98 @@
+package dev.skep.api.wire.rest;
+
+import java.util.List;
+
+/**
+ * The body of an error response.
+ *
+ * @param code a machine-readable error code, which is one of the constants in this class
+ * @param message a human-readable description of the error and how to fix it
+ * @param problems the individual errors and their locations, for {@link #INVALID_MANIFEST}
+ */
+public record ErrorResponse(String code, String message, List<ManifestProblem> problems) {
+  /** Error code for an invalid request. */
+  public static final String INVALID = "invalid";
+
+  /**
+   * Error code for an invalid manifest. The {@code problems} field lists the errors and their
+   * locations.
+   */
+  public static final String INVALID_MANIFEST = "invalid-manifest";
+
+  /** Error code returned when the requested object does not exist. */
+  public static final String NOT_FOUND = "not-found";
+
+  /** Error code returned when no API route matches the request's path and method. */
+  public static final String NO_SUCH_ROUTE = "no-such-route";
+
+  /** Error code returned when an ID prefix or hostname matches more than one object. */
+  public static final String AMBIGUOUS = "ambiguous";
+
+  /**
+   * Error code returned when an update repeatedly conflicts with concurrent requests. The client
+   * should retry.
+   */
+  public static final String CONFLICT = "conflict";
+
+  /** Error code returned when the requested name or port is already in use. */
+  public static final String ALREADY_EXISTS = "already-exists";
+
+  /** Error code returned when the requested feature is not supported. */
+  public static final String UNSUPPORTED = "unsupported";
+
+  /** Error code returned when the request violates a cluster rule. */
+  public static final String REJECTED = "rejected";
+
+  /** Error code returned when the request body exceeds the daemon's size limit. */
+  public static final String TOO_LARGE = "too-large";
+
+  /** Error code returned when the request requires a manager and this node is not one. */
+  public static final String NOT_MANAGER = "not-manager";
+
+  /**
+   * Error code returned while a manager is still loading the cluster state after startup. The
+   * client should retry.
+   */
+  public static final String LOADING = "loading";
+
+  /**
+   * Error code returned when the node's cluster membership does not allow the request: the node is
+   * either not in a cluster or already in one.
+   */
+  public static final String MEMBERSHIP = "membership";
+
+  /** Error code returned when the cluster has no leader or too few managers are reachable. */
+  public static final String NO_QUORUM = "no-quorum";
+
+  /** Error code returned when the node that holds the requested data is unreachable. */
+  public static final String NODE_UNREACHABLE = "node-unreachable";
+
+  /**
+   * Error code returned when it is unknown whether the change was applied. The client should check
+   * the current state before retrying.
+   */
+  public static final String OUTCOME_UNKNOWN = "outcome-unknown";
+
+  /** Error code returned when the request times out in the daemon. */
+  public static final String TIMEOUT = "timeout";
+
+  /**
+   * Error code returned when a watch's start revision has been compacted and is no longer
+   * available.
+   */
+  public static final String COMPACTED = "compacted";
+
+  /** Error code for an internal error. The daemon log contains the details. */
+  public static final String INTERNAL = "internal";
+
+  public ErrorResponse {
+    code = WireDefaults.string(code);
+    message = WireDefaults.string(message);
+    problems = WireDefaults.list(problems);
+  }
+
+  /** Creates an error response that has no manifest problems. */
+  public static ErrorResponse of(String code, String message) {
+    return new ErrorResponse(code, message, List.of());
+  }
+}

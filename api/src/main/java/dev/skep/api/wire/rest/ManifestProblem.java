@@ -1,0 +1,32 @@
+package dev.skep.api.wire.rest;
+
+import dev.skep.api.intent.Problem;
+import java.util.Locale;
+
+/**
+ * An error or warning about a manifest.
+ *
+ * @param severity {@code error} or {@code warning}
+ * @param file the file name as the user specified it, {@code -} for standard input, or empty if no
+ *     file applies
+ * @param line the 1-based line number, or 0 if the location is unknown
+ * @param column the 1-based column number, or 0 if the location is unknown
+ * @param message a description of the problem and how to fix it
+ */
+public record ManifestProblem(String severity, String file, int line, int column, String message) {
+  public ManifestProblem {
+    severity = WireDefaults.string(severity);
+    file = WireDefaults.string(file);
+    message = WireDefaults.string(message);
+  }
+
+  /** Converts a problem to its API representation. */
+  public static ManifestProblem of(Problem problem) {
+    return new ManifestProblem(
+        problem.severity().name().toLowerCase(Locale.ROOT),
+        problem.file(),
+        problem.line(),
+        problem.column(),
+        problem.message());
+  }
+}

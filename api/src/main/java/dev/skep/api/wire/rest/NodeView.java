@@ -1,0 +1,86 @@
+package dev.skep.api.wire.rest;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The API representation of a node.
+ *
+ * @param id the node ID
+ * @param hostname the node's hostname
+ * @param self whether this is the node that handled the request
+ * @param role {@code worker} or {@code manager}
+ * @param availability {@code active}, {@code pause}, or {@code drain}
+ * @param state {@code unknown}, {@code down}, {@code ready}, or {@code disconnected}
+ * @param message the reason for the state, or empty if there is none
+ * @param address the source address of the node's session
+ * @param manager the manager status, or null for a worker
+ * @param labels the node labels, which placement constraints can match
+ * @param host the host's resources and software versions
+ * @param tasks the number of tasks that are assigned to the node and are not being shut down
+ * @param version the revision at which the spec was last written
+ * @param createdAt the time at which the node joined
+ * @param updatedAt the commit time of the last spec update
+ */
+public record NodeView(
+    String id,
+    String hostname,
+    boolean self,
+    String role,
+    String availability,
+    String state,
+    String message,
+    String address,
+    @Nullable ManagerStatus manager,
+    Map<String, String> labels,
+    HostView host,
+    int tasks,
+    long version,
+    Instant createdAt,
+    Instant updatedAt) {
+  public NodeView {
+    labels = WireDefaults.map(labels);
+  }
+
+  /**
+   * The Raft status of a manager.
+   *
+   * @param leader whether the manager is the leader
+   * @param reachability whether the leader can replicate its Raft log to the manager: {@code
+   *     reachable}, {@code unreachable}, or {@code unknown}
+   * @param address the {@code host:port} address of the manager's API
+   * @param alarm a condition that prevents the manager from working and requires operator action,
+   *     or empty if none is known
+   */
+  public record ManagerStatus(boolean leader, String reachability, String address, String alarm) {}
+
+  /**
+   * A node with the additional details returned by inspect.
+   *
+   * @param node the node summary
+   * @param trustRoot the PEM-encoded root certificate that signed the node's certificate
+   */
+  public record Detail(NodeView node, String trustRoot) {}
+
+  /**
+   * A partial update of a node.
+   *
+   * @param role {@code manager} or {@code worker}, or null to leave the role unchanged
+   * @param availability {@code active}, {@code pause}, or {@code drain}, or null to leave the
+   *     availability unchanged
+   * @param labelsAdd the labels to add or update
+   * @param labelsRemove the label keys to remove; the request is rejected if a key does not exist
+   */
+  public record Patch(
+      @Nullable String role,
+      @Nullable String availability,
+      Map<String, String> labelsAdd,
+      List<String> labelsRemove) {
+    public Patch {
+      labelsAdd = WireDefaults.map(labelsAdd);
+      labelsRemove = WireDefaults.list(labelsRemove);
+    }
+  }
+}

@@ -1,0 +1,76 @@
+package dev.skep.api.wire.rest;
+
+import java.time.Instant;
+import java.util.Map;
+
+/**
+ * The API representation of a secret or config, without its content.
+ *
+ * @param id the object's ID
+ * @param name the object's name
+ * @param labels the object's labels
+ * @param stack the stack that the object belongs to, or empty if none
+ * @param digest the keyed digest of the current content; within a cluster, equal content has the
+ *     same digest
+ * @param sizeBytes the size of the current content, in bytes
+ * @param versions the number of retained versions, including the current one
+ * @param templateDriver the template language of the content, or empty if the content is not a
+ *     template
+ * @param version the revision at which the spec was last written
+ * @param createdAt the commit time of the object's creation
+ * @param updatedAt the commit time of the last update
+ */
+public record PayloadView(
+    String id,
+    String name,
+    Map<String, String> labels,
+    String stack,
+    String digest,
+    long sizeBytes,
+    int versions,
+    String templateDriver,
+    long version,
+    Instant createdAt,
+    Instant updatedAt) {
+  public PayloadView {
+    labels = WireDefaults.map(labels);
+  }
+
+  /**
+   * A request to create a secret or config.
+   *
+   * @param name the object's name
+   * @param labels the object's labels
+   * @param templateDriver {@code golang} if the content is a template, otherwise empty
+   * @param content the content, encoded in base64 (RFC 4648)
+   */
+  public record CreateRequest(
+      String name, Map<String, String> labels, String templateDriver, String content) {
+    public CreateRequest {
+      name = WireDefaults.string(name);
+      labels = WireDefaults.map(labels);
+      templateDriver = WireDefaults.string(templateDriver);
+      content = WireDefaults.string(content);
+    }
+
+    /** Returns a string representation that omits the content, which may be secret. */
+    @Override
+    public String toString() {
+      return "CreateRequest[" + name + "]";
+    }
+  }
+
+  /**
+   * A config together with its content.
+   *
+   * @param config the config summary
+   * @param content the content, encoded in base64 (RFC 4648)
+   */
+  public record Config(PayloadView config, String content) {
+    /** Returns a string representation that omits the content, which may be sensitive. */
+    @Override
+    public String toString() {
+      return "Config[" + config + "]";
+    }
+  }
+}

@@ -1,0 +1,169 @@
+package dev.skep.api.wire.rest;
+
+import dev.skep.api.wire.json.Tree;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The API representation of a service.
+ *
+ * @param id the service ID
+ * @param name the service name
+ * @param stack the stack that the service belongs to, or empty if none
+ * @param mode {@code replicated}, {@code global}, {@code replicated-job}, or {@code global-job}
+ * @param running the number of running tasks on nodes that are not down
+ * @param desired the desired number of running tasks. For a replicated job, this is the number of
+ *     concurrent tasks. For a global service or job, it is the number of nodes that have or should
+ *     get a task, excluding nodes where the job has completed.
+ * @param completed the number of completed tasks (jobs only)
+ * @param total the required number of completions (replicated jobs only)
+ * @param maxPerNode the maximum number of tasks per node, or 0 for no limit
+ * @param reservedNanoCpus the CPU reservation per task, in billionths of a CPU
+ * @param reservedMemoryBytes the memory reservation per task, in bytes
+ * @param image the image reference as specified, with the digest that was resolved for its tag
+ * @param ports the published ports
+ * @param labels the service's labels
+ * @param revision the spec revision number, starting at 1
+ * @param monitorMillis how long a new task is monitored before it is considered stable, in
+ *     milliseconds
+ * @param waitingOn the reason why the service is not progressing, or empty if there is none
+ * @param update the status of the latest update, or null if that update did not require new tasks
+ * @param outcome the outcome of the change identified by the {@code change} query parameter, or
+ *     null if the parameter is absent
+ * @param removing whether the service is being removed
+ * @param version the cluster revision at which the spec was last written
+ * @param createdAt the commit time of the service's creation
+ * @param updatedAt the commit time of the last spec update
+ */
+public record ServiceView(
+    String id,
+    String name,
+    String stack,
+    String mode,
+    long running,
+    long desired,
+    long completed,
+    long total,
+    int maxPerNode,
+    long reservedNanoCpus,
+    long reservedMemoryBytes,
+    String image,
+    List<PortView> ports,
+    Map<String, String> labels,
+    long revision,
+    long monitorMillis,
+    String waitingOn,
+    @Nullable Update update,
+    @Nullable Outcome outcome,
+    boolean removing,
+    long version,
+    Instant createdAt,
+    Instant updatedAt) {
+  public ServiceView {
+    ports = WireDefaults.list(ports);
+    labels = WireDefaults.map(labels);
+  }
+
+  /**
+   * A service together with its spec.
+   *
+   * @param service the service summary
+   * @param swarm the full service in Docker Swarm's JSON format (see {@link
+   *     dev.skep.api.wire.docker}), where {@code Spec} is the desired spec and {@code PreviousSpec}
+   *     is the rollback target
+   * @param addresses the service's virtual IP addresses, one per network; empty until they are
+   *     allocated
+   */
+  public record Detail(ServiceView service, Tree swarm, List<VirtualAddress> addresses) {
+    public Detail {
+      addresses = WireDefaults.list(addresses);
+    }
+  }
+
+  /**
+   * A virtual IP address that load-balances across a service's tasks.
+   *
+   * @param networkId the ID of the network that the address belongs to
+   * @param network the name of that network
+   * @param address the address with its subnet's prefix length, for example {@code 10.0.1.2/24}
+   */
+  public record VirtualAddress(String networkId, String network, String address) {}
+
+  /**
+   * The status of a rolling update.
+   *
+   * @param state {@code updating}, {@code paused}, {@code completed}, {@code rollback_started},
+   *     {@code rollback_paused}, or {@code rollback_completed}
+   * @param startedAt the time at which the update started
+   * @param completedAt the time at which the update completed, or null if it has not completed
+   * @param message a status message, for example {@code update completed}
+   */
+  public record Update(
+      String state, Instant startedAt, @Nullable Instant completedAt, String message) {}
+
+  /**
+   * The outcome of a change to a service's spec. It remains available after later changes.
+   *
+   * @param state {@code current} if the change is still in effect, in which case the service's
+   *     tasks show its progress; {@code completed} if it finished before a later change; {@code
+   *     paused} if its tasks failed and the update is paused; {@code failed} if its tasks failed
+   *     and the update was rolled back or abandoned; {@code superseded} if a later change replaced
+   *     it before it finished
+   * @param message the reason for the failure or a description of the superseding change; otherwise
+   *     empty
+   * @param replacesTasks whether the change requires replacing tasks; if false, existing tasks
+   *     count as up to date regardless of their revision
+   */
+  public record Outcome(String state, String message, boolean replacesTasks) {}
+
+  /**
+   * A request to create a service, equivalent to {@code service create}.
+   *
+   * @param image the container image
+   * @param args the arguments that override the image's command, or empty to keep it
+   * @param flags the docker CLI's {@code service create} flags, keyed by name without leading
+   *     dashes, each with its values in order; a boolean flag has the value {@code true}
+   * @param logins registry credentials; the service stores the credentials for its image's registry
+   */
+  public record CreateRequest(
+      String image,
+      List<String> args,
+      Map<String, List<String>> flags,
+      List<RegistryView.Login> logins) {
+    public CreateRequest {
+      image = WireDefaults.string(image);
+      args = WireDefaults.list(args);
+      flags = WireDefaults.lists(flags);
+      logins = WireDefaults.list(logins);
+    }
+  }
+
+  /**
+   * A request to update a service, equivalent to {@code service update}. Settings that no flag
+   * refers to are left unchanged.
+   *
+   * @param flags the docker CLI's {@code service update} flags, in the same format as in {@link
+   *     CreateRequest}
+   * @param logins registry credentials, as in {@link CreateRequest}; if there are none, the service
+   *     keeps its stored credentials
+   */
+  public record UpdateRequest(Map<String, List<String>> flags, List<RegistryView.Login> logins) {
+    public UpdateRequest {
+      flags = WireDefaults.lists(flags);
+      logins = WireDefaults.list(logins);
+    }
+  }
+
+  /** A request to change the number of replicas. */
+  public record ScaleRequest(long replicas) {}
+
+  /**
+   * The response to a scale request.
+   *
+   * @param revision the revision of the commit, or the current revision if the service already had
+   *     that number of replicas
+   */
+  public record ScaleResponse(String id, String name, long replicas, long revision) {}
+}

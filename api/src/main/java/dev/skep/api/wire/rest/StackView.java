@@ -1,0 +1,57 @@
+package dev.skep.api.wire.rest;
+
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * The API representation of a stack.
+ *
+ * @param id the stack ID
+ * @param name the stack name
+ * @param services the number of services in the stack
+ * @param revision the stack's revision number, which starts at 1 and increases with each apply
+ * @param appliedAt the commit time of the last apply
+ * @param createdAt the commit time of the first apply
+ */
+public record StackView(
+    String id, String name, int services, long revision, Instant appliedAt, Instant createdAt) {
+  /**
+   * A stack together with its manifest.
+   *
+   * @param stack the stack summary
+   * @param manifest the most recently applied manifest
+   */
+  public record Detail(StackView stack, String manifest) {}
+
+  /**
+   * A revision of a stack, which can be used as a rollback target.
+   *
+   * @param number the revision number, starting at 1
+   * @param current whether this is the latest revision
+   * @param appliedAt the time at which the revision was applied
+   * @param appliedBy the caller that applied the revision, or empty if unknown
+   * @param files the names of the applied files, or empty if unknown
+   * @param services the number of services in the revision
+   * @param changes a summary of the changes in the revision
+   */
+  public record Revision(
+      long number,
+      boolean current,
+      Instant appliedAt,
+      String appliedBy,
+      List<String> files,
+      int services,
+      String changes) {
+    public Revision {
+      files = WireDefaults.list(files);
+    }
+  }
+
+  /**
+   * A request to roll a stack back to an earlier revision.
+   *
+   * @param to the target revision number, or 0 for the previous revision
+   * @param dryRun whether to report the changes without applying them
+   */
+  public record RollbackRequest(long to, boolean dryRun) {}
+}

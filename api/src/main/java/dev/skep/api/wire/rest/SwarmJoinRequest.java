@@ -1,0 +1,42 @@
+package dev.skep.api.wire.rest;
+
+import java.util.List;
+
+/**
+ * A request to join a cluster. Empty strings select the daemon's defaults.
+ *
+ * @param remoteAddresses the manager addresses to try in order, as {@code host} or {@code
+ *     host:port}
+ * @param token the join token, which also determines the node's role
+ * @param advertiseAddress the address advertised to other nodes; see {@link SwarmInitRequest}
+ * @param listenAddress the listen address for the API and agent sessions
+ * @param dataPathAddress the address or interface for overlay traffic
+ * @param availability {@code active}, {@code pause}, or {@code drain}
+ */
+public record SwarmJoinRequest(
+    List<String> remoteAddresses,
+    String token,
+    String advertiseAddress,
+    String listenAddress,
+    String dataPathAddress,
+    String availability) {
+  public SwarmJoinRequest {
+    remoteAddresses = WireDefaults.list(remoteAddresses);
+    token = WireDefaults.string(token);
+    advertiseAddress = WireDefaults.string(advertiseAddress);
+    listenAddress = WireDefaults.string(listenAddress);
+    dataPathAddress = WireDefaults.string(dataPathAddress);
+    availability = WireDefaults.string(availability);
+  }
+
+  /** Returns a string representation that omits the secret token. */
+  @Override
+  public String toString() {
+    return "SwarmJoinRequest[" + remoteAddresses + "]";
+  }
+
+  /**
+   * The response to a join request, containing the node's role: {@code worker} or {@code manager}.
+   */
+  public record Response(String role) {}
+}

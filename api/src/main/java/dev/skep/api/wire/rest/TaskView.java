@@ -1,0 +1,65 @@
+package dev.skep.api.wire.rest;
+
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * The API representation of a task.
+ *
+ * @param id the task ID
+ * @param name {@code service.slot}, or {@code service.node} for a task of a global service
+ * @param serviceId the ID of the task's service
+ * @param service the name of the task's service
+ * @param stack the stack that the service belongs to, or empty if none
+ * @param slot the slot number, starting at 1; 0 for a task of a global service
+ * @param nodeId the ID of the assigned node, or empty until the task is scheduled
+ * @param node the hostname of the assigned node, or empty until the task is scheduled
+ * @param image the image reference as specified, with the digest that was resolved for its tag
+ * @param desired the desired state
+ * @param state the most recently reported state
+ * @param since the commit time of that status report
+ * @param message the status message, for example {@code started}
+ * @param error the error message, or empty if the task did not fail
+ * @param waitingOn the reason why the task is not progressing, or empty if there is none
+ * @param ports the host ports that forward to the task
+ * @param containerId the engine's container ID, or empty if there is no container
+ * @param exitCode the exit code of the container's last run
+ * @param upToDate whether the task matches the service's current spec
+ * @param createdAt the commit time of the task's creation
+ * @param misconfigured whether the engine rejected the service's configuration, so that a
+ *     replacement task would fail in the same way; false for transient errors
+ */
+public record TaskView(
+    String id,
+    String name,
+    String serviceId,
+    String service,
+    String stack,
+    int slot,
+    String nodeId,
+    String node,
+    String image,
+    String desired,
+    String state,
+    Instant since,
+    String message,
+    String error,
+    String waitingOn,
+    List<PortView> ports,
+    String containerId,
+    int exitCode,
+    boolean upToDate,
+    Instant createdAt,
+    boolean misconfigured) {
+  public TaskView {
+    ports = WireDefaults.list(ports);
+  }
+
+  /**
+   * Returns the state to show to users. A task that failed before it was asked to stop is shown as
+   * {@code failed}, although the managers record it as {@code shutdown} with an error.
+   */
+  public String displayState() {
+    return state.equals("shutdown") && !error.isEmpty() ? "failed" : state;
+  }
+}

@@ -1,0 +1,71 @@
+package dev.skep.api.wire.rest;
+
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The current resource usage of nodes and tasks.
+ *
+ * @param nodes the usage of the nodes that responded
+ * @param missing the nodes that did not respond
+ */
+public record UsageView(List<Node> nodes, List<UnresponsiveNode> missing) {
+  public UsageView {
+    nodes = WireDefaults.list(nodes);
+    missing = WireDefaults.list(missing);
+  }
+
+  /**
+   * A node's resource usage during its latest measurement interval.
+   *
+   * @param node the node ID
+   * @param name the node's hostname
+   * @param at the measurement time, according to the node's clock
+   * @param cores the number of CPU cores
+   * @param cpu the CPU usage of the entire host, in cores
+   * @param memoryBytes the memory usage of the entire host
+   * @param memoryTotalBytes the host's total memory
+   * @param tasks the usage of the tasks that run on the node
+   */
+  public record Node(
+      String node,
+      String name,
+      Instant at,
+      int cores,
+      double cpu,
+      long memoryBytes,
+      long memoryTotalBytes,
+      List<Task> tasks) {
+    public Node {
+      tasks = WireDefaults.list(tasks);
+    }
+  }
+
+  /**
+   * A task's resource usage during its node's latest measurement interval.
+   *
+   * @param task the task ID
+   * @param cpu the CPU usage, in cores
+   * @param memoryBytes the memory usage, excluding reclaimable memory
+   * @param memoryLimitBytes the memory limit, or null if there is none
+   * @param receivedPerSecond the network receive rate, in bytes per second
+   * @param sentPerSecond the network transmit rate, in bytes per second
+   */
+  public record Task(
+      String task,
+      double cpu,
+      long memoryBytes,
+      @Nullable Long memoryLimitBytes,
+      long receivedPerSecond,
+      long sentPerSecond) {}
+
+  /**
+   * A node that did not respond.
+   *
+   * @param node the node ID
+   * @param name the node's hostname
+   * @param reason a human-readable explanation
+   */
+  public record UnresponsiveNode(String node, String name, String reason) {}
+}

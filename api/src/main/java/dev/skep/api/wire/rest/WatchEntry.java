@@ -1,0 +1,28 @@
+package dev.skep.api.wire.rest;
+
+import java.time.Instant;
+
+/**
+ * One entry in a watch stream.
+ *
+ * @param revision the revision of the commit that contains the change
+ * @param at the commit time
+ * @param op {@code created}, {@code updated}, {@code deleted}, {@code waiting}, {@code event}, or
+ *     {@code term}
+ * @param kind the object's kind
+ * @param id the object's ID
+ * @param name the object's display name; for a task, {@code service.slot}
+ * @param summary a short summary of the change
+ * @param reason the reason for the change, or empty if none was recorded
+ * @param source the controller or admission operation that caused the change (events only)
+ */
+public record WatchEntry(
+    long revision,
+    Instant at,
+    String op,
+    String kind,
+    String id,
+    String name,
+    String summary,
+    String reason,
+    String source) {}

@@ -1,0 +1,390 @@
+package dev.skep.api.wire.codec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.Id;
+import dev.skep.api.model.Blob;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.model.ContainerSpec.HealthCheck;
+import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.EngineOptions;
+import dev.skep.api.model.Event;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Notification;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceEndpoint;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.NetworkAttachment;
+import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.LogEntry;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.Transaction;
+import dev.skep.api.state.Transaction.Precondition;
+import dev.skep.api.state.UnknownFeatureException;
+import dev.skep.api.value.Cidr;
+import dev.skep.api.value.Ipv4;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.value.Protocol;
+import dev.skep.api.value.RegistryLogin;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.SessionMessage;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class StoreCodecTest {
+  private static final String GOLDEN = "/golden/log-entry-1.cbor";
+
+  /**
+   * Returns a Raft log entry that covers every type that the log can contain. Do not change it,
+   * because it must match the golden file.
+   */
+  private static LogEntry entryWithAllMutations() {
+    ServiceSpec spec = Samples.spec("web", 3);
+    ContainerSpec container =
+        ContainerSpec.of("web:1")
+            .env(List.of("A=b"))
+            .stopGracePeriod(Duration.ofSeconds(3))
+            .init(true)
+            .mounts(List.of(Mount.of(Mount.Type.TMPFS, "", "/tmp", false)))
+            .healthCheck(
+                new HealthCheck(List.of("CMD", "true"), Duration.ofSeconds(1), null, null, null, 3))
+            .secrets(
+                List.of(new FileReference("s", Samples.id("s"), "digest", "s", "0", "0", 0444, "")))
+            .build();
+    List<Mutation> all =
+        new ArrayList<>(
+            Samples.create(
+                spec.withTask(
+                    spec.task()
+                        .withContainer(container)
+                        .withNetworks(
+                            List.of(
+                                new NetworkAttachment(
+                                    "net", List.of("www"), Ipv4.parse("10.1.1.5")))))));
+    all.add(
+        new Mutation.Put(
+            Samples.cluster()
+                .withLastAllocation(
+                    new Cluster.NetworkAllocation(Cidr.parse("10.0.1.0/24"), 4097))));
+    all.add(new Mutation.Put(Samples.node("n")));
+    all.add(new Mutation.Put(Samples.task("web", 1)));
+    all.add(
+        new Mutation.Put(
+            new Blob(Metadata.of(Samples.id("b"), "", Map.of()), Samples.encrypted("cipher"))));
+    all.add(
+        new Mutation.Put(
+            Stack.of(
+                Metadata.of(Samples.id("st"), "st", Map.of()),
+                "services: {}",
+                List.of(Stack.Revision.of(1, Instant.EPOCH, Map.of("web", Samples.id("web@1")))))));
+    all.add(new Mutation.AssignTask(Samples.id("t"), Samples.id("n"), "because"));
+    all.add(new Mutation.SetDesiredState(Samples.id("t"), TaskState.SHUTDOWN));
+    all.add(
+        new Mutation.ReportTask(
+            Samples.id("t"),
+            null,
+            new Task.Status(
+                TaskState.FAILED,
+                Instant.EPOCH,
+                "started",
+                "boom",
+                new Task.ContainerStatus("abc", 0, 3),
+                List.of(),
+                null,
+                false)));
+    all.add(new Mutation.ReportNode(Samples.id("n"), new Node.Status(Node.State.DOWN, "m", "a")));
+    all.add(new Mutation.DescribeNode(Samples.id("n"), Node.Description.unknown("n")));
+    all.add(
+        new Mutation.ReportUpdate(
+            Samples.id("web"),
+            UpdateStatus.updating(Samples.id("web@1"), Instant.EPOCH, 3).completed(Instant.EPOCH)));
+    Network.Spec networkSpec =
+        new Network.Spec(
+            "overlay",
+            false,
+            false,
+            false,
+            Map.of(),
+            List.of("10.1.0.0/16"),
+            List.of("10.1.0.9"),
+            List.of("10.1.1.0/24"));
+    all.add(
+        new Mutation.Put(
+            new Network(Metadata.of(Samples.id("net"), "net", Map.of()), networkSpec)));
+    all.add(
+        new Mutation.AllocateNetwork(
+            Samples.id("net"),
+            4096,
+            List.of(
+                new Network.Subnet(
+                    Cidr.parse("10.1.0.0/16"),
+                    Ipv4.parse("10.1.0.9"),
+                    Cidr.parse("10.1.1.0/24")))));
+    all.add(
+        new Mutation.AllocateLoadBalancers(
+            Samples.id("net"),
+            List.of(
+                new Network.LoadBalancer(Samples.id("n"), Ipv4.parse("10.1.1.1"), null),
+                new Network.LoadBalancer(
+                    Samples.id("o"), Ipv4.parse("10.1.1.3"), Cidr.parse("10.1.1.8/29"))),
+            List.of(Samples.id("m"))));
+    all.add(
+        new Mutation.AllocateService(
+            Samples.id("web"),
+            Samples.id("web@1"),
+            new ServiceEndpoint(
+                List.of(new ServiceEndpoint.VirtualAddress("net", Ipv4.parse("10.1.1.2"))),
+                List.of(
+                    new ServiceSpec.PublishedPort(
+                        Protocol.TCP,
+                        80,
+                        30_000,
+                        ServiceSpec.PublishedPort.PublishMode.INGRESS)))));
+    all.add(new Mutation.AllocateTask(Samples.id("t"), List.of(Ipv4.parse("255.1.1.3"))));
+    all.add(new Mutation.SetWaitReason(Kind.TASK, Samples.id("t"), "no suitable node"));
+    all.add(
+        new Mutation.EmitEvent(
+            Event.of("test", Kind.TASK, Samples.id("t"), "web.1", "Tested", "because")));
+    all.add(new Mutation.StartTerm(2, Samples.id("n")));
+    all.add(new Mutation.RaiseFeatureLevel(1));
+    all.add(new Mutation.Delete(Kind.TASK, Samples.id("t")));
+    Precondition precondition = Precondition.absent(Kind.STACK, Samples.id("st"));
+    return new LogEntry(
+        new Transaction(Samples.id("tx"), List.of(precondition), all, 2),
+        Instant.parse("2026-01-01T12:00:00.000000001Z"));
+  }
+
+  @Test
+  void roundTripsLogEntry() {
+    LogEntry entry = entryWithAllMutations();
+    assertThat(StoreCodec.decodeEntry(StoreCodec.encode(entry))).isEqualTo(entry);
+  }
+
+  /**
+   * If this test fails, running clusters could not read their Raft logs. Raise the feature level
+   * instead of changing the format.
+   */
+  @Test
+  void encodingMatchesGoldenFile() throws IOException {
+    if (Boolean.getBoolean("skep.golden.write")) {
+      Files.write(
+          Path.of("src/test/resources" + GOLDEN), StoreCodec.encode(entryWithAllMutations()));
+    }
+    byte[] bytes = read(GOLDEN);
+    assertThat(StoreCodec.decodeEntry(bytes)).isEqualTo(entryWithAllMutations());
+    assertThat(StoreCodec.encode(entryWithAllMutations())).isEqualTo(bytes);
+  }
+
+  private static byte[] read(String file) throws IOException {
+    try (InputStream golden =
+        Objects.requireNonNull(StoreCodecTest.class.getResourceAsStream(file), file)) {
+      return golden.readAllBytes();
+    }
+  }
+
+  @Test
+  void roundTripsNotificationWithDeliveryStatus() {
+    Notification.Spec spec =
+        new Notification.Spec(
+            "https://a",
+            List.of(Kind.TASK),
+            List.of("w*"),
+            List.of(),
+            "{}",
+            Map.of("A", "b"),
+            "k",
+            "pem");
+    Metadata meta = Metadata.of(Samples.id("chat"), "chat", Map.of());
+    LogEntry entry =
+        new LogEntry(
+            Transaction.of(
+                Samples.id("tx"),
+                List.of(new Mutation.Put(new Notification(meta, spec, 7, "it is down")))),
+            Instant.EPOCH);
+    assertThat(StoreCodec.decodeEntry(StoreCodec.encode(entry))).isEqualTo(entry);
+  }
+
+  @Test
+  void roundTripsRegistryLoginsOfServiceAndCluster() {
+    PayloadVersion credentials = new PayloadVersion("digest", Samples.id("b"), 7);
+    List<RegistryLogin> logins =
+        List.of(new RegistryLogin("reg:5000", credentials, Instant.ofEpochSecond(9)));
+    Service service =
+        Service.create(Metadata.of(Samples.id("web"), "web", Map.of()), Samples.id("web@1"));
+    LogEntry entry =
+        new LogEntry(
+            Transaction.of(
+                Samples.id("tx"),
+                List.of(
+                    new Mutation.Put(Samples.cluster().withLogins(logins)),
+                    new Mutation.Put(service.withLogins(logins)))),
+            Instant.EPOCH);
+    assertThat(StoreCodec.decodeEntry(StoreCodec.encode(entry))).isEqualTo(entry);
+  }
+
+  @Test
+  void roundTripsOptionalEngineOptionsAndDependencies() {
+    EngineOptions options =
+        new EngineOptions(
+            true,
+            List.of(new EngineOptions.Device("/dev/a", "/dev/b", "rw")),
+            List.of(
+                new EngineOptions.DeviceRequest(
+                    "nvidia", -1, List.of(), List.of("gpu"), Map.of("a", "b"))),
+            List.of("c 1:3 mr"),
+            List.of("no-new-privileges:true"),
+            Map.of("a", "b"),
+            Map.of("size", "1G"),
+            new EngineOptions.Namespaces("host", "host", "host", "host", "host", "/p"),
+            new EngineOptions.Tuning(1, 2, 3, 4, 5, "0", -1, 0, true, -5, 10),
+            1 << 20,
+            "runsc",
+            "example.test",
+            EngineOptions.PullPolicy.NEVER);
+    ServiceSpec plain = Samples.spec("web", 3);
+    ServiceSpec withOptions =
+        new ServiceSpec(
+            plain.name(),
+            plain.labels(),
+            plain
+                .task()
+                .withContainer(plain.task().container().toBuilder().engine(options).build()),
+            plain.mode(),
+            plain.update(),
+            plain.rollback(),
+            plain.endpoint(),
+            List.of(
+                new ServiceSpec.Dependency(
+                    "db", ServiceSpec.Dependency.Condition.SERVICE_HEALTHY, true, false)));
+    for (ServiceSpec spec : List.of(plain, withOptions)) {
+      LogEntry entry =
+          new LogEntry(
+              new Transaction(Samples.id("tx"), List.of(), Samples.create(spec), 2), Instant.EPOCH);
+      byte[] bytes = StoreCodec.encode(entry);
+      assertThat(StoreCodec.decodeEntry(bytes)).isEqualTo(entry);
+      assertThat(new String(bytes, StandardCharsets.ISO_8859_1).contains("securityOptions"))
+          .isEqualTo(spec == withOptions);
+    }
+  }
+
+  @Test
+  void requiresUpgradeForUnknownFieldTypeOrFormatVersion() {
+    byte[] good = StoreCodec.encode(entryWithAllMutations());
+    byte[] otherFormat = good.clone();
+    otherFormat[0] = 99;
+    byte[] otherField =
+        new String(good, StandardCharsets.ISO_8859_1)
+            .replace("proposedAt", "proposedBy")
+            .getBytes(StandardCharsets.ISO_8859_1);
+    byte[] otherType =
+        new String(good, StandardCharsets.ISO_8859_1)
+            .replace("assign-task", "assign-tusk")
+            .getBytes(StandardCharsets.ISO_8859_1);
+    for (byte[] bad : List.of(otherFormat, otherField, otherType, new byte[0])) {
+      assertThatThrownBy(() -> StoreCodec.decodeEntry(bad))
+          .isInstanceOf(UnknownFeatureException.class)
+          .hasMessageContaining("upgrade skepd");
+    }
+  }
+
+  @Test
+  void sessionMessagesTolerateUnknownFields() {
+    SessionMessage heartbeat = new SessionMessage.Heartbeat(7);
+    byte[] bytes =
+        Mappers.LENIENT.writeValueAsBytes(
+            Map.of("type", "heartbeat", "networkRevision", 7, "fromTheFuture", "x"));
+    assertThat(SessionCodec.decode(bytes)).isEqualTo(heartbeat);
+    assertThat(SessionCodec.decode(SessionCodec.encode(heartbeat))).isEqualTo(heartbeat);
+  }
+
+  @Test
+  void roundTripsEmptyPayload() {
+    SessionMessage files =
+        new SessionMessage.Assignments(
+            1,
+            true,
+            List.of(),
+            List.of(),
+            List.of(new SessionMessage.Payload("digest", Bytes.EMPTY)));
+    assertThat(SessionCodec.decode(SessionCodec.encode(files))).isEqualTo(files);
+  }
+
+  @Test
+  void distinguishesUnknownMessageTypeFromCorruptMessage() {
+    byte[] newer = Mappers.LENIENT.writeValueAsBytes(Map.of("type", "from-the-future", "x", 1));
+    assertThatThrownBy(() -> SessionCodec.decode(newer))
+        .isInstanceOfSatisfying(
+            UnknownMessageException.class,
+            unknown -> assertThat(unknown.type()).isEqualTo("from-the-future"));
+    for (Map<String, ?> corrupt :
+        List.of(Map.of("x", 1), Map.of("type", "a\nb"), Map.of("type", "x".repeat(1_000)))) {
+      assertThatThrownBy(() -> SessionCodec.decode(Mappers.LENIENT.writeValueAsBytes(corrupt)))
+          .isInstanceOf(IllegalArgumentException.class)
+          .isNotInstanceOf(UnknownMessageException.class);
+    }
+  }
+
+  @Test
+  void payloadToStringOmitsContent() {
+    Bytes secret = Bytes.utf8("hunter2");
+    assertThat(new SessionMessage.Payload("d", secret).toString()).doesNotContain("hunter2");
+  }
+
+  @Test
+  void apiJsonUsesPlainStringsAndOmitsDerivedProperties() {
+    String json = ApiCodec.encode(Samples.task("web", 1));
+    assertThat(json)
+        .contains("\"id\":\"" + Samples.id("web.1") + "\"")
+        .contains("\"desired\":\"RUNNING\"")
+        .doesNotContain("\"completion\"");
+    assertThat(ApiCodec.decode(json, Task.class)).isEqualTo(Samples.task("web", 1));
+    assertThat(ApiCodec.decode("\"" + Samples.id("x") + "\"", Id.class)).isEqualTo(Samples.id("x"));
+  }
+
+  @Test
+  void snapshotIsNotFlushedPerResource() throws IOException {
+    List<Mutation> nodes =
+        IntStream.range(0, 100)
+            .<Mutation>mapToObj(i -> new Mutation.Put(Samples.node("n" + i)))
+            .toList();
+    ClusterState state =
+        ClusterState.EMPTY
+            .apply(new LogEntry(Transaction.of(Samples.id("nodes"), nodes), Instant.EPOCH))
+            .state();
+    AtomicInteger flushes = new AtomicInteger();
+    StoreCodec.writeSnapshot(
+        state,
+        new ByteArrayOutputStream() {
+          @Override
+          public void flush() {
+            flushes.incrementAndGet();
+          }
+        });
+    assertThat(state.nodes()).hasSize(100);
+    assertThat(flushes).hasValueLessThan(5);
+  }
+}

@@ -1,0 +1,216 @@
+package dev.skep.manifests.swarmimport;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.value.ImageName;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.kinds.DocumentWriter;
+import dev.skep.manifests.validate.NativeKind;
+import dev.skep.manifests.yaml.YamlWriter;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * Generates the output directory of a Swarm import. It contains a subdirectory with a Compose file
+ * for each stack, documents for the resources that belong to no stack, and {@value #REPORT}. The
+ * directory can be applied without changes.
+ */
+public final class ImportDirectory {
+  /**
+   * Name of the report file, which lists the settings that were not imported and the remaining
+   * manual steps.
+   */
+  public static final String REPORT = "REPORT.md";
+
+  /** Name of the stack into which standalone services are imported. */
+  private static final String STANDALONE_STACK = "single";
+
+  private static final String STACK_FILE = "/stack.yml";
+
+  private final SwarmSnapshot swarm;
+  private final ImportReport report = new ImportReport();
+  private final SortedMap<String, Bytes> files = new TreeMap<>();
+
+  private ImportDirectory(SwarmSnapshot swarm) {
+    this.swarm = swarm;
+  }
+
+  /** Returns the contents of the generated files, keyed by path within the directory. */
+  public static SortedMap<String, Bytes> of(SwarmSnapshot swarm) {
+    ImportDirectory directory = new ImportDirectory(swarm);
+    directory.stacks();
+    directory.networks();
+    directory.configs();
+    directory.nodes();
+    directory.secrets();
+    directory.files.put(REPORT, Bytes.utf8(directory.report.text()));
+    return directory.files;
+  }
+
+  private void stacks() {
+    SortedMap<String, List<Tree>> stacks =
+        swarm.services().stream()
+            .map(service -> service.at("Spec"))
+            .sorted(Comparator.comparing(spec -> spec.at("Name").text()))
+            .collect(
+                Collectors.groupingBy(SwarmSnapshot::stackOf, TreeMap::new, Collectors.toList()));
+    List<Tree> standalone = stacks.getOrDefault("", List.of());
+    stacks.remove("");
+    stacks.forEach(this::stack);
+    if (!standalone.isEmpty()) {
+      stack(unusedName(STANDALONE_STACK, stacks.keySet()), standalone);
+    }
+  }
+
+  private static String unusedName(String name, Set<String> taken) {
+    return taken.contains(name) ? unusedName(name + "-services", taken) : name;
+  }
+
+  private void stack(String name, List<Tree> services) {
+    StackFile file = new StackFile(name, swarm, report);
+    Map<String, ServiceSpec> expected = new TreeMap<>();
+    ServiceReader reader = new ServiceReader(swarm, report);
+    for (Tree service : services) {
+      String fullName = service.at("Name").text();
+      String prefix = name + "_";
+      String key = fullName.startsWith(prefix) ? fullName.substring(prefix.length()) : fullName;
+      reader
+          .read(service)
+          .ifPresent(spec -> {
+            file.add(key, spec);
+            expected.put(prefix + key, spec);
+            registry(spec);
+          });
+      if (!fullName.equals(prefix + key)) {
+        report.manualStep(
+            "Standalone services that now belong to a stack",
+            fullName
+                + " is now named "
+                + prefix
+                + key
+                + "; other services can reach it by either name");
+      }
+    }
+    if (!expected.isEmpty()) {
+      String text = YamlWriter.write(file.mapping());
+      files.put(name + STACK_FILE, Bytes.utf8(text));
+      file.contents().forEach((path, content) -> files.put(name + "/" + path, content));
+      new RoundTripCheck(name, text, file.contents(), report).compare(expected);
+    }
+  }
+
+  /**
+   * Lists the image's registry in the report, because the Swarm API does not return registry
+   * credentials.
+   */
+  private void registry(ServiceSpec spec) {
+    String registry = ImageName.of(spec.task().container().image()).registry();
+    if (!registry.isEmpty()) {
+      report.manualStep(
+          "Registries that may require a login on each node", "`docker login " + registry + "`");
+    }
+  }
+
+  private void networks() {
+    List<String> documents = new ArrayList<>();
+    for (Tree network : byName(swarm.networks())) {
+      boolean userCreated =
+          network.at("Scope").text().equals("swarm")
+              && !network.at("Ingress").isTrue()
+              && !network.at("Labels").stringMap().containsKey("com.docker.swarm.predefined");
+      if (userCreated && SwarmSnapshot.stackOf(network).isEmpty()) {
+        SwarmNetwork settings = SwarmNetwork.of(network, swarm.cluster(), report);
+        documents.add(
+            DocumentWriter.write(
+                NativeKind.NETWORK,
+                network.at("Name"),
+                SwarmSnapshot.sortedMapping(settings.labels()),
+                settings.toDocumentSpec()));
+      }
+    }
+    put("networks.yml", documents);
+  }
+
+  private void configs() {
+    List<String> documents = new ArrayList<>();
+    for (Tree config : byName(specs(swarm.configs()))) {
+      String name = config.at("Name").text();
+      String path = StackFile.CONFIG_DIRECTORY + name;
+      boolean template = config.at("Templating").at("Name").isPresent();
+      if (!SwarmSnapshot.stackOf(config).isEmpty()) {
+        continue;
+      }
+      files.put(path, SwarmSnapshot.content(config));
+      if (template) {
+        report.manualStep(
+            "Templated configs that must be created manually",
+            "`skep config create --template-driver golang " + name + " " + path + "`");
+      } else {
+        documents.add(
+            DocumentWriter.write(
+                NativeKind.CONFIG,
+                config.at("Name"),
+                SwarmSnapshot.sortedMapping(SwarmSnapshot.labels(config)),
+                Map.of("file", Tree.of("./" + path))));
+      }
+    }
+    put("configs.yml", documents);
+  }
+
+  private void nodes() {
+    Map<String, Long> hostnames =
+        swarm.nodes().stream()
+            .collect(Collectors.groupingBy(SwarmSnapshot::hostname, Collectors.counting()));
+    List<String> documents = new ArrayList<>();
+    for (Tree node :
+        swarm.nodes().stream().sorted(Comparator.comparing(SwarmSnapshot::hostname)).toList()) {
+      Tree spec = node.at("Spec");
+      Tree availability = spec.at("Availability");
+      boolean active = availability.text().equals("active");
+      if (active && !spec.at("Labels").isPresent()) {
+        continue;
+      }
+      if (hostnames.getOrDefault(SwarmSnapshot.hostname(node), 0L) > 1) {
+        report.notImported(
+            "node " + SwarmSnapshot.hostname(node),
+            "several nodes have this hostname: set their labels by node ID with skep node update");
+        continue;
+      }
+      documents.add(
+          DocumentWriter.write(
+              NativeKind.NODE,
+              Tree.of(SwarmSnapshot.hostname(node)),
+              SwarmSnapshot.sortedMapping(SwarmSnapshot.labels(spec)),
+              active ? Map.of() : Map.of("availability", availability)));
+    }
+    put("nodes.yml", documents);
+  }
+
+  private void secrets() {
+    for (Tree secret : specs(swarm.secrets())) {
+      report.manualStep(
+          "Secrets that must be created manually because Swarm does not expose their contents",
+          "`skep secret create " + secret.at("Name").text() + " FILE`");
+    }
+  }
+
+  private static List<Tree> specs(List<Tree> objects) {
+    return objects.stream().map(object -> object.at("Spec")).toList();
+  }
+
+  private static List<Tree> byName(List<Tree> objects) {
+    return objects.stream().sorted(Comparator.comparing(it -> it.at("Name").text())).toList();
+  }
+
+  private void put(String path, List<String> documents) {
+    if (!documents.isEmpty()) {
+      files.put(path, Bytes.utf8(String.join(DocumentWriter.SEPARATOR, documents)));
+    }
+  }
+}

@@ -1,5 +1,0 @@
-/** Tests of importing a Docker Swarm cluster into a directory of manifests. */
-@NullMarked
-package dev.skep.manifests.swarm;
-
-import org.jspecify.annotations.NullMarked;

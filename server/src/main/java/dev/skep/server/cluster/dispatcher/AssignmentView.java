@@ -1,0 +1,166 @@
+package dev.skep.server.cluster.dispatcher;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.PublishedPort;
+import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.ImageName;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.value.RegistryLogin;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.AssignedTask.NetworkAddress;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Pure functions that derive a node's assignments from the cluster state. */
+final class AssignmentView {
+  private AssignmentView() {}
+
+  /**
+   * Returns the assignment for a task, or empty if the task is not currently assigned to the node.
+   */
+  static Optional<AssignedTask> assigned(ClusterState state, Id node, Id task) {
+    return state
+        .task(task)
+        .filter(found -> node.equals(found.node()))
+        .flatMap(found -> assigned(state, node, found));
+  }
+
+  /**
+   * Returns all tasks assigned to a node. Terminated tasks are included because their containers
+   * are kept until the task is deleted.
+   */
+  static List<AssignedTask> all(ClusterState state, Id node) {
+    return state
+        .tasksOnNode(node)
+        .flatMap(task -> assigned(state, node, task).stream())
+        .sorted(Comparator.comparing(AssignedTask::id))
+        .toList();
+  }
+
+  private static Optional<AssignedTask> assigned(ClusterState state, Id node, Task task) {
+    return state
+        .serviceRevision(task.revision())
+        .map(revision -> {
+          List<PublishedPort> hostPorts =
+              revision.spec().endpoint().ports().stream()
+                  .filter(port -> port.mode() == PublishMode.HOST)
+                  .toList();
+          return new AssignedTask(
+              task.id(),
+              task.service(),
+              revision.spec().name(),
+              revision.spec().labels(),
+              task.slot(),
+              node,
+              desiredState(task),
+              revision.spec().task(),
+              hostPorts,
+              addresses(state, task, revision.spec()),
+              login(state, task.service(), revision.spec().task())
+                  .map(PayloadVersion::digest)
+                  .orElse(""));
+        });
+  }
+
+  private static Optional<PayloadVersion> login(ClusterState state, Id service, TaskSpec task) {
+    return state
+        .service(service)
+        .flatMap(found ->
+            RegistryLogin.select(
+                task.container().image(),
+                found.logins(),
+                state.cluster().map(Cluster::logins).orElse(List.of())))
+        .map(RegistryLogin::credentials);
+  }
+
+  /** Returns the task's network addresses, or an empty list if they have been released. */
+  private static List<NetworkAddress> addresses(ClusterState state, Task task, ServiceSpec spec) {
+    if (!task.holdsAddresses()) {
+      return List.of();
+    }
+    List<String> networks = spec.addressedNetworks();
+    return IntStream.range(0, networks.size())
+        .mapToObj(i -> {
+          Id network = state.idByName(Kind.NETWORK, networks.get(i)).orElseThrow();
+          return new NetworkAddress(network, networks.get(i), task.addresses().get(i));
+        })
+        .toList();
+  }
+
+  /**
+   * Returns the desired state to send to the node. A terminated task must never run again, even if
+   * the node has lost both its local state and the container.
+   */
+  private static TaskState desiredState(Task task) {
+    boolean terminated = task.state().isTerminal() && TaskState.SHUTDOWN.isAfter(task.desired());
+    return terminated ? TaskState.SHUTDOWN : task.desired();
+  }
+
+  /**
+   * Returns the given images that are not referenced by any service, rollback target or earlier
+   * stack revision.
+   */
+  static List<String> unusedImages(ClusterState state, List<String> images) {
+    Set<String> needed =
+        state
+            .resources(Kind.SERVICE_REVISION)
+            .map(revision ->
+                digestOf(((ServiceRevision) revision).spec().task().container().image()))
+            .collect(Collectors.toSet());
+    return images.stream().filter(image -> !needed.contains(digestOf(image))).toList();
+  }
+
+  private static String digestOf(String image) {
+    return ImageName.of(image).normalized();
+  }
+
+  /** Returns whether a task may still need its secrets, configs and registry credentials. */
+  static boolean needsPayloads(ClusterState state, AssignedTask task) {
+    return !task.desired().isAfter(TaskState.COMPLETE)
+        && state.task(task.id()).filter(found -> !found.state().isTerminal()).isPresent();
+  }
+
+  /**
+   * Returns the secret and config versions that a task references, plus its registry credentials,
+   * keyed by digest.
+   */
+  static Map<String, PayloadVersion> payloads(ClusterState state, AssignedTask task) {
+    ContainerSpec container = task.spec().container();
+    Map<String, PayloadVersion> found = new LinkedHashMap<>();
+    Stream.concat(
+            versions(state, Kind.SECRET, container.secrets()),
+            versions(state, Kind.CONFIG, container.configs()))
+        .forEach(version -> found.put(version.digest(), version));
+    if (!task.login().isEmpty()) {
+      login(state, task.service(), task.spec())
+          .ifPresent(version -> found.put(version.digest(), version));
+    }
+    return found;
+  }
+
+  private static Stream<PayloadVersion> versions(
+      ClusterState state, Kind kind, List<ContainerSpec.FileReference> files) {
+    return files.stream()
+        .flatMap(file ->
+            Optional.ofNullable(file.object())
+                .flatMap(object -> state.payload(kind, object))
+                .flatMap(payload -> payload.version(file.digest()))
+                .stream());
+  }
+}

@@ -1,0 +1,411 @@
+package dev.skep.server.cluster.dispatcher;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.store.CommitResult;
+import dev.skep.api.store.Leadership;
+import dev.skep.api.store.Store;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.SessionMessage;
+import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
+import dev.skep.api.wire.agent.SessionMessage.Hello;
+import dev.skep.api.wire.agent.SessionMessage.ImageUsageRequest;
+import dev.skep.api.wire.agent.SessionMessage.LeaseRequest;
+import dev.skep.api.wire.agent.SessionMessage.Reports;
+import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
+import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
+import dev.skep.controllers.Observations;
+import dev.skep.controllers.networks.ClusterNetworks;
+import dev.skep.server.cluster.store.ChangeFeed;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The manager side of all agent sessions. While this manager is the leader, the dispatcher sends
+ * each node its assignments and receives its status reports and heartbeats. Otherwise, it redirects
+ * nodes to the leader.
+ *
+ * <p>Commits are handled on the store's thread, which only marks what changed. A dedicated thread
+ * sends the updates.
+ */
+public final class Dispatcher implements AutoCloseable {
+  /** Minimum interval between incremental updates to a node, as in Docker Swarm. */
+  private static final Duration SEND_INTERVAL = Duration.ofMillis(100);
+
+  /**
+   * Number of updates that may be sent without delay. A new service needs several in quick
+   * succession: first its networks, then its tasks.
+   */
+  private static final int SEND_BURST = 3;
+
+  /**
+   * Interval at which heartbeats are passed to the controller driver. It is a fraction of the lease
+   * period.
+   */
+  private static final Duration OBSERVE_INTERVAL = Duration.ofMillis(250);
+
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+  private static final Logger LOG = LoggerFactory.getLogger(Dispatcher.class);
+
+  private final Id self;
+  private final Store store;
+  private final Function<PayloadVersion, Bytes> decryptPayload;
+  private final ScheduledExecutorService executor;
+  private final ObservedNodes observed;
+  private final DrainTracker drainTracker;
+  private final ReportBatcher reports;
+  private final RenewalRateLimiter renewals;
+  private final LeaseGranter leaseGranter;
+  private final ThrottledTask sendTask;
+  private final ThrottledTask observeTask;
+  private final AutoCloseable leadershipListener;
+  private final SessionRegistry sessions = new SessionRegistry();
+  private final DuplicateNodeDetector duplicateDetector = new DuplicateNodeDetector();
+  private final Set<SessionConnection> connections = ConcurrentHashMap.newKeySet();
+
+  /** Connections that arrived while the cluster had no leader. */
+  private final Map<SessionConnection, Hello> awaitingLeader = new HashMap<>();
+
+  private volatile boolean isLeader;
+  private @Nullable ChangeFeed feed;
+
+  /**
+   * @param self this manager's node ID
+   * @param store this manager's store
+   * @param decryptPayload decrypts the content of secrets and configs
+   * @param observer receives the observed state of the sessions, in order, on a single thread
+   * @param clock the clock for leases; must be the one that the controller driver uses
+   * @param random a thread-safe generator for transaction IDs
+   */
+  public Dispatcher(
+      Id self,
+      Store store,
+      Function<PayloadVersion, Bytes> decryptPayload,
+      Consumer<Observations> observer,
+      InstantSource clock,
+      RandomGenerator random) {
+    this.self = self;
+    this.store = store;
+    this.decryptPayload = decryptPayload;
+    this.executor =
+        Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().name("skep-dispatcher").daemon().factory());
+    this.observed = new ObservedNodes(clock);
+    this.drainTracker =
+        new DrainTracker(
+            clock,
+            () -> observed.appliedNetworkRevision(store.state().nodes(), sessions::hasNetworks));
+    this.reports = new ReportBatcher(store, executor, random);
+    this.renewals = new RenewalRateLimiter();
+    this.leaseGranter = new LeaseGranter(store, executor);
+    this.sendTask = new ThrottledTask(executor, SEND_INTERVAL, SEND_BURST, this::sendMarked);
+    this.observeTask =
+        new ThrottledTask(
+            executor, OBSERVE_INTERVAL, 1, () -> observer.accept(observed.observations()));
+    executor.scheduleWithFixedDelay(
+        this::check, CHECK_INTERVAL.toMillis(), CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+    this.leadershipListener =
+        store.leadership().listen(view -> executor.execute(() -> onLeadershipChange(view)));
+  }
+
+  /**
+   * Registers a new connection from a node. The caller must pass the node's messages to the
+   * returned object.
+   */
+  public SessionConnection onConnected(SessionChannel channel) {
+    SessionConnection connection = new SessionConnection(this, channel, executor);
+    connections.add(connection);
+    return connection;
+  }
+
+  private void onLeadershipChange(Leadership.View view) {
+    if (view.isSelf() != isLeader) {
+      onRoleChange(view);
+    }
+    Map<SessionConnection, Hello> retried = Map.copyOf(awaitingLeader);
+    awaitingLeader.clear();
+    retried.forEach(this::hello);
+  }
+
+  private void onRoleChange(Leadership.View view) {
+    isLeader = view.isSelf();
+    observed.clear();
+    reports.clear();
+    renewals.clear();
+    duplicateDetector.clear();
+    drainTracker.reset(store.state().revision().value());
+    if (isLeader) {
+      LOG.atInfo()
+          .addKeyValue("term", view.term())
+          .log("became the leader; serving agent sessions");
+      feed = new ChangeFeed(store, this::onCommit, this::resyncAll);
+      // Resend everything, because the state may have changed under the previous leader.
+      resyncAll();
+    } else {
+      LOG.atInfo().addKeyValue("term", view.term()).log("no longer the leader; redirecting agents");
+      stopFeed();
+      sessions.all().forEach(this::redirect);
+    }
+    observeTask.request();
+  }
+
+  private void resyncAll() {
+    sessions.markAll(store.state().revision());
+    sendTask.request();
+  }
+
+  private void onCommit(CommitResult commit) {
+    commit.changes().forEach(change -> onChange(change, commit.state()));
+    if (commit.changes().stream().anyMatch(ClusterNetworks::isAffectedBy)) {
+      sessions.markNetworks(commit.state().revision());
+      sendTask.request();
+    }
+  }
+
+  private void onChange(Change change, ClusterState state) {
+    switch (change) {
+      case Change.Created(Task task) -> mark(task.node(), task);
+      case Change.Deleted(Task task) -> mark(task.node(), task);
+      case Change.Updated(Task before, Task after) -> {
+        if (before.desired() != after.desired() || !Objects.equals(before.node(), after.node())) {
+          mark(before.node(), after);
+          mark(after.node(), after);
+        }
+      }
+      case Change.Created(Node node) -> onNodeChange(Optional.empty(), Optional.of(node), state);
+      case Change.Updated(Node before, Node after) ->
+          onNodeChange(Optional.of(before), Optional.of(after), state);
+      case Change.Deleted(Node node) -> onNodeChange(Optional.of(node), Optional.empty(), state);
+      case Change.Updated(Cluster before, Cluster after) when !before.spec().equals(after.spec()) ->
+          sessions.broadcast(InitialMessages.welcome(state));
+      default -> {
+        // Other changes do not affect assignments.
+      }
+    }
+  }
+
+  private void mark(@Nullable Id node, Task task) {
+    if (sessions.mark(node, task.id())) {
+      sendTask.request();
+    }
+  }
+
+  private void onNodeChange(Optional<Node> before, Optional<Node> after, ClusterState state) {
+    if (InitialMessages.changesManagers(before, after)) {
+      sessions.broadcast(new SessionMessage.Managers(InitialMessages.managers(state)));
+    }
+    if (after.isEmpty()) {
+      before.ifPresent(node -> remove(node.id()));
+    }
+  }
+
+  private void remove(Id node) {
+    executor.execute(() -> {
+      sessions.find(node).ifPresent(connection -> connection.close(SessionCloseCode.REMOVED));
+      observed.forget(node);
+      duplicateDetector.forget(node);
+      observeTask.request();
+    });
+  }
+
+  /** Returns the version of an assignment that should be sent to the node now. */
+  AssignedTask effectiveAssignment(ClusterState state, AssignedTask task) {
+    return drainTracker.effectiveAssignment(state, task, InitialMessages.lease(state));
+  }
+
+  private void sendMarked() {
+    try {
+      drainTracker.release(store.state()::task).forEach((task, node) -> sessions.mark(node, task));
+      if (sessions.sendMarked(store::state, decryptPayload)) {
+        sendTask.request();
+      }
+    } catch (RuntimeException e) {
+      // It is unknown which nodes received their updates, so mark all sessions for a resync. The
+      // next check retries.
+      LOG.error("internal dispatcher error while sending updates to nodes", e);
+      sessions.markAll(store.state().revision());
+    }
+  }
+
+  private void check() {
+    try {
+      ClusterState state = store.state();
+      Duration lease = InitialMessages.lease(state);
+      connections.forEach(connection -> connection.closeIfTimedOut(lease));
+      if (isLeader) {
+        sendTask.request();
+        sessions.all().forEach(connection -> renewals.requestIfNeeded(connection, state));
+        observeTask.request();
+      }
+    } catch (RuntimeException e) {
+      // Catch everything, because a scheduled task that throws is never run again.
+      LOG.error("failed to check agent sessions", e);
+    }
+  }
+
+  /**
+   * Handles a node's first message. This method and the following ones run on the dispatcher
+   * thread.
+   */
+  void hello(SessionConnection connection, Hello hello) {
+    Id node = connection.node();
+    if (!isLeader && !knowsOtherLeader()) {
+      // An election takes about a second, so hold the connection instead of making the node try
+      // another manager.
+      awaitingLeader.put(connection, hello);
+    } else if (!isLeader) {
+      redirect(connection);
+    } else if (!hello.node().equals(node)) {
+      LOG.atWarn()
+          .addKeyValue("node", node)
+          .log("the ID sent by the node does not match its certificate: {}", hello.node());
+      connection.close(SessionCloseCode.MALFORMED);
+    } else {
+      // Confirm leadership first. A leader that was paused may have been replaced, and its stale
+      // state could make the node stop tasks that should be running.
+      store
+          .latest()
+          .whenCompleteAsync(
+              (latest, failure) -> onLeadershipChecked(connection, hello, failure == null),
+              executor);
+    }
+  }
+
+  private void onLeadershipChecked(SessionConnection connection, Hello hello, boolean stillLeader) {
+    if (!connections.contains(connection) || connection.session().isPresent()) {
+      return;
+    }
+    ClusterState state = store.state();
+    if (!isLeader) {
+      hello(connection, hello);
+    } else if (!stillLeader) {
+      connection.close(SessionCloseCode.BUSY);
+    } else if (state.resource(Kind.NODE, connection.node()).isEmpty()) {
+      connection.close(SessionCloseCode.REMOVED);
+    } else if (!duplicateDetector.tryAdmit(connection.node(), hello.process())) {
+      LOG.atWarn()
+          .addKeyValue("node", connection.node())
+          .addKeyValue("address", connection.channel().remoteAddress())
+          .log("rejected a session from a cloned machine that has the same node identity");
+      connection.close(SessionCloseCode.DUPLICATE_NODE);
+    } else {
+      open(connection, hello, state);
+    }
+  }
+
+  private boolean knowsOtherLeader() {
+    return store.leadership().view().leader().filter(leader -> !leader.equals(self)).isPresent();
+  }
+
+  private void open(SessionConnection connection, Hello hello, ClusterState state) {
+    Id node = hello.node();
+    sessions.open(connection).ifPresent(previous -> previous.close(SessionCloseCode.REPLACED));
+    observed.onSessionOpened(
+        node,
+        connection.channel().remoteAddress(),
+        hello.description(),
+        InitialMessages.lease(state));
+    connection.open();
+    connection.channel().send(InitialMessages.welcome(state));
+    sessions.mark(connection);
+    sendTask.request();
+    observeTask.request();
+  }
+
+  void onHeartbeat(Id node, Heartbeat heartbeat) {
+    if (isLeader) {
+      if (observed.recordHeartbeat(node, heartbeat, InitialMessages.lease(store.state()))) {
+        sendTask.request();
+      }
+      observeTask.request();
+    }
+  }
+
+  void onReports(SessionConnection connection, Reports message) {
+    Id node = connection.node();
+    Runnable acknowledge =
+        () -> connection.channel().send(new SessionMessage.ReportsAck(message.number()));
+    if (isLeader && !reports.offer(node, message, acknowledge)) {
+      connection.close(SessionCloseCode.BUSY);
+    }
+  }
+
+  /** Handles a node's request for task leases, which only the leader can grant. */
+  void onRequest(SessionConnection connection, LeaseRequest request) {
+    if (isLeader) {
+      leaseGranter.enqueue(connection, request);
+    }
+  }
+
+  /**
+   * Handles a node's query for unused images. A stale state is acceptable here, because at worst an
+   * image is pulled again.
+   */
+  void onRequest(SessionConnection connection, ImageUsageRequest request) {
+    if (isLeader) {
+      connection
+          .channel()
+          .send(new UnusedImages(AssignmentView.unusedImages(store.state(), request.images())));
+    }
+  }
+
+  /** Relays a manager's tunnel request to the target node. Can be called from any thread. */
+  void onTunnelRequest(SessionConnection manager, TunnelRequest request) {
+    TunnelRelay.relay(store.state(), sessions, manager, request);
+  }
+
+  void onClosed(SessionConnection connection) {
+    connections.remove(connection);
+    awaitingLeader.remove(connection);
+    if (sessions.close(connection)) {
+      observed.onSessionClosed(connection.node());
+      observeTask.request();
+    }
+  }
+
+  private void redirect(SessionConnection connection) {
+    connection.channel().send(InitialMessages.redirect(store.state(), store.leadership().view()));
+    connection.close(SessionCloseCode.REDIRECTED);
+  }
+
+  private void stopFeed() {
+    if (feed != null) {
+      feed.close();
+      feed = null;
+    }
+  }
+
+  @Override
+  public void close() {
+    try {
+      leadershipListener.close();
+    } catch (Exception e) {
+      throw new IllegalStateException("failed to close the leadership listener", e);
+    }
+    stopFeed();
+    executor.shutdownNow();
+    connections.forEach(connection -> connection.close(SessionCloseCode.STOPPING));
+  }
+}

@@ -1,0 +1,78 @@
+package dev.skep.server.cluster.dispatcher;
+
+import dev.skep.api.wire.agent.NetworkEdit;
+import dev.skep.api.wire.agent.NetworkStateLine;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.SessionMessage;
+import dev.skep.api.wire.agent.SessionMessage.Networks;
+import dev.skep.controllers.networks.ClusterNetworks;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Tracks the network state that has been sent to one node in the current session. Only differences
+ * are sent, and they are computed at send time, so nothing accumulates for a slow node. Not
+ * thread-safe.
+ */
+final class NetworkFeed {
+  private final SessionChannel channel;
+  private List<NetworkStateLine> sentLines = List.of();
+  private long sequenceNumber;
+
+  /**
+   * The last revision whose network state has been sent completely; negative until the first
+   * update.
+   */
+  private long syncedRevision = -1;
+
+  NetworkFeed(SessionChannel channel) {
+    this.channel = channel;
+  }
+
+  /**
+   * Returns whether the node may have networks, either from this session or left over from an
+   * earlier one.
+   */
+  boolean mayHaveNetworks() {
+    return sequenceNumber == 0 || !sentLines.isEmpty();
+  }
+
+  /**
+   * Sends pending changes until the channel is full.
+   *
+   * @param changedRevision the revision of the last network change
+   * @param networks supplies the networks at that revision or a later one
+   * @return whether any changes remain to be sent
+   */
+  boolean send(long changedRevision, Supplier<ClusterNetworks> networks) {
+    if (syncedRevision >= changedRevision) {
+      return false;
+    }
+    if (channel.isFull()) {
+      return true; // Skip the diff, because a slow node is retried ten times per second.
+    }
+    NodeNetworks current = networks.get().forNode(channel.peer().node());
+    List<NetworkStateLine> lines = NetworkStateLine.of(current.overlays());
+    if (sequenceNumber > 0 && sentLines.isEmpty() && lines.isEmpty()) {
+      // The node has no networks, so it does not need this change.
+      syncedRevision = current.revision();
+    }
+    while (syncedRevision < current.revision()) {
+      if (channel.isFull()) {
+        return true;
+      }
+      sendPart(current, lines);
+    }
+    return false;
+  }
+
+  private void sendPart(NodeNetworks current, List<NetworkStateLine> lines) {
+    List<NetworkEdit> edits = NetworkEdit.diff(sentLines, lines, Networks.MAX_LINES);
+    boolean last = edits.stream().mapToInt(edit -> edit.add().size()).sum() < Networks.MAX_LINES;
+    sentLines = last ? lines : NetworkEdit.apply(sentLines, edits);
+    syncedRevision = last ? current.revision() : syncedRevision;
+    SessionMessage part =
+        new Networks(++sequenceNumber, last ? current.revision() : 0, current.port(), edits);
+    channel.send(part);
+  }
+}

@@ -1,0 +1,234 @@
+package dev.skep.server.cluster.dispatcher;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.Id;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.SessionMessage;
+import dev.skep.api.wire.agent.SessionMessage.Assignments;
+import dev.skep.api.wire.agent.SessionMessage.Payload;
+import dev.skep.controllers.networks.ClusterNetworks;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks what has been sent to one node and what is still pending. Changes are recorded only as
+ * task IDs and looked up at send time, so the session's memory use is bounded by the node's task
+ * count, however slow the node is.
+ *
+ * <p>Any thread may mark changes. Only one thread may send.
+ */
+final class NodeSession {
+  /** Maximum number of changes in one incremental update, as in Docker Swarm. */
+  static final int MAX_CHANGES = 100;
+
+  /**
+   * Size limit for the secret and config content in one message. The remainder is sent in separate
+   * messages after the tasks that reference it.
+   */
+  static final int MAX_PAYLOAD_BYTES = 4 * 1024 * 1024;
+
+  /**
+   * Maximum amount of secret and config content, in bytes, that the session assumes the node has
+   * cached. Beyond this amount, content is sent again when it is needed. Nodes evict unreferenced
+   * content, oldest first, but retain more than this amount.
+   */
+  private static final long MAX_TRACKED_PAYLOAD_BYTES = 16 * 1024 * 1024;
+
+  private static final Logger LOG = LoggerFactory.getLogger(NodeSession.class);
+
+  private final SessionChannel channel;
+  private final Set<String> sentDigests = new HashSet<>();
+  private long sentPayloadBytes;
+  private long sequenceNumber;
+  private final Set<Id> changedTasks = new LinkedHashSet<>();
+  private boolean fullSyncPending = true;
+  private final NetworkFeed networks;
+  private final BiFunction<ClusterState, AssignedTask, AssignedTask> assignmentMapper;
+
+  /**
+   * @param assignmentMapper maps an assignment to the version that should be sent to the node in
+   *     the given state
+   */
+  NodeSession(
+      SessionChannel channel,
+      BiFunction<ClusterState, AssignedTask, AssignedTask> assignmentMapper) {
+    this.channel = channel;
+    this.assignmentMapper = assignmentMapper;
+    this.networks = new NetworkFeed(channel);
+  }
+
+  Id node() {
+    return channel.peer().node();
+  }
+
+  SessionChannel channel() {
+    return channel;
+  }
+
+  /** Returns whether the node has cluster networks and therefore needs their updates. */
+  boolean hasNetworks() {
+    return networks.mayHaveNetworks();
+  }
+
+  /** Records that a task on this node was created, updated or deleted. */
+  synchronized void mark(Id task) {
+    if (!fullSyncPending) {
+      changedTasks.add(task);
+    }
+  }
+
+  /** Records that changes were missed, so the complete set of assignments must be sent again. */
+  synchronized void markFullSync() {
+    fullSyncPending = true;
+    changedTasks.clear();
+  }
+
+  /** Returns whether there are task changes that have not been sent yet. */
+  synchronized boolean hasPendingChanges() {
+    return fullSyncPending || !changedTasks.isEmpty();
+  }
+
+  private synchronized boolean takeFullSync() {
+    boolean due = fullSyncPending;
+    fullSyncPending = false;
+    return due;
+  }
+
+  private synchronized List<Id> takeChanged() {
+    List<Id> taken = new ArrayList<>();
+    Iterator<Id> pending = changedTasks.iterator();
+    while (pending.hasNext() && taken.size() < MAX_CHANGES) {
+      taken.add(pending.next());
+      pending.remove();
+    }
+    return taken;
+  }
+
+  /**
+   * Sends pending network changes until the channel is full. Networks are sent before tasks because
+   * the containers depend on them.
+   *
+   * @param changedRevision the revision of the last network change
+   * @param snapshot supplies the networks at that revision or a later one
+   * @return whether any changes remain to be sent
+   */
+  boolean sendNetworks(long changedRevision, Supplier<ClusterNetworks> snapshot) {
+    return networks.send(changedRevision, snapshot);
+  }
+
+  /**
+   * Sends pending task changes until the channel is full.
+   *
+   * @param state supplies a state that includes every change marked before this call
+   * @return whether any changes remain to be sent
+   */
+  boolean send(Supplier<ClusterState> state, Function<PayloadVersion, Bytes> decryptPayload) {
+    if (channel.isFull()) {
+      return true;
+    }
+    if (takeFullSync()) {
+      ClusterState current = state.get();
+      sendTasks(current, decryptPayload, true, AssignmentView.all(current, node()), List.of());
+    }
+    while (!channel.isFull()) {
+      List<Id> batch = takeChanged();
+      if (batch.isEmpty()) {
+        return false;
+      }
+      sendChanges(state.get(), decryptPayload, batch);
+    }
+    return true;
+  }
+
+  private void sendChanges(
+      ClusterState state, Function<PayloadVersion, Bytes> decryptPayload, List<Id> batch) {
+    List<AssignedTask> put = new ArrayList<>();
+    List<Id> removed = new ArrayList<>();
+    for (Id task : batch) {
+      AssignmentView.assigned(state, node(), task)
+          .ifPresentOrElse(put::add, () -> removed.add(task));
+    }
+    sendTasks(state, decryptPayload, false, put, removed);
+  }
+
+  private void sendTasks(
+      ClusterState state,
+      Function<PayloadVersion, Bytes> decryptPayload,
+      boolean complete,
+      List<AssignedTask> tasks,
+      List<Id> removed) {
+    List<AssignedTask> put =
+        tasks.stream().map(task -> assignmentMapper.apply(state, task)).toList();
+    List<List<Payload>> payloadChunks = payloadChunks(state, decryptPayload, put);
+    send(complete, put, removed, payloadChunks.isEmpty() ? List.of() : payloadChunks.getFirst());
+    // The node waits for missing secrets and configs, so they can be sent in later messages.
+    payloadChunks.stream().skip(1).forEach(chunk -> send(false, List.of(), List.of(), chunk));
+  }
+
+  /**
+   * Returns the secret and config content that the tasks reference and that has not been sent in
+   * this session yet, split into chunks of limited size.
+   */
+  private List<List<Payload>> payloadChunks(
+      ClusterState state, Function<PayloadVersion, Bytes> decryptPayload, List<AssignedTask> put) {
+    List<List<Payload>> payloadChunks = new ArrayList<>();
+    int bytes = MAX_PAYLOAD_BYTES;
+    for (AssignedTask task : put) {
+      if (!AssignmentView.needsPayloads(state, task)) {
+        continue;
+      }
+      for (PayloadVersion version : AssignmentView.payloads(state, task).values()) {
+        Optional<Payload> payload = loadIfUnsent(version, decryptPayload);
+        if (payload.isPresent()) {
+          if (bytes >= MAX_PAYLOAD_BYTES) {
+            payloadChunks.add(new ArrayList<>());
+            bytes = 0;
+          }
+          payloadChunks.getLast().add(payload.get());
+          bytes += payload.get().content().length();
+        }
+      }
+    }
+    return payloadChunks;
+  }
+
+  private Optional<Payload> loadIfUnsent(
+      PayloadVersion version, Function<PayloadVersion, Bytes> decryptPayload) {
+    if (!sentDigests.add(version.digest())) {
+      return Optional.empty();
+    }
+    try {
+      Bytes content = decryptPayload.apply(version);
+      sentPayloadBytes += content.length();
+      if (sentPayloadBytes > MAX_TRACKED_PAYLOAD_BYTES) {
+        sentDigests.clear();
+        sentPayloadBytes = 0;
+      }
+      return Optional.of(new Payload(version.digest(), content));
+    } catch (IllegalStateException e) {
+      // The node will report the missing content in the task's status, where the user can see it.
+      LOG.atWarn()
+          .addKeyValue("node", node())
+          .log("cannot send a secret or config: {}", e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  private void send(
+      boolean complete, List<AssignedTask> put, List<Id> removed, List<Payload> payloads) {
+    SessionMessage message = new Assignments(++sequenceNumber, complete, put, removed, payloads);
+    channel.send(message);
+  }
+}

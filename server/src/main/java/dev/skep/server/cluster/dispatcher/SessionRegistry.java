@@ -1,0 +1,177 @@
+package dev.skep.server.cluster.dispatcher;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.Id;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Revision;
+import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.wire.agent.SessionMessage;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the open sessions and which of them have pending updates. Any thread may mark a session.
+ * Only one thread may open sessions, send to them and close them.
+ */
+final class SessionRegistry {
+  /**
+   * Maximum number of nodes that receive task updates in one round. The overhead per message is
+   * much higher than the cost per task, so when thousands of nodes have updates, they are served in
+   * turn and each receives several tasks per message.
+   */
+  static final int MAX_NODES_PER_ROUND = 100;
+
+  private final Map<Id, SessionConnection> sessions = new ConcurrentHashMap<>();
+  private final Set<SessionConnection> marked = ConcurrentHashMap.newKeySet();
+
+  private final NetworkSnapshotCache networks = new NetworkSnapshotCache();
+
+  /**
+   * The sessions waiting for task updates, in the order in which they are served. Accessed only by
+   * the sending thread.
+   */
+  private final SequencedSet<SessionConnection> sendQueue = new LinkedHashSet<>();
+
+  /** Registers a session and returns the node's previous session, if it replaced one. */
+  Optional<SessionConnection> open(SessionConnection connection) {
+    return Optional.ofNullable(sessions.put(connection.node(), connection));
+  }
+
+  /** Removes a connection and returns whether it was the node's current session. */
+  boolean close(SessionConnection connection) {
+    marked.remove(connection);
+    sendQueue.remove(connection);
+    return sessions.remove(connection.node(), connection);
+  }
+
+  Optional<SessionConnection> find(Id node) {
+    return Optional.ofNullable(sessions.get(node));
+  }
+
+  /**
+   * Returns whether a node has cluster networks. A node without a session is assumed to have them.
+   */
+  boolean hasNetworks(Id node) {
+    return find(node)
+        .flatMap(SessionConnection::session)
+        .map(NodeSession::hasNetworks)
+        .orElse(true);
+  }
+
+  Collection<SessionConnection> all() {
+    return sessions.values();
+  }
+
+  /**
+   * Records that a task was created, updated or deleted. Returns whether its node has a session.
+   */
+  boolean mark(@Nullable Id node, Id task) {
+    @Nullable SessionConnection connection = node == null ? null : sessions.get(node);
+    if (connection == null) {
+      return false;
+    }
+    connection.session().ifPresent(session -> session.mark(task));
+    marked.add(connection);
+    return true;
+  }
+
+  /** Marks a connection as having pending updates. */
+  void mark(SessionConnection connection) {
+    marked.add(connection);
+  }
+
+  /** Records a network change, which may affect every node. */
+  void markNetworks(Revision changed) {
+    networks.markChanged(changed);
+    marked.addAll(sessions.values());
+  }
+
+  /**
+   * Schedules a full resync of all nodes after changes were missed.
+   *
+   * @param latest a revision that includes the missed changes
+   */
+  void markAll(Revision latest) {
+    networks.markChanged(latest);
+    sessions
+        .values()
+        .forEach(connection -> {
+          connection.session().ifPresent(NodeSession::markFullSync);
+          marked.add(connection);
+        });
+  }
+
+  /** Sends a message to all nodes. */
+  void broadcast(SessionMessage message) {
+    sessions.values().forEach(connection -> connection.channel().send(message));
+  }
+
+  /**
+   * Sends assignments to the marked sessions until their channels are full.
+   *
+   * @param state supplies a state that includes every change marked before this call
+   * @return whether any updates remain to be sent
+   */
+  boolean sendMarked(Supplier<ClusterState> state, Function<PayloadVersion, Bytes> decryptPayload) {
+    List<SessionConnection> batch = List.copyOf(marked);
+    batch.forEach(marked::remove);
+    boolean anyPending = sendNetworks(batch, state);
+    batch.stream().filter(SessionRegistry::isBehind).forEach(sendQueue::add);
+    int served = 0;
+    while (served < MAX_NODES_PER_ROUND && !sendQueue.isEmpty()) {
+      SessionConnection connection = sendQueue.removeFirst();
+      // A node that is not reading receives nothing, so it does not count toward the limit.
+      served += connection.channel().isFull() ? 0 : 1;
+      boolean pending =
+          connection.session().map(session -> session.send(state, decryptPayload)).orElse(false);
+      connection.recordSendResult(pending);
+      if (pending) {
+        marked.add(connection);
+        anyPending = true;
+      }
+    }
+    return anyPending || !sendQueue.isEmpty();
+  }
+
+  /**
+   * Returns whether a session must be included in the next round of updates. A stalled session is
+   * included to check whether it has recovered.
+   */
+  private static boolean isBehind(SessionConnection connection) {
+    return connection.isStuck()
+        || connection.channel().isFull()
+        || connection.session().filter(NodeSession::hasPendingChanges).isPresent();
+  }
+
+  /** Sends network updates. They are sent before tasks because the containers depend on them. */
+  private boolean sendNetworks(List<SessionConnection> batch, Supplier<ClusterState> state) {
+    long changed = networks.beginRound();
+    long startNanos = System.nanoTime();
+    boolean anyPending = false;
+    for (SessionConnection connection : batch) {
+      boolean pending =
+          connection
+              .session()
+              .map(session -> session.sendNetworks(changed, () -> networks.networks(state)))
+              .orElse(false);
+      if (pending) {
+        marked.add(connection);
+        anyPending = true;
+      }
+    }
+    if (networks.endRound(System.nanoTime() - startNanos)) {
+      marked.addAll(batch);
+      anyPending = true;
+    }
+    return anyPending;
+  }
+}

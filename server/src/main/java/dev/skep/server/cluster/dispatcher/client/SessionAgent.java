@@ -1,0 +1,61 @@
+package dev.skep.server.cluster.dispatcher.client;
+
+import dev.skep.api.model.Node;
+import dev.skep.api.wire.agent.SessionMessage;
+import dev.skep.api.wire.agent.SessionMessage.Assignments;
+import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
+import dev.skep.api.wire.agent.SessionMessage.Networks;
+import dev.skep.api.wire.agent.SessionMessage.Reports;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The operations that a session needs from the node's agent. Methods are called by one thread at a
+ * time.
+ */
+public interface SessionAgent {
+  /** Returns the description of this host. May query the engine. */
+  Node.Description describe();
+
+  /**
+   * Applies an update to the node's networks.
+   *
+   * @return true if the update is in sequence; if false, the session must be restarted
+   */
+  boolean applyNetworks(Networks change);
+
+  /** Returns the heartbeat to send now. Must return quickly. */
+  Heartbeat heartbeat();
+
+  /**
+   * Called when a new session starts. Report numbering restarts at 1, and unacknowledged reports
+   * are sent again.
+   */
+  void onSessionStart();
+
+  /** Called when the session ends. The node has no manager until the next session starts. */
+  void onSessionEnd();
+
+  /**
+   * Applies task assignments.
+   *
+   * @return true if they are in sequence; if false, the session must be restarted
+   */
+  boolean assign(Assignments assignments);
+
+  /** Returns the next reports to send, or empty if there are none. */
+  Optional<Reports> nextReports();
+
+  /**
+   * Returns the requests that are ready to be sent to the manager.
+   *
+   * @param due whether earlier requests are due to be repeated
+   */
+  List<SessionMessage> pendingRequests(boolean due);
+
+  /** Handles a manager's response to a request sent in this session. */
+  void onResponse(SessionMessage response);
+
+  /** Called when this session's reports up to the given number have been committed. */
+  void onAcknowledged(long number);
+}

@@ -1,0 +1,372 @@
+package dev.skep.server.cluster.dispatcher.client;
+
+import dev.skep.api.Id;
+import dev.skep.api.wire.agent.SessionMessage;
+import dev.skep.api.wire.agent.SessionMessage.Assignments;
+import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
+import dev.skep.api.wire.agent.SessionMessage.Hello;
+import dev.skep.api.wire.agent.SessionMessage.LeaseGrant;
+import dev.skep.api.wire.agent.SessionMessage.Managers;
+import dev.skep.api.wire.agent.SessionMessage.Networks;
+import dev.skep.api.wire.agent.SessionMessage.Redirect;
+import dev.skep.api.wire.agent.SessionMessage.Reports;
+import dev.skep.api.wire.agent.SessionMessage.ReportsAck;
+import dev.skep.api.wire.agent.SessionMessage.TunnelCommand;
+import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
+import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
+import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
+import dev.skep.api.wire.agent.SessionMessage.Welcome;
+import dev.skep.server.cluster.dispatcher.SessionCloseCode;
+import dev.skep.server.cluster.dispatcher.client.ManagerLink.Event;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The node side of the agent session. It finds the leader, stays connected to it, passes its
+ * messages to the agent, and sends the agent's reports. All work runs sequentially on one virtual
+ * thread.
+ */
+public final class SessionClient implements AutoCloseable {
+  private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
+  private static final Duration MAX_BACKOFF = Duration.ofSeconds(2);
+
+  /**
+   * Timeout for the response to the hello message, which may be delayed until a leader election
+   * completes.
+   */
+  private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(5);
+
+  /**
+   * Maximum time that closing waits for the session thread, which may be blocked in a call to the
+   * engine.
+   */
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+
+  /**
+   * Maximum number of redirects to follow without a delay. The limit is exceeded only while the
+   * cluster has no leader.
+   */
+  private static final int MAX_REDIRECTS = 3;
+
+  private static final Logger LOG = LoggerFactory.getLogger(SessionClient.class);
+
+  private final Id node;
+  private final SessionAgent agent;
+  private final KnownManagers managers;
+  private final ManagerLink.Connector connector;
+  private final MembershipListener membership;
+  private final TunnelRequestListener tunnels;
+  private final ReconnectBackoff backoff;
+  private final AtomicReference<@Nullable ManagerLink> current = new AtomicReference<>();
+  private final Id process;
+  private final Thread thread;
+  private volatile boolean established;
+  private volatile boolean closed;
+  private int redirects;
+
+  /** Callbacks for changes to the node's membership. Implementations may block. */
+  public interface MembershipListener {
+    /** Renews the node's certificate, which no longer matches its role. */
+    void renewCertificate() throws IOException;
+
+    /** Called when the node has been removed from the cluster. */
+    void onRemoved();
+
+    /** Called when another machine was already using this node's identity. */
+    void onDuplicateIdentity();
+
+    /** Called when the leader has accepted a session, which clears any earlier membership error. */
+    void onSessionEstablished();
+  }
+
+  /**
+   * Creates a client that, once started, runs until it is closed.
+   *
+   * @param node this node's ID
+   * @param managers the managers to connect to
+   * @param connector opens connections to managers
+   * @param random the source of backoff jitter
+   */
+  public SessionClient(
+      Id node,
+      SessionAgent agent,
+      KnownManagers managers,
+      ManagerLink.Connector connector,
+      MembershipListener membership,
+      TunnelRequestListener tunnels,
+      RandomGenerator random) {
+    this.node = node;
+    this.agent = agent;
+    this.managers = managers;
+    this.connector = connector;
+    this.membership = membership;
+    this.tunnels = tunnels;
+    this.backoff = new ReconnectBackoff(random, MIN_BACKOFF, MAX_BACKOFF);
+    this.process = Id.random(random);
+    this.thread = Thread.ofVirtual().name("skep-session").unstarted(this::run);
+  }
+
+  /** Starts the session thread. */
+  public void start() {
+    thread.start();
+  }
+
+  /** Signals that the agent has reports to send. Non-blocking and thread-safe. */
+  public void reportsAvailable() {
+    @Nullable ManagerLink link = current.get();
+    if (link != null) {
+      link.wake();
+    }
+  }
+
+  /**
+   * Sends this manager's tunnel request to the leader. Non-blocking and thread-safe.
+   *
+   * @return false if this node currently has no session with the leader
+   */
+  public boolean send(TunnelRequest request) {
+    @Nullable ManagerLink link = current.get();
+    if (!established || link == null) {
+      return false;
+    }
+    link.send(request);
+    return true;
+  }
+
+  private void run() {
+    while (!closed) {
+      try {
+        Thread.sleep(attempt(managers.next()));
+      } catch (InterruptedException e) {
+        // Only close() interrupts this thread.
+        return;
+      }
+    }
+  }
+
+  /** Runs one connection until it ends, and returns the delay before the next attempt. */
+  private Duration attempt(String address) throws InterruptedException {
+    try (ManagerLink link = connector.open(address)) {
+      current.set(link);
+      return runSession(link, address);
+    } catch (IOException e) {
+      LOG.atDebug()
+          .addKeyValue("manager", address)
+          .log("cannot establish a session: {}", e.getMessage());
+    } catch (RuntimeException e) {
+      if (closed) {
+        // The agent may have converted the interrupt from close() into another exception.
+        throw new InterruptedException();
+      }
+      LOG.atError().addKeyValue("manager", address).setCause(e).log("session failed");
+    } finally {
+      if (established) {
+        agent.onSessionEnd();
+      }
+      established = false;
+      current.set(null);
+    }
+    managers.markFailed(address);
+    return backoff.next();
+  }
+
+  private Duration runSession(ManagerLink link, String address)
+      throws IOException, InterruptedException {
+    link.send(new Hello(node, agent.describe(), process));
+    Event response = awaitHelloResponse(link);
+    return switch (response) {
+      case Event.Received(Welcome welcome) -> {
+        LOG.atInfo().addKeyValue("manager", address).log("session opened");
+        yield serve(link, welcome, address);
+      }
+      case Event.Received(Redirect redirect) -> followRedirect(redirect);
+      case Event.Closed closedByManager -> handleClose(closedByManager);
+      default -> throw new IOException("unexpected response to hello: " + response);
+    };
+  }
+
+  private static Event awaitHelloResponse(ManagerLink link)
+      throws IOException, InterruptedException {
+    Event event;
+    do {
+      event = link.next(HELLO_TIMEOUT).orElseThrow(() -> new IOException("no response to hello"));
+    } while (event instanceof Event.Woken);
+    return event;
+  }
+
+  private Duration followRedirect(Redirect redirect) {
+    managers.update(redirect.managers());
+    if (redirect.leaderAddress().isEmpty()) {
+      return backoff.next();
+    }
+    managers.prefer(redirect.leaderAddress());
+    return ++redirects <= MAX_REDIRECTS ? Duration.ZERO : backoff.next();
+  }
+
+  private Duration serve(ManagerLink link, Welcome welcome, String address)
+      throws IOException, InterruptedException {
+    managers.update(welcome.managers());
+    membership.onSessionEstablished();
+    managers.markConnected(address);
+    backoff.reset();
+    redirects = 0;
+    agent.onSessionStart();
+    established = true;
+    ActiveSession session = new ActiveSession(link, welcome);
+    while (!closed) {
+      Event event = session.next();
+      switch (event) {
+        case Event.Received(Redirect redirect) -> {
+          return followRedirect(redirect);
+        }
+        case Event.Received(SessionMessage message) -> session.handle(message);
+        case Event.Woken woken -> {
+          // Pending messages are sent before waiting for the next event.
+        }
+        case Event.Closed closedByManager -> {
+          LOG.atInfo().addKeyValue("manager", address).log("session ended: {}", closedByManager);
+          managers.markFailed(address);
+          return handleClose(closedByManager);
+        }
+      }
+    }
+    return Duration.ZERO;
+  }
+
+  private Duration handleClose(Event.Closed end) throws IOException {
+    Optional<SessionCloseCode> reason = SessionCloseCode.of(end.code());
+    if (reason.equals(Optional.of(SessionCloseCode.RENEW))) {
+      membership.renewCertificate();
+      return Duration.ZERO;
+    }
+    if (reason.equals(Optional.of(SessionCloseCode.REMOVED))) {
+      // The node's tasks have been rescheduled elsewhere or are no longer needed.
+      stopAllTasks();
+      membership.onRemoved();
+      return MAX_BACKOFF;
+    }
+    if (reason.equals(Optional.of(SessionCloseCode.DUPLICATE_NODE))) {
+      // The tasks are running on the original machine.
+      stopAllTasks();
+      membership.onDuplicateIdentity();
+      return MAX_BACKOFF;
+    }
+    return backoff.next();
+  }
+
+  private void stopAllTasks() {
+    agent.assign(new Assignments(1, true, List.of(), List.of(), List.of()));
+  }
+
+  /**
+   * An established session. It sends heartbeats and reports, and checks that the manager is still
+   * responsive.
+   */
+  private final class ActiveSession {
+    private final ManagerLink link;
+    private Duration period;
+    private Duration lease;
+    private long nextHeartbeatNanos = System.nanoTime();
+    private long unacknowledgedReport;
+    private Heartbeat lastHeartbeat = new Heartbeat(0);
+
+    ActiveSession(ManagerLink link, Welcome welcome) {
+      this.link = link;
+      this.period = welcome.heartbeatPeriod();
+      this.lease = welcome.lease();
+    }
+
+    /** Sends any pending messages and waits for the next event. */
+    Event next() throws IOException, InterruptedException {
+      while (true) {
+        sendReports();
+        long now = System.nanoTime();
+        boolean due = now - nextHeartbeatNanos >= 0;
+        agent.pendingRequests(due).forEach(link::send);
+        Heartbeat heartbeat = agent.heartbeat();
+        // Send a changed heartbeat immediately, because draining tasks wait until every node has
+        // confirmed the network update.
+        if (due || !heartbeat.equals(lastHeartbeat)) {
+          lastHeartbeat = heartbeat;
+          link.sendHeartbeat(heartbeat);
+          nextHeartbeatNanos = now + period.toNanos();
+        }
+        Optional<Event> event = link.next(Duration.ofNanos(nextHeartbeatNanos - now));
+        if (event.isPresent()) {
+          return event.get();
+        }
+        if (link.idleTime().compareTo(lease) > 0) {
+          throw new IOException("the manager has not responded for " + lease.toMillis() + " ms");
+        }
+      }
+    }
+
+    /**
+     * Sends the next reports. Only one message is in flight at a time, so a slow leader receives
+     * fewer reports instead of a growing backlog.
+     */
+    private void sendReports() {
+      if (unacknowledgedReport == 0) {
+        Optional<Reports> reports = agent.nextReports();
+        if (reports.isPresent()) {
+          unacknowledgedReport = reports.get().number();
+          link.send(reports.get());
+        }
+      }
+    }
+
+    void handle(SessionMessage message) throws IOException {
+      switch (message) {
+        case Assignments assignments -> {
+          if (!agent.assign(assignments)) {
+            throw new IOException(
+                "assignments message " + assignments.number() + " is out of sequence");
+          }
+        }
+        case Networks networks -> {
+          if (!agent.applyNetworks(networks)) {
+            throw new IOException("networks message " + networks.number() + " is out of sequence");
+          }
+        }
+        case ReportsAck(long number) -> {
+          agent.onAcknowledged(number);
+          unacknowledgedReport = number >= unacknowledgedReport ? 0 : unacknowledgedReport;
+        }
+        case LeaseGrant _, UnusedImages _ -> agent.onResponse(message);
+        case TunnelCommand order -> tunnels.connectBack(order);
+        case TunnelRejected rejection -> tunnels.onRejected(rejection);
+        case Managers(List<SessionMessage.ManagerAddress> addresses) -> managers.update(addresses);
+        case Welcome changed -> {
+          period = changed.heartbeatPeriod();
+          lease = changed.lease();
+          nextHeartbeatNanos = System.nanoTime();
+          managers.update(changed.managers());
+        }
+        default ->
+            throw new IOException(
+                "unexpected message from the manager: " + message.getClass().getSimpleName());
+      }
+    }
+  }
+
+  /** Ends the session, blocking briefly. The agent keeps running but is no longer called. */
+  @Override
+  public void close() {
+    closed = true;
+    thread.interrupt();
+    try {
+      if (thread.isAlive()) {
+        thread.join(CLOSE_TIMEOUT);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

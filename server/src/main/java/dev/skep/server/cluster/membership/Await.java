@@ -1,0 +1,59 @@
+package dev.skep.server.cluster.membership;
+
+import java.time.Duration;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/** Blocks on a {@link CompletionStage}. Intended for use on virtual threads. */
+public final class Await {
+  /** Default timeout. It is longer than any store timeout, so reaching it indicates a bug. */
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
+
+  private Await() {}
+
+  /**
+   * Waits for a stage and returns its result.
+   *
+   * @throws RuntimeException the stage's own exception, unwrapped
+   */
+  public static <T> T on(CompletionStage<T> stage) {
+    return on(stage, DEFAULT_TIMEOUT);
+  }
+
+  /**
+   * Waits up to the given timeout for a stage and returns its result.
+   *
+   * @throws LifecycleException {@link LifecycleException#timeout} if the timeout expires
+   * @throws RuntimeException the stage's own exception, unwrapped
+   */
+  public static <T> T on(CompletionStage<T> stage, Duration timeout) {
+    try {
+      return stage.toCompletableFuture().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (ExecutionException e) {
+      if (cause(e) instanceof RuntimeException unchecked) {
+        throw unchecked;
+      }
+      throw new IllegalStateException("unexpected checked exception or error", e);
+    } catch (TimeoutException e) {
+      throw LifecycleException.timeout();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted while waiting", e);
+    }
+  }
+
+  /**
+   * Returns the underlying cause of a failure, without any {@link ExecutionException} or {@link
+   * CompletionException} wrappers.
+   */
+  public static Throwable cause(Throwable failure) {
+    @Nullable Throwable inner = failure.getCause();
+    boolean wrapped =
+        failure instanceof ExecutionException || failure instanceof CompletionException;
+    return wrapped && inner != null ? cause(inner) : failure;
+  }
+}

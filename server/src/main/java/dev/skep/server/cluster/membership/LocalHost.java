@@ -1,0 +1,25 @@
+package dev.skep.server.cluster.membership;
+
+import dev.skep.api.model.Node;
+import java.util.List;
+
+/**
+ * Provides information about the local host, whether or not it is part of a cluster. Calls return
+ * quickly.
+ */
+public interface LocalHost {
+  /** Returns the most recently collected description of the host. */
+  Node.Description description();
+
+  /**
+   * Returns the reason why the container engine is unavailable, or an empty string if it is
+   * available.
+   */
+  String engineError();
+
+  /**
+   * Returns the known node addresses of the Docker Swarm cluster that the local Docker Engine
+   * belongs to, or an empty list if the engine is not part of a swarm.
+   */
+  List<String> swarmNodeAddresses();
+}

@@ -1,0 +1,238 @@
+package dev.skep.server.cluster.membership;
+
+import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.server.cluster.pki.ClusterKey;
+import dev.skep.server.cluster.pki.Credentials;
+import dev.skep.server.cluster.pki.PrivateFile;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Manages the cluster membership files in the data directory. They are stored in a single directory
+ * that is created and removed by an atomic rename, so a crash never leaves an incomplete set of
+ * files.
+ */
+public final class MemberFiles {
+  private static final String MEMBER_DIRECTORY = "member";
+  private static final String STAGING_DIRECTORY = "member.next";
+  private static final String REMOVED_DIRECTORY_PREFIX = "member.removed";
+  private static final String JOIN_ATTEMPT_FILE = "joining.json";
+  private static final String RECORD_FILE = "node.json";
+  private static final String CREDENTIALS_FILE = "node.pem";
+  private static final String CLUSTER_KEY_FILE = "cluster.key";
+  private static final String BOOTSTRAP_FILE = "bootstrap.json";
+
+  private final Path root;
+  private final Path member;
+
+  /**
+   * Creates an accessor for the membership files.
+   *
+   * @param root the data directory, which must exist
+   */
+  public MemberFiles(Path root) {
+    this.root = root;
+    this.member = root.resolve(MEMBER_DIRECTORY);
+  }
+
+  /**
+   * Creates a symbolic link to the membership directory, so that CLI commands can find it even when
+   * skepd is not running. The link reveals nothing to users who cannot read the data directory.
+   *
+   * @param link the path of the link, which is replaced if it exists
+   */
+  public void createLink(Path link) throws IOException {
+    Path staging = link.resolveSibling(link.getFileName() + ".next");
+    Files.deleteIfExists(staging);
+    Files.createSymbolicLink(staging, member.toAbsolutePath());
+    Files.move(staging, link, StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  /** Removes the files left behind by operations that were interrupted by a crash. */
+  public void cleanUp() throws IOException {
+    delete(root.resolve(STAGING_DIRECTORY));
+    try (Stream<Path> all = Files.list(root)) {
+      List<Path> removed =
+          all.filter(path -> path.getFileName().toString().startsWith(REMOVED_DIRECTORY_PREFIX))
+              .toList();
+      for (Path path : removed) {
+        delete(path);
+      }
+    }
+    if (isMember()) {
+      deleteJoinAttempt();
+    }
+  }
+
+  public boolean isMember() {
+    return Files.isDirectory(member);
+  }
+
+  /**
+   * Atomically creates the membership files.
+   *
+   * @param key the cluster key, or null for a worker
+   * @param bootstrapRecord the bootstrap record of a new cluster, or null when joining an existing
+   *     cluster
+   */
+  public void create(
+      MemberRecord record,
+      Credentials credentials,
+      @Nullable ClusterKey key,
+      @Nullable BootstrapRecord bootstrapRecord)
+      throws IOException {
+    Path staging = root.resolve(STAGING_DIRECTORY);
+    delete(staging);
+    PrivateFile.directory(staging);
+    writeJson(staging.resolve(RECORD_FILE), record);
+    credentials.save(staging.resolve(CREDENTIALS_FILE));
+    if (key != null) {
+      key.save(staging.resolve(CLUSTER_KEY_FILE));
+    }
+    if (bootstrapRecord != null) {
+      writeJson(staging.resolve(BOOTSTRAP_FILE), bootstrapRecord);
+    }
+    PrivateFile.rename(staging, member);
+    deleteJoinAttempt();
+  }
+
+  /**
+   * Atomically removes the membership files. After a crash, the membership is either intact or
+   * fully removed.
+   */
+  public void remove() throws IOException {
+    if (isMember()) {
+      Path removed = root.resolve(REMOVED_DIRECTORY_PREFIX + "." + System.nanoTime());
+      PrivateFile.rename(member, removed);
+      delete(removed);
+    }
+    deleteJoinAttempt();
+  }
+
+  public MemberRecord record() throws IOException {
+    return readJson(member.resolve(RECORD_FILE), MemberRecord.class);
+  }
+
+  public void save(MemberRecord record) throws IOException {
+    writeJson(member.resolve(RECORD_FILE), record);
+  }
+
+  public Credentials credentials() throws IOException {
+    return Credentials.load(member.resolve(CREDENTIALS_FILE));
+  }
+
+  public void save(Credentials credentials) throws IOException {
+    credentials.save(member.resolve(CREDENTIALS_FILE));
+  }
+
+  public ClusterKey clusterKey() throws IOException {
+    return ClusterKey.load(member.resolve(CLUSTER_KEY_FILE));
+  }
+
+  public void save(ClusterKey key) throws IOException {
+    key.save(member.resolve(CLUSTER_KEY_FILE));
+  }
+
+  /**
+   * Deletes the Raft store after this manager has been removed from the Raft cluster. The data must
+   * never be reused.
+   */
+  public void deleteStore() throws IOException {
+    delete(store());
+  }
+
+  /** Deletes the manager-only files after this node has been demoted to a worker. */
+  public void deleteManagerFiles() throws IOException {
+    Files.deleteIfExists(member.resolve(CLUSTER_KEY_FILE));
+    Files.deleteIfExists(member.resolve(BOOTSTRAP_FILE));
+    delete(store());
+  }
+
+  public Optional<BootstrapRecord> bootstrapRecord() throws IOException {
+    Path file = member.resolve(BOOTSTRAP_FILE);
+    return Files.exists(file)
+        ? Optional.of(readJson(file, BootstrapRecord.class))
+        : Optional.empty();
+  }
+
+  public void deleteBootstrapRecord() throws IOException {
+    Files.deleteIfExists(member.resolve(BOOTSTRAP_FILE));
+  }
+
+  public Optional<JoinAttempt> joinAttempt() throws IOException {
+    Path file = root.resolve(JOIN_ATTEMPT_FILE);
+    return Files.exists(file) ? Optional.of(readJson(file, JoinAttempt.class)) : Optional.empty();
+  }
+
+  public void save(JoinAttempt attempt) throws IOException {
+    writeJson(root.resolve(JOIN_ATTEMPT_FILE), attempt);
+  }
+
+  public void deleteJoinAttempt() throws IOException {
+    Files.deleteIfExists(root.resolve(JOIN_ATTEMPT_FILE));
+  }
+
+  /** Returns the directory of the Raft store. */
+  public Path store() {
+    return member.resolve("store");
+  }
+
+  /** Returns the file in which the agent persists its assignments. */
+  public Path assignments() {
+    return member.resolve("assignments");
+  }
+
+  /** Deletes the persisted assignments so that this node does not run them. */
+  public void deleteAssignments() throws IOException {
+    Files.deleteIfExists(assignments());
+  }
+
+  private static void writeJson(Path file, Object value) throws IOException {
+    PrivateFile.write(file, ApiCodec.encode(value).getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static <T> T readJson(Path file, Class<T> type) throws IOException {
+    String text = PrivateFile.read(file);
+    try {
+      return ApiCodec.decode(text, type);
+    } catch (IllegalArgumentException e) {
+      throw new IOException(file + " is corrupt: " + e.getMessage(), e);
+    }
+  }
+
+  private static void delete(Path tree) throws IOException {
+    if (!Files.exists(tree)) {
+      return;
+    }
+    Files.walkFileTree(
+        tree,
+        new SimpleFileVisitor<>() {
+          @Override
+          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
+              throws IOException {
+            Files.delete(file);
+            return FileVisitResult.CONTINUE;
+          }
+
+          @Override
+          public FileVisitResult postVisitDirectory(Path directory, @Nullable IOException failure)
+              throws IOException {
+            if (failure != null) {
+              throw failure;
+            }
+            Files.delete(directory);
+            return FileVisitResult.CONTINUE;
+          }
+        });
+  }
+}

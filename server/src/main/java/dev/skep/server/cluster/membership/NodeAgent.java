@@ -1,0 +1,48 @@
+package dev.skep.server.cluster.membership;
+
+import dev.skep.agent.usage.UsageMeter;
+import dev.skep.api.Id;
+import dev.skep.server.cluster.dispatcher.client.SessionAgent;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/** The agent that runs tasks on this host while it is part of a cluster. */
+public interface NodeAgent extends SessionAgent, AutoCloseable {
+  /** Creates agents. At most one agent exists at a time. */
+  @FunctionalInterface
+  interface Factory {
+    /**
+     * Creates and starts an agent.
+     *
+     * @param node this node's ID
+     * @param assignments the file in which the agent persists its assignments
+     * @param dataPath the address to which other nodes send traffic for local containers
+     * @param reportsAvailable called when the agent has status updates to report
+     */
+    NodeAgent start(Id node, Path assignments, DataPath dataPath, Runnable reportsAvailable);
+  }
+
+  /**
+   * The address for container traffic between nodes.
+   *
+   * @param address an IP address or hostname
+   * @param explicit whether the user specified the address explicitly; if not, it is the advertised
+   *     address
+   */
+  record DataPath(String address, boolean explicit) {}
+
+  /** Returns the meter for the resource usage of this host and its tasks. */
+  UsageMeter usage();
+
+  /**
+   * Stops all tasks before this node leaves the cluster, and blocks until they have stopped.
+   *
+   * @param timeout the maximum time to wait; tasks that have not stopped by then are left running
+   * @return whether all tasks stopped
+   */
+  boolean drain(Duration timeout);
+
+  /** Stops the agent. Its tasks keep running. */
+  @Override
+  void close();
+}

@@ -1,0 +1,74 @@
+package dev.skep.server.cluster.membership;
+
+import dev.skep.agent.usage.UsageMeter;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.cluster.tunnel.NodeTunnels;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The cluster membership operations that the APIs can perform on this node. Implementations are
+ * thread-safe and non-blocking. Expected errors fail the returned stage with a {@link
+ * LifecycleException}.
+ */
+public interface NodeLifecycle {
+  /** Returns the current status of this node. */
+  NodeInfo info();
+
+  /**
+   * Creates a cluster with this node as its first manager.
+   *
+   * @return this node's ID
+   */
+  CompletionStage<Id> init(InitRequest request);
+
+  /**
+   * Joins an existing cluster in the role that the token grants. After 20 seconds, as in Docker
+   * Swarm, the stage fails with {@link LifecycleException.Reason#TIMEOUT} while the attempt
+   * continues in the background. Use {@link #info()} to check the result.
+   *
+   * @return the role in which the node joined
+   */
+  CompletionStage<Node.Role> join(JoinRequest request);
+
+  /**
+   * Leaves the cluster. A manager first leaves the Raft cluster. The agent then stops its tasks,
+   * and the membership data is deleted.
+   *
+   * @param force whether to leave even if this breaks quorum or removes the last manager
+   */
+  CompletionStage<Void> leave(boolean force);
+
+  /**
+   * Returns the join token for a role. Available only on managers.
+   *
+   * @param rotate whether to generate a new token first, which invalidates the old one
+   */
+  CompletionStage<String> joinToken(Node.Role role, boolean rotate);
+
+  /**
+   * Returns the meter for the resource usage of this node and its tasks.
+   *
+   * @throws LifecycleException {@link LifecycleException#notInCluster} if the node is not part of a
+   *     cluster
+   */
+  UsageMeter usage();
+
+  /**
+   * Returns the interface for reading and modifying the cluster state. Available only on managers.
+   *
+   * @throws LifecycleException {@link LifecycleException#notInCluster}, {@link
+   *     LifecycleException#notManager} or {@link LifecycleException#loading} if the node is not a
+   *     ready manager
+   * @throws dev.skep.api.store.StoreException.NoQuorum if the manager started without a quorum
+   */
+  ClusterAccess cluster();
+
+  /**
+   * Returns the tunnels to other nodes. Available only on managers.
+   *
+   * @throws RuntimeException under the same conditions as {@link #cluster}
+   */
+  NodeTunnels tunnels();
+}

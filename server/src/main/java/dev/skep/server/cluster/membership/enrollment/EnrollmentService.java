@@ -1,0 +1,299 @@
+package dev.skep.server.cluster.membership.enrollment;
+
+import dev.skep.admission.Admission;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.node.NewNode;
+import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Node;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.store.Leadership;
+import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
+import dev.skep.server.cluster.membership.Await;
+import dev.skep.server.cluster.membership.LifecycleException;
+import dev.skep.server.cluster.membership.LifecycleException.Reason;
+import dev.skep.server.cluster.membership.MemberRecord.RaftPeer;
+import dev.skep.server.cluster.pki.ClusterCa;
+import dev.skep.server.cluster.pki.ClusterKey;
+import dev.skep.server.cluster.pki.EnvelopeCipher;
+import dev.skep.server.cluster.pki.NodeIdentity;
+import dev.skep.server.cluster.pki.Pem;
+import dev.skep.server.cluster.pki.SigningRequest;
+import dev.skep.server.cluster.pki.SwarmJoinToken;
+import dev.skep.server.cluster.store.StoreAccess;
+import java.security.cert.X509Certificate;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Issues certificates to new nodes that present a valid join token, and renews the certificates of
+ * members. Only the leader issues certificates, because a new manager must first be added to the
+ * Raft cluster. Other managers redirect to the leader.
+ *
+ * <p>All methods block and are intended for virtual threads. Rejected requests throw {@link
+ * LifecycleException}.
+ */
+public final class EnrollmentService {
+  private static final String ACTOR = "enrollment";
+  private static final Logger LOG = LoggerFactory.getLogger(EnrollmentService.class);
+
+  private final StoreAccess access;
+  private final ClusterKey clusterKey;
+  private final EnvelopeCipher cipher;
+  private final Function<Id, CompletionStage<Void>> addRaftMember;
+  private final InstantSource clock;
+  private final RandomGenerator random;
+
+  /**
+   * Creates the service.
+   *
+   * @param addRaftMember allows a node to join the Raft cluster
+   * @param random a cryptographically strong random number generator
+   */
+  public EnrollmentService(
+      StoreAccess access,
+      ClusterKey clusterKey,
+      EnvelopeCipher cipher,
+      Function<Id, CompletionStage<Void>> addRaftMember,
+      InstantSource clock,
+      RandomGenerator random) {
+    this.access = access;
+    this.clusterKey = clusterKey;
+    this.cipher = cipher;
+    this.addRaftMember = addRaftMember;
+    this.clock = clock;
+    this.random = random;
+  }
+
+  /**
+   * Enrolls a new node. This operation is idempotent: repeating a request returns the same node.
+   */
+  public EnrollmentProtocol.Response enroll(EnrollmentProtocol.Request request) {
+    Optional<EnrollmentProtocol.Response> redirect = redirectToLeader();
+    if (redirect.isPresent()) {
+      return redirect.get();
+    }
+    Cluster cluster = cluster(access.store().state());
+    Node.Role role = roleOf(request.token(), cluster);
+    SigningRequest key = signingRequest(request);
+    Id node = key.nodeId();
+    if (access.store().state().node(node).isEmpty()) {
+      NewNode newNode =
+          new NewNode(
+              node,
+              role,
+              request.availability(),
+              request.description(),
+              Optional.of(request.manager()));
+      if (role == Node.Role.MANAGER) {
+        if (!request.readyForProbe()) {
+          return EnrollmentProtocol.Response.requireProbe(node, leader());
+        }
+        checkAddresses(newNode);
+      }
+      Await.on(
+          access.submit(
+              ACTOR,
+              (state, admissionRequest) -> Admission.admitNode(state, admissionRequest, newNode)));
+    }
+    return issueCertificate(node, key, request.address());
+  }
+
+  /** Issues a new certificate to a member, with the member's current desired role. */
+  public EnrollmentProtocol.Response renew(Id member, EnrollmentProtocol.Request request) {
+    Optional<EnrollmentProtocol.Response> redirect = redirectToLeader();
+    if (redirect.isPresent()) {
+      return redirect.get();
+    }
+    Node node = node(access.store().state(), member);
+    if (node.role() == Node.Role.WORKER && node.manager() != null) {
+      throw new LifecycleException(Reason.TIMEOUT, "the node is being demoted; try again");
+    }
+    if (node.role() == Node.Role.MANAGER && node.manager() == null) {
+      if (!request.readyForProbe()) {
+        return EnrollmentProtocol.Response.requireProbe(member, leader());
+      }
+      promote(node, request);
+    }
+    return issueCertificate(member, signingRequest(request), request.address());
+  }
+
+  /**
+   * Completes a promotion. No user is waiting for this response, so if the node's addresses are
+   * unusable, the promotion is reverted and the node remains a worker.
+   */
+  private void promote(Node node, EnrollmentProtocol.Request request) {
+    try {
+      checkAddresses(
+          new NewNode(
+              node.id(),
+              node.role(),
+              node.availability(),
+              node.description(),
+              Optional.of(request.manager())));
+      Await.on(
+          access.submit(
+              ACTOR,
+              (state, admissionRequest) ->
+                  Admission.registerManagerAddresses(
+                      state, admissionRequest, node.id(), request.manager())));
+    } catch (LifecycleException e) {
+      if (e.reason() == Reason.BAD_ADDRESS) {
+        String reason = String.valueOf(e.getMessage());
+        LOG.atWarn().addKeyValue("node", node.id()).log("cannot promote the node: {}", reason);
+        Await.on(
+            access.submit(
+                ACTOR,
+                (state, admissionRequest) ->
+                    Admission.rejectPromotion(state, admissionRequest, node.id(), reason)));
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * Checks that a new manager is reachable at its advertised addresses and that no other manager
+   * uses them.
+   */
+  private void checkAddresses(NewNode newNode) {
+    ClusterState state = access.store().state();
+    Optional<Rejection> rejection = Admission.checkManagerAddresses(state, newNode);
+    if (rejection.isPresent()) {
+      boolean demotionInProgress =
+          state.nodes().anyMatch(node -> node.role() == Node.Role.WORKER && node.manager() != null);
+      // If a manager is being demoted, the address may be this node's previous one and will be free
+      // shortly.
+      throw new LifecycleException(
+          demotionInProgress ? Reason.TIMEOUT : Reason.BAD_ADDRESS, rejection.get().message());
+    }
+    newNode
+        .manager()
+        .ifPresent(addresses -> ReachabilityProbe.check(state, newNode.id(), addresses));
+  }
+
+  private EnrollmentProtocol.Response issueCertificate(
+      Id member, SigningRequest key, String address) {
+    ClusterState state = access.store().state();
+    Cluster cluster = cluster(state);
+    Node.Role role = NodeIdentity.roleFor(node(state, member));
+    boolean isManager = role == Node.Role.MANAGER;
+    if (isManager) {
+      Await.on(addRaftMember.apply(member));
+    }
+    X509Certificate root = Pem.certificate(cluster.trust().caCertificate());
+    ClusterCa ca =
+        new ClusterCa(root, Pem.privateKey(cipher.decryptString(cluster.trust().caKey())));
+    X509Certificate certificate =
+        ca.issueCertificate(
+            key.publicKey(),
+            new NodeIdentity(member, cluster.id(), role),
+            List.of(address),
+            clock.instant(),
+            cluster.spec().certificateExpiry(),
+            random);
+    return new EnrollmentProtocol.Response(
+        "",
+        false,
+        member,
+        Pem.of(certificate),
+        Pem.of(root),
+        isManager ? clusterKey.text() : "",
+        managers(state),
+        isManager ? peers(state) : List.of());
+  }
+
+  private Node.Role roleOf(String text, Cluster cluster) {
+    SwarmJoinToken token;
+    try {
+      token = SwarmJoinToken.parse(text);
+    } catch (IllegalArgumentException e) {
+      throw new LifecycleException(Reason.BAD_TOKEN, String.valueOf(e.getMessage()));
+    }
+    if (token.hasSecret(cipher.decryptString(cluster.trust().managerSecret()))) {
+      return Node.Role.MANAGER;
+    }
+    if (token.hasSecret(cipher.decryptString(cluster.trust().workerSecret()))) {
+      return Node.Role.WORKER;
+    }
+    throw LifecycleException.validTokenRequired();
+  }
+
+  private static SigningRequest signingRequest(EnrollmentProtocol.Request request) {
+    try {
+      return SigningRequest.parse(request.signingRequest());
+    } catch (IllegalArgumentException e) {
+      throw new LifecycleException(
+          Reason.TOKEN_REJECTED, "invalid certificate signing request: " + e.getMessage());
+    }
+  }
+
+  private Optional<EnrollmentProtocol.Response> redirectToLeader() {
+    Leadership.View view = access.store().leadership().view();
+    if (view.isSelf()) {
+      return Optional.empty();
+    }
+    String address =
+        view.leader()
+            .flatMap(access.store().state()::node)
+            .flatMap(node -> Optional.ofNullable(node.manager()))
+            .map(Node.Manager::apiAddress)
+            .orElseThrow(EnrollmentService::noLeader);
+    return Optional.of(EnrollmentProtocol.Response.redirectTo(address));
+  }
+
+  /** Returns the leader's Raft address. */
+  private RaftPeer leader() {
+    Optional<Id> leader = access.store().leadership().view().leader();
+    return peers(access.store().state()).stream()
+        .filter(peer -> leader.filter(peer.node()::equals).isPresent())
+        .findFirst()
+        .orElseThrow(EnrollmentService::noLeader);
+  }
+
+  private static LifecycleException noLeader() {
+    return new LifecycleException(Reason.TIMEOUT, "the cluster has no leader; try again");
+  }
+
+  private static Cluster cluster(ClusterState state) {
+    return state
+        .cluster()
+        .orElseThrow(() ->
+            new LifecycleException(
+                Reason.TIMEOUT, "the cluster is still being initialized; try again"));
+  }
+
+  private static Node node(ClusterState state, Id id) {
+    return state
+        .node(id)
+        .orElseThrow(() ->
+            new LifecycleException(
+                Reason.NOT_MEMBER, "node " + id + " is no longer part of this cluster"));
+  }
+
+  private static List<ManagerAddress> managers(ClusterState state) {
+    return mapManagers(state, (id, manager) -> new ManagerAddress(id, manager.apiAddress()));
+  }
+
+  public static List<RaftPeer> peers(ClusterState state) {
+    return mapManagers(state, (id, manager) -> new RaftPeer(id, manager.raftAddress()));
+  }
+
+  private static <T> List<T> mapManagers(
+      ClusterState state, java.util.function.BiFunction<Id, Node.Manager, T> view) {
+    return state
+        .nodes()
+        .filter(node -> node.manager() != null)
+        .sorted(Comparator.comparing(Node::id))
+        .flatMap(node ->
+            Stream.ofNullable(node.manager()).map(manager -> view.apply(node.id(), manager)))
+        .toList();
+  }
+}

@@ -1,0 +1,84 @@
+package dev.skep.server.cluster.membership.enrollment;
+
+import dev.skep.api.Id;
+import dev.skep.server.cluster.dispatcher.HostPort;
+import dev.skep.server.cluster.membership.MemberRecord;
+import dev.skep.server.cluster.pki.NodeIdentity;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.UnknownHostException;
+import java.security.cert.CertificateException;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks at startup that a manager still has the address that the other managers use to reach it. A
+ * cloned machine has the original's certificate and Raft log, and could cast a second vote under
+ * the same identity.
+ */
+public final class ManagerAddressCheck {
+  private ManagerAddressCheck() {}
+
+  /**
+   * Returns an error message if this host is a clone of a running node, or empty otherwise. May
+   * block for a few seconds.
+   */
+  public static Optional<String> detectClone(MemberRecord record, Id self) {
+    if (isLocalAddress(record.advertiseHost()) || !self.equals(findNodeAt(record.apiAddress()))) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "Another host at "
+            + record.apiAddress()
+            + " is running with this node's identity ("
+            + self
+            + "), so this host is a clone. Run 'skep swarm leave --force' on this host and rejoin"
+            + " the swarm. This does not affect the other host.");
+  }
+
+  /**
+   * Returns an error message if this host has lost the address that the other managers use. Returns
+   * empty if it still has the address or is the only manager.
+   */
+  public static Optional<String> detectAddressChange(MemberRecord record, Id self) {
+    boolean onlyManager = record.peers().stream().allMatch(peer -> peer.node().equals(self));
+    if (onlyManager
+        || !Boolean.TRUE.equals(record.ownAddress())
+        || isLocalAddress(record.advertiseHost())) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "this host no longer has the address "
+            + record.advertiseHost()
+            + ", which the other managers use to reach it. Restore the address, or run 'skep swarm"
+            + " leave --force' on this host and 'skep node demote "
+            + self
+            + "' on another manager, and then rejoin.");
+  }
+
+  private static @Nullable Id findNodeAt(String address) {
+    try {
+      return NodeIdentity.of(ReachabilityProbe.fetchCertificate(HostPort.parse(address, 0))).node();
+    } catch (IOException | CertificateException e) {
+      return null;
+    }
+  }
+
+  /**
+   * Returns whether a hostname or address belongs to this host. Also returns true if this cannot be
+   * determined.
+   */
+  static boolean isLocalAddress(String host) {
+    try {
+      for (InetAddress address : InetAddress.getAllByName(host)) {
+        if (address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null) {
+          return true;
+        }
+      }
+      return false;
+    } catch (UnknownHostException | java.net.SocketException e) {
+      return true;
+    }
+  }
+}

@@ -1,0 +1,83 @@
+package dev.skep.server.cluster.membership.enrollment;
+
+import dev.skep.server.cluster.dispatcher.HostPort;
+import dev.skep.server.cluster.membership.MemberRecord;
+import dev.skep.server.cluster.membership.NodeEnvironment;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.util.List;
+
+/** Derives a member's addresses from an init or join request. */
+public final class MemberAddresses {
+  private MemberAddresses() {}
+
+  /**
+   * Creates the member record for a new node, with an empty list of managers.
+   *
+   * @param advertised the address at which other nodes reach this node's API when it is a manager
+   * @param listen the listen address for the API
+   * @param raftListen the listen address for Raft
+   * @param dataPath the data path address, or an empty string to use the advertised address
+   */
+  public static MemberRecord record(
+      HostPort advertised, HostPort listen, HostPort raftListen, String dataPath) {
+    return new MemberRecord(
+        advertised.host(),
+        advertised.toString(),
+        new HostPort(advertised.host(), raftListen.port()).toString(),
+        listen.toString(),
+        dataPath.isBlank() ? advertised.host() : dataPath,
+        List.of(),
+        List.of(),
+        ManagerAddressCheck.isLocalAddress(advertised.host()));
+  }
+
+  /**
+   * Returns the addresses that a member binds as a manager: first the API address, then the Raft
+   * address.
+   *
+   * @param raftListen the configured Raft listen address; its port is replaced by the recorded one,
+   *     which may have been assigned automatically
+   */
+  public static List<HostPort> listenAddresses(MemberRecord record, HostPort raftListen) {
+    return List.of(
+        HostPort.parse(record.listenAddress(), 0),
+        new HostPort(
+            raftListen.host(), HostPort.parse(record.raftAddress(), raftListen.port()).port()));
+  }
+
+  /**
+   * Selects the API and Raft addresses that a new member will bind as a manager.
+   *
+   * @param requested the user-specified API listen address; if empty, the daemon's settings are
+   *     used, and the ports are shifted if Docker Swarm uses them
+   * @throws IOException if no port is free
+   */
+  static List<HostPort> selectListenAddresses(
+      AdvertiseAddressSelector addresses, String requested, NodeEnvironment environment)
+      throws IOException {
+    List<HostPort> configured =
+        List.of(
+            withResolvedPort(addresses.listenAddress(requested, environment.listen())),
+            withResolvedPort(environment.raftListen()));
+    return requested.isBlank()
+        ? SwarmCoexistence.forLocalHost().avoidConflicts(configured)
+        : configured;
+  }
+
+  /**
+   * Returns the address, with port 0 replaced by a port that is currently free.
+   *
+   * @throws IOException if no port is free
+   */
+  public static HostPort withResolvedPort(HostPort address) throws IOException {
+    if (address.port() != 0) {
+      return address;
+    }
+    try (ServerSocket probe = new ServerSocket()) {
+      probe.bind(new InetSocketAddress(address.host(), 0));
+      return new HostPort(address.host(), probe.getLocalPort());
+    }
+  }
+}

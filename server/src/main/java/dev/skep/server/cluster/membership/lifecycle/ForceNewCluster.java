@@ -1,0 +1,57 @@
+package dev.skep.server.cluster.membership.lifecycle;
+
+import dev.skep.admission.Admission;
+import dev.skep.api.Id;
+import dev.skep.server.cluster.membership.Await;
+import dev.skep.server.cluster.membership.MemberFiles;
+import dev.skep.server.cluster.store.StoreAccess;
+import dev.skep.store.atomix.AtomixStore;
+import dev.skep.store.atomix.StoreSettings;
+import dev.skep.store.atomix.transport.PeerTransport;
+import dev.skep.store.atomix.transport.RejectionLogger;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Implements {@code --force-new-cluster}, which recovers a cluster from one manager after the
+ * others are permanently lost. All methods block.
+ */
+final class ForceNewCluster {
+  private ForceNewCluster() {}
+
+  /**
+   * Makes this manager the only Raft member. Its store must be closed.
+   *
+   * @throws IOException if the store's files cannot be accessed
+   */
+  static void prepare(MemberFiles files, Id self) throws IOException {
+    PeerTransport.Settings noPeers =
+        new PeerTransport.Settings(
+            self.toString(),
+            new InetSocketAddress(0),
+            peer -> Optional.empty(),
+            () -> {
+              throw new GeneralSecurityException(
+                  "peer connections are disabled while forcing a new cluster");
+            },
+            chain -> {
+              throw new CertificateException(
+                  "peer connections are disabled while forcing a new cluster");
+            },
+            RejectionLogger.create());
+    AtomixStore.forceNewCluster(StoreSettings.defaults(self, files.store(), noPeers));
+    files.save(files.record().withPeers(List.of()));
+  }
+
+  /** Demotes all other managers. They remain workers until they rejoin or are promoted again. */
+  static void demoteOtherManagers(StoreAccess access, Id self) {
+    Await.on(
+        access.submit(
+            "force-new-cluster",
+            (state, request) -> Admission.demoteOtherManagers(state, request, self)));
+  }
+}

@@ -1,0 +1,481 @@
+package dev.skep.server.cluster.membership.lifecycle;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
+import dev.skep.api.wire.agent.SessionMessage.TunnelCommand;
+import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
+import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
+import dev.skep.server.cluster.dispatcher.HostPort;
+import dev.skep.server.cluster.dispatcher.client.KnownManagers;
+import dev.skep.server.cluster.dispatcher.client.SessionClient;
+import dev.skep.server.cluster.dispatcher.client.TunnelRequestListener;
+import dev.skep.server.cluster.dispatcher.client.WebSocketConnector;
+import dev.skep.server.cluster.membership.LifecycleException;
+import dev.skep.server.cluster.membership.MemberFiles;
+import dev.skep.server.cluster.membership.MemberRecord;
+import dev.skep.server.cluster.membership.MemberRecord.RaftPeer;
+import dev.skep.server.cluster.membership.MemberRecordFile;
+import dev.skep.server.cluster.membership.NodeAgent;
+import dev.skep.server.cluster.membership.NodeEnvironment;
+import dev.skep.server.cluster.membership.enrollment.EnrollmentClient;
+import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol;
+import dev.skep.server.cluster.membership.enrollment.ManagerAddressCheck;
+import dev.skep.server.cluster.membership.enrollment.MemberAddresses;
+import dev.skep.server.cluster.membership.enrollment.ProbeListener;
+import dev.skep.server.cluster.membership.manager.ManagerRole;
+import dev.skep.server.cluster.membership.manager.RunningManager;
+import dev.skep.server.cluster.pki.ClusterKey;
+import dev.skep.server.cluster.pki.ClusterTls;
+import dev.skep.server.cluster.pki.Credentials;
+import dev.skep.server.cluster.pki.EcKeys;
+import dev.skep.server.cluster.pki.NodeIdentity;
+import dev.skep.server.cluster.pki.Pem;
+import dev.skep.server.cluster.pki.SigningRequest;
+import dev.skep.server.cluster.tunnel.NodeTunnels;
+import dev.skep.server.cluster.tunnel.ReverseTunnelConnector;
+import dev.skep.server.metrics.CertificateMetrics;
+import io.vertx.core.internal.VertxInternal;
+import java.io.IOException;
+import java.security.KeyPair;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The components that run while this host is part of a cluster: its credentials, its agent and
+ * session, and the manager components while the node has the manager role.
+ */
+public final class Member implements AutoCloseable {
+  private static final Duration MAINTENANCE_INTERVAL = Duration.ofSeconds(30);
+  private static final Duration RENEWAL_RETRY_DELAY = Duration.ofSeconds(1);
+
+  /** Timeout for a background certificate renewal. It is long enough to try every manager. */
+  private static final Duration RENEWAL_TIMEOUT = Duration.ofMinutes(5);
+
+  /**
+   * Timeout for a role refresh. It is short because a user is waiting and each unreachable manager
+   * takes several seconds.
+   */
+  private static final Duration ROLE_REFRESH_TIMEOUT = Duration.ofSeconds(5);
+
+  private static final Logger LOG = LoggerFactory.getLogger(Member.class);
+
+  private final NodeEnvironment environment;
+  private final MemberFiles files;
+  private final MemberRecordFile record;
+  private volatile Credentials credentials;
+  private final ClusterTls tls;
+  private final KnownManagers managers;
+  private final WebSocketConnector connector;
+  private final NodeAgent agent;
+  private final SessionClient session;
+  private final ReverseTunnelConnector reverseTunnels;
+  private final NodeTunnels tunnels;
+  private final CompletableFuture<Void> sessionEstablished = new CompletableFuture<>();
+  private final ManagerRole role;
+  private final ReentrantLock renewalLock = new ReentrantLock();
+  private final CertificateMetrics metrics;
+  private final double renewalFraction;
+  private final ScheduledExecutorService maintenanceExecutor =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofVirtual().name("skep-member-maintenance").factory());
+  private volatile String error = "";
+  private volatile boolean closed;
+  private volatile Optional<String> cloneError;
+  private volatile boolean started;
+
+  /**
+   * Loads the membership from its files.
+   *
+   * @throws IOException if a file is corrupt; the message names the file
+   */
+  Member(NodeEnvironment environment, MemberFiles files) throws IOException {
+    this.environment = environment;
+    this.files = files;
+    this.record = new MemberRecordFile(files);
+    this.credentials = files.credentials();
+    this.tls = new ClusterTls(() -> credentials);
+    this.renewalFraction = environment.random().nextDouble();
+    this.managers =
+        new KnownManagers(record.get().managers(), this::onManagersChanged, environment.random());
+    this.tunnels = new NodeTunnels(this::sendToLeader, environment.random());
+    this.reverseTunnels =
+        new ReverseTunnelConnector(
+            ((VertxInternal) environment.vertx()).nettyEventLoopGroup(),
+            tls,
+            environment.tunnelTarget());
+    this.role = new ManagerRole(environment, files, record, tls, tunnels, this::onRemovedFromRaft);
+    this.connector = new WebSocketConnector(environment.vertx(), tls);
+    this.cloneError = detectClone();
+    if (cloneError.isPresent()) {
+      // Delete the assignments so that the agent does not start duplicates of the original host's
+      // tasks.
+      files.deleteAssignments();
+    }
+    this.agent =
+        environment
+            .agents()
+            .start(
+                identity().node(),
+                files.assignments(),
+                record.get().dataPath(),
+                this::reportsAvailable);
+    this.session =
+        new SessionClient(
+            identity().node(),
+            agent,
+            managers,
+            connector,
+            new MembershipHandler(),
+            new TunnelRequestHandler(),
+            environment.random());
+    this.metrics =
+        new CertificateMetrics(
+            environment.metrics(), () -> credentials.certificate(), () -> credentials.root());
+  }
+
+  /**
+   * Starts the member. Components that fail to start are retried periodically, and the failure is
+   * reported by {@link #error}.
+   */
+  void start() {
+    tryStart();
+    maintenanceExecutor.scheduleWithFixedDelay(
+        this::runMaintenance,
+        MAINTENANCE_INTERVAL.toMillis(),
+        MAINTENANCE_INTERVAL.toMillis(),
+        TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * Starts the agent session and the manager role. Nothing is started on a cloned host, because it
+   * would take over the original node's tasks and Raft votes.
+   */
+  private boolean tryStart() {
+    if (started) {
+      return true;
+    }
+    if (cloneError.isPresent()) {
+      LOG.error("{}", cloneError.get());
+      error = cloneError.get();
+      return false;
+    }
+    started = true;
+    error = "";
+    // Start the session first, so that local tasks are not considered lost while the store is
+    // opening.
+    session.start();
+    if (identity().isManager()) {
+      role.start(identity());
+    }
+    return true;
+  }
+
+  private Optional<String> detectClone() {
+    return identity().isManager()
+        ? ManagerAddressCheck.detectClone(record.get(), identity().node())
+        : Optional.empty();
+  }
+
+  private void reportsAvailable() {
+    @Nullable SessionClient client = session;
+    // The agent may have status updates before the session client has been created.
+    if (client != null) {
+      client.reportsAvailable();
+    }
+  }
+
+  private void onManagersChanged(List<ManagerAddress> addresses) {
+    record.update(current -> current.withManagers(addresses));
+    reverseTunnels.retainManagers(addresses);
+  }
+
+  private boolean sendToLeader(TunnelRequest tunnelRequest) {
+    return session.send(tunnelRequest);
+  }
+
+  /** Returns this manager's tunnels to other nodes. */
+  NodeTunnels tunnels() {
+    return tunnels;
+  }
+
+  NodeIdentity identity() {
+    return credentials.identity();
+  }
+
+  MemberRecord record() {
+    return record.get();
+  }
+
+  List<ManagerAddress> managers() {
+    return managers.all();
+  }
+
+  String caCertificate() {
+    return Pem.of(credentials.root());
+  }
+
+  /**
+   * Returns the running manager, or empty if this node is a worker or the manager could not be
+   * started.
+   */
+  Optional<RunningManager> manager() {
+    return role.manager();
+  }
+
+  /** Returns a stage that completes when this node's manager has started and is up to date. */
+  CompletionStage<Void> ready() {
+    return role.ready();
+  }
+
+  /**
+   * Returns a stage that completes when this node has established its first session with a leader.
+   */
+  CompletionStage<Void> sessionEstablished() {
+    return sessionEstablished;
+  }
+
+  /** Returns the current user-facing error, or an empty string if there is none. */
+  String error() {
+    Instant expiry = credentials.certificate().getNotAfter().toInstant();
+    if (environment.clock().instant().isAfter(expiry)) {
+      return "This node's certificate expired at " + expiry + ". Leave the swarm and rejoin it.";
+    }
+    return error.isEmpty() ? role.error() : error;
+  }
+
+  NodeAgent agent() {
+    return agent;
+  }
+
+  private void runMaintenance() {
+    try {
+      if (cloneError.isPresent()) {
+        cloneError = detectClone();
+      }
+      if (!tryStart()) {
+        return;
+      }
+      if (identity().isManager()) {
+        role.start(identity());
+      }
+      if (!environment.clock().instant().isBefore(credentials.renewAt(renewalFraction))) {
+        renew();
+      }
+    } catch (IOException e) {
+      LOG.warn("failed to renew the certificate; will retry: {}", e.getMessage());
+    } catch (RuntimeException e) {
+      LOG.error("periodic membership maintenance failed", e);
+    }
+  }
+
+  private void onRemovedFromRaft() {
+    Thread.ofVirtual()
+        .name("skep-demotion")
+        .start(() -> {
+          LOG.info("this node is no longer a manager");
+          role.stopAndDeleteStore();
+          while (!closed) {
+            try {
+              renew();
+              return;
+            } catch (IOException e) {
+              LOG.debug("certificate renewal failed; retrying: {}", e.getMessage());
+            }
+            try {
+              Thread.sleep(RENEWAL_RETRY_DELAY);
+            } catch (InterruptedException e) {
+              return;
+            }
+          }
+        });
+  }
+
+  /**
+   * Fetches the node's desired role from a manager, if one is reachable, and switches to it. A node
+   * that was just promoted or demoted may not have been notified yet. This method blocks.
+   */
+  void refreshRole() {
+    if (!started) {
+      return;
+    }
+    try {
+      renew(ROLE_REFRESH_TIMEOUT);
+    } catch (IOException e) {
+      LOG.debug("failed to refresh the node's role; keeping the current role: {}", e.getMessage());
+    }
+  }
+
+  private void renew() throws IOException {
+    renew(RENEWAL_TIMEOUT);
+  }
+
+  /**
+   * Obtains a certificate for the node's desired role and switches to that role.
+   *
+   * @param timeout the time after which no more managers are tried
+   */
+  private void renew(Duration timeout) throws IOException {
+    renewalLock.lock();
+    try {
+      KeyPair pair = EcKeys.generate();
+      EnrollmentProtocol.Response response = requestCertificate(pair, timeout);
+      Credentials renewed =
+          Credentials.of(
+              pair.getPrivate(), Pem.certificate(response.certificate()), credentials.root());
+      if (renewed.identity().isManager()) {
+        // Save the cluster key first, because a manager certificate without it would be useless
+        // after a crash.
+        files.save(ClusterKey.parse(response.clusterKey()));
+        record.update(current -> current.withPeers(response.peers()));
+      }
+      files.save(renewed);
+      credentials = renewed;
+      LOG.atInfo().addKeyValue("role", renewed.identity().role()).log("certificate renewed");
+      if (renewed.identity().isManager()) {
+        role.start(renewed.identity());
+      } else {
+        role.stopAndDeleteStore();
+        files.deleteManagerFiles();
+      }
+    } catch (CertificateException | IllegalArgumentException e) {
+      throw new IOException("invalid certificate renewal response: " + e.getMessage(), e);
+    } finally {
+      renewalLock.unlock();
+    }
+  }
+
+  private EnrollmentProtocol.Response requestCertificate(KeyPair pair, Duration timeout)
+      throws IOException {
+    MemberRecord current = record.get();
+    EnrollmentProtocol.Request request =
+        new EnrollmentProtocol.Request(
+            "",
+            SigningRequest.pem(pair),
+            current.advertiseHost(),
+            new Node.Manager(current.apiAddress(), current.raftAddress()),
+            Node.Availability.ACTIVE,
+            environment.host().description(),
+            false);
+    EnrollmentClient client = new EnrollmentClient(environment.vertx());
+    IOException lastError = new IOException("no manager addresses are known");
+    long startNanos = System.nanoTime();
+    for (ManagerAddress manager : managers.all()) {
+      if (System.nanoTime() - startNanos > timeout.toNanos()) {
+        break;
+      }
+      try {
+        return client.renew(
+            HostPort.parse(manager.address(), 0), tls, request, this::openProbeListener);
+      } catch (LifecycleException e) {
+        lastError = new IOException(e.getMessage(), e);
+      } catch (IOException e) {
+        lastError = e;
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new IOException("interrupted", e);
+      }
+    }
+    throw lastError;
+  }
+
+  /** Opens the listener for the leader's reachability probe during a promotion. */
+  private ProbeListener openProbeListener(List<RaftPeer> leader) {
+    try {
+      ProbeListener.checkReachable(leader);
+      return ProbeListener.open(
+          credentials, MemberAddresses.listenAddresses(record.get(), environment.raftListen()));
+    } catch (LifecycleException e) {
+      LOG.warn("cannot run as a manager: {}", e.getMessage());
+      // Do not listen on any address. The leader's probe then fails and the promotion is reverted,
+      // which is visible to users.
+      return ProbeListener.open(credentials, List.of());
+    }
+  }
+
+  private final class MembershipHandler implements SessionClient.MembershipListener {
+    @Override
+    public void renewCertificate() throws IOException {
+      Member.this.renew();
+    }
+
+    @Override
+    public void onRemoved() {
+      if (error.isEmpty()) {
+        LOG.warn("this node was removed from the cluster; its tasks have been stopped");
+      }
+      error =
+          "This node was removed from the swarm. Run \"swarm leave\" on this node to clear its"
+              + " local state.";
+    }
+
+    @Override
+    public void onDuplicateIdentity() {
+      if (error.isEmpty()) {
+        LOG.warn(
+            "another machine is using this node's identity; the local tasks have been stopped");
+      }
+      error =
+          "Another machine was already running with this node's identity, so this machine is a"
+              + " clone. Run 'skep swarm leave --force' on this machine and rejoin the swarm. This"
+              + " does not affect the other machine.";
+    }
+
+    @Override
+    public void onSessionEstablished() {
+      error = "";
+      sessionEstablished.complete(null);
+    }
+  }
+
+  private final class TunnelRequestHandler implements TunnelRequestListener {
+    @Override
+    public void connectBack(TunnelCommand order) {
+      reverseTunnels.connect(order);
+    }
+
+    @Override
+    public void onRejected(TunnelRejected rejection) {
+      tunnels.onRejected(rejection);
+    }
+  }
+
+  Id node() {
+    return identity().node();
+  }
+
+  /** Closes the session so that no new tasks are assigned. The agent keeps running. */
+  void disconnect() {
+    session.close();
+  }
+
+  /**
+   * Stops all components and blocks until they have stopped. Tasks keep running, and the files are
+   * kept.
+   */
+  @Override
+  public void close() {
+    closed = true;
+    metrics.close();
+    // Do not interrupt the maintenance thread, because it may be opening the store.
+    maintenanceExecutor.shutdown();
+    session.close();
+    agent.close();
+    tunnels.close();
+    reverseTunnels.close();
+    role.close();
+    connector.close();
+  }
+}

@@ -1,0 +1,382 @@
+package dev.skep.server.cluster.membership.lifecycle;
+
+import dev.skep.agent.usage.UsageMeter;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.server.cluster.membership.Await;
+import dev.skep.server.cluster.membership.InitRequest;
+import dev.skep.server.cluster.membership.JoinAttempt;
+import dev.skep.server.cluster.membership.JoinRequest;
+import dev.skep.server.cluster.membership.LifecycleException;
+import dev.skep.server.cluster.membership.LifecycleException.Reason;
+import dev.skep.server.cluster.membership.MemberFiles;
+import dev.skep.server.cluster.membership.NodeEnvironment;
+import dev.skep.server.cluster.membership.NodeInfo;
+import dev.skep.server.cluster.membership.NodeLifecycle;
+import dev.skep.server.cluster.membership.enrollment.ClusterBootstrap;
+import dev.skep.server.cluster.membership.enrollment.ClusterJoiner;
+import dev.skep.server.cluster.membership.enrollment.JoinTokens;
+import dev.skep.server.cluster.membership.manager.RunningManager;
+import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.cluster.tunnel.NodeTunnels;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Implements the node lifecycle. A node has three states: not in a cluster, joining, or a cluster
+ * member. Only one transition runs at a time.
+ *
+ * <p>The state is derived entirely from files, so after a crash the node resumes from the last
+ * persisted step.
+ */
+public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
+  /** Timeout for init and join, as in Docker Swarm. */
+  private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(20);
+
+  private static final Logger LOG = LoggerFactory.getLogger(NodeDaemon.class);
+
+  private final NodeEnvironment environment;
+  private final MemberFiles files;
+  private final ExecutorService executor =
+      Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("skep-lifecycle-", 0).factory());
+  private final ReentrantLock transition = new ReentrantLock();
+  private volatile @Nullable Member member;
+  private volatile @Nullable ClusterJoiner pendingJoin;
+  private volatile @Nullable Thread joinThread;
+  private volatile String error = "";
+  private volatile String dockerError = "";
+
+  /** Creates the node daemon without starting it. Call {@link #resume} to start it. */
+  public NodeDaemon(NodeEnvironment environment) {
+    this.environment = environment;
+    this.files = new MemberFiles(environment.data());
+  }
+
+  /**
+   * Resumes the membership or pending join recorded in the data directory. Blocks briefly.
+   *
+   * @throws IOException if the data directory is corrupt; the message names the affected file
+   */
+  public void resume() throws IOException {
+    files.cleanUp();
+    if (files.isMember()) {
+      startMember();
+    } else {
+      Optional<JoinAttempt> attempt = files.joinAttempt();
+      if (attempt.isPresent()) {
+        ClusterJoiner resumed = new ClusterJoiner(environment, files, attempt.get());
+        pendingJoin = resumed;
+        CompletableFuture.supplyAsync(() -> finishJoin(resumed), executor)
+            .whenComplete((role, failure) -> {
+              if (failure != null && !(Await.cause(failure) instanceof LifecycleException)) {
+                LOG.error("failed to join the cluster", failure);
+              }
+            });
+      }
+    }
+  }
+
+  private Member startMember() throws IOException {
+    Member started = new Member(environment, files);
+    member = started;
+    started.start();
+    LOG.atInfo()
+        .addKeyValue("node", started.node())
+        .addKeyValue("role", started.identity().role())
+        .log("running as a member of cluster {}", started.identity().cluster());
+    return started;
+  }
+
+  @Override
+  public NodeInfo info() {
+    @Nullable Member currentMember = member;
+    if (currentMember == null) {
+      @Nullable ClusterJoiner joiner = pendingJoin;
+      return joiner == null
+          ? NodeInfo.outsideCluster(NodeInfo.State.INACTIVE, error, dockerError, environment.host())
+          : NodeInfo.outsideCluster(
+              NodeInfo.State.PENDING, joiner.lastError(), dockerError, environment.host());
+    }
+    Optional<RunningManager> manager = currentMember.manager();
+    return new NodeInfo(
+        state(currentMember),
+        Optional.of(currentMember.node()),
+        Optional.of(currentMember.identity().cluster()),
+        Optional.of(currentMember.identity().role()),
+        currentMember.record().advertiseHost(),
+        manager.filter(RunningManager::isReady).isPresent(),
+        manager.filter(RunningManager::isLeader).isPresent(),
+        currentMember.error(),
+        currentMember.error(),
+        currentMember.managers(),
+        environment.host().description(),
+        environment.host().engineError(),
+        currentMember.caCertificate(),
+        manager.map(runningManager -> runningManager.alarms().all()).orElse(List.of()));
+  }
+
+  private static NodeInfo.State state(Member currentMember) {
+    if (!currentMember.error().isEmpty()) {
+      return NodeInfo.State.ERROR;
+    }
+    return currentMember.manager().filter(manager -> !manager.isReady()).isPresent()
+        ? NodeInfo.State.LOADING
+        : NodeInfo.State.ACTIVE;
+  }
+
+  @Override
+  public CompletionStage<Id> init(InitRequest request) {
+    return transition(() -> {
+      @Nullable Member currentMember = member;
+      if (request.forceNewCluster() && currentMember != null) {
+        return forceNewCluster(currentMember);
+      }
+      requireNotMember();
+      Id node = new ClusterBootstrap(environment, files).bootstrap(request);
+      try {
+        Await.on(startMember().ready(), JOIN_TIMEOUT);
+      } catch (RuntimeException e) {
+        // The cluster was never available, so remove it. The user can then correct the request and
+        // retry.
+        removeMembership();
+        throw e;
+      }
+      return node;
+    });
+  }
+
+  private Id forceNewCluster(Member currentMember) throws IOException {
+    if (!currentMember.identity().isManager()) {
+      throw LifecycleException.notManager();
+    }
+    Id node = currentMember.node();
+    currentMember.close();
+    member = null;
+    try {
+      ForceNewCluster.prepare(files, node);
+    } catch (IOException | RuntimeException e) {
+      startMember();
+      throw e;
+    }
+    Member restarted = startMember();
+    Await.on(restarted.ready(), JOIN_TIMEOUT);
+    ForceNewCluster.demoteOtherManagers(
+        restarted.manager().orElseThrow(LifecycleException::notManager).access(), node);
+    return node;
+  }
+
+  @Override
+  public CompletionStage<Node.Role> join(JoinRequest request) {
+    CompletableFuture<Node.Role> joined =
+        transition(
+                () -> {
+                  requireNotMember();
+                  JoinAttempt attempt = JoinAttempt.of(request);
+                  ClusterJoiner clusterJoiner = new ClusterJoiner(environment, files, attempt);
+                  files.save(attempt);
+                  error = "";
+                  pendingJoin = clusterJoiner;
+                  return clusterJoiner;
+                })
+            .thenApplyAsync(this::finishJoin, executor);
+    return joined
+        .orTimeout(JOIN_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedStage(
+                failure instanceof TimeoutException ? joinTimeout() : Await.cause(failure)));
+  }
+
+  private LifecycleException joinTimeout() {
+    @Nullable ClusterJoiner joiner = pendingJoin;
+    return LifecycleException.joinTimeout(joiner == null ? "" : joiner.lastError());
+  }
+
+  /** Blocks until the join succeeds or is rejected. */
+  private Node.Role finishJoin(ClusterJoiner clusterJoiner) {
+    joinThread = Thread.currentThread();
+    try {
+      Node.Role role = clusterJoiner.run();
+      transition.lock();
+      try {
+        Member joined = startMember();
+        pendingJoin = null;
+        error = "";
+        dockerError = "";
+        Await.on(
+            role == Node.Role.MANAGER ? joined.ready() : joined.sessionEstablished(), JOIN_TIMEOUT);
+        return role;
+      } finally {
+        transition.unlock();
+      }
+    } catch (LifecycleException rejection) {
+      if (member == null) {
+        failJoin(rejection);
+      }
+      throw rejection;
+    } catch (IOException e) {
+      LifecycleException failure =
+          new LifecycleException(Reason.CANNOT_SERVE, String.valueOf(e.getMessage()));
+      failJoin(failure);
+      throw failure;
+    } catch (InterruptedException e) {
+      throw new LifecycleException(Reason.NOT_MEMBER, "the join was canceled");
+    } finally {
+      joinThread = null;
+    }
+  }
+
+  private void failJoin(LifecycleException failure) {
+    LOG.warn("failed to join the cluster: {}", failure.getMessage());
+    abandonJoin(String.valueOf(failure.getMessage()), failure.dockerMessage());
+  }
+
+  private void abandonJoin(String message, String dockerMessage) {
+    error = message;
+    dockerError = dockerMessage;
+    pendingJoin = null;
+    try {
+      files.deleteJoinAttempt();
+    } catch (IOException e) {
+      LOG.error("failed to delete the pending join attempt: {}", e.toString());
+    }
+  }
+
+  @Override
+  public CompletionStage<Void> leave(boolean force) {
+    @Nullable Thread running = joinThread;
+    if (member == null && pendingJoin != null && running != null) {
+      running.interrupt();
+      LOG.info("join canceled by a request to leave the cluster");
+      abandonJoin("", "");
+      return CompletableFuture.runAsync(() -> {}, executor);
+    }
+    return transition(
+            () -> {
+              @Nullable Member currentMember = member;
+              if (currentMember == null) {
+                throw LifecycleException.notMember();
+              }
+              new GracefulLeave(currentMember).prepare(force);
+              removeMembership();
+              return true;
+            })
+        .thenAccept(done -> {});
+  }
+
+  /** Stops the member and deletes its files. */
+  private void removeMembership() throws IOException {
+    @Nullable Member currentMember = member;
+    if (currentMember != null) {
+      currentMember.close();
+    }
+    member = null;
+    files.remove();
+    LOG.info("this node is no longer part of a cluster");
+  }
+
+  @Override
+  public CompletionStage<String> joinToken(Node.Role role, boolean rotate) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          RunningManager manager = manager();
+          return new JoinTokens(manager.access(), manager.cipher())
+              .token(role, rotate, environment.random());
+        },
+        executor);
+  }
+
+  @Override
+  public UsageMeter usage() {
+    return currentMember().agent().usage();
+  }
+
+  @Override
+  public ClusterAccess cluster() {
+    return manager().access();
+  }
+
+  @Override
+  public NodeTunnels tunnels() {
+    manager();
+    return currentMember().tunnels();
+  }
+
+  private Member currentMember() {
+    @Nullable Member currentMember = member;
+    if (currentMember == null) {
+      throw LifecycleException.notInCluster();
+    }
+    return currentMember;
+  }
+
+  private RunningManager manager() {
+    Member currentMember = currentMember();
+    RunningManager manager =
+        currentMember
+            .manager()
+            .orElseThrow(() ->
+                currentMember.identity().isManager()
+                    ? LifecycleException.managerNotOpen(currentMember.error())
+                    : LifecycleException.notManager());
+    manager.checkReady();
+    return manager;
+  }
+
+  private void requireNotMember() {
+    if (member != null) {
+      throw LifecycleException.alreadyMember();
+    }
+    if (pendingJoin != null) {
+      throw LifecycleException.joinInProgress();
+    }
+  }
+
+  /** A state transition. It may block, and only one runs at a time. */
+  private interface Transition<T> {
+    T run() throws IOException;
+  }
+
+  private <T> CompletableFuture<T> transition(Transition<T> step) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          transition.lock();
+          try {
+            return step.run();
+          } catch (IOException e) {
+            throw new LifecycleException(Reason.CANNOT_SERVE, String.valueOf(e.getMessage()));
+          } finally {
+            transition.unlock();
+          }
+        },
+        executor);
+  }
+
+  /**
+   * Stops the node's components and blocks until they have stopped. The node remains a cluster
+   * member, and its tasks keep running.
+   */
+  @Override
+  public void close() {
+    @Nullable Thread running = joinThread;
+    if (running != null) {
+      running.interrupt();
+    }
+    @Nullable Member currentMember = member;
+    if (currentMember != null) {
+      currentMember.close();
+    }
+    executor.shutdownNow();
+  }
+}

@@ -1,0 +1,305 @@
+package dev.skep.server.cluster.membership.manager;
+
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.api.model.Node;
+import dev.skep.api.store.Store;
+import dev.skep.api.store.StoreException;
+import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.server.cluster.dispatcher.Dispatcher;
+import dev.skep.server.cluster.dispatcher.HostPort;
+import dev.skep.server.cluster.dispatcher.SessionSocket;
+import dev.skep.server.cluster.membership.Await;
+import dev.skep.server.cluster.membership.LifecycleException;
+import dev.skep.server.cluster.membership.LifecycleException.Reason;
+import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol;
+import dev.skep.server.cluster.membership.enrollment.EnrollmentService;
+import dev.skep.server.cluster.pki.ClusterTls;
+import dev.skep.server.cluster.pki.NodeIdentity;
+import dev.skep.server.cluster.tunnel.NodeTunnels;
+import dev.skep.store.atomix.transport.RejectionLogger;
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.http.HttpServerRequest;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The server that a manager exposes to other nodes on a single TLS 1.3 port. It provides enrollment
+ * to nodes with a join token, sessions and certificate renewal to members, and the API to managers.
+ * Everything except enrollment requires the certificate of a current member.
+ */
+final class ClusterServer implements AutoCloseable {
+  private static final int FORBIDDEN = 403;
+  private static final int BAD_REQUEST = 400;
+  private static final int TOO_MANY_REQUESTS = 429;
+  private static final int INTERNAL_ERROR = 500;
+  private static final int UNAVAILABLE = 503;
+
+  /**
+   * Idle timeout for connections. It is longer than the heartbeat period, so active sessions never
+   * reach it.
+   */
+  private static final int IDLE_TIMEOUT_SECONDS = 120;
+
+  private static final long LISTEN_TIMEOUT_SECONDS = 10;
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterServer.class);
+
+  private final Store store;
+  private final BooleanSupplier ready;
+  private final Dispatcher dispatcher;
+  private final EnrollmentService enrollment;
+  private final NodeTunnels tunnels;
+  private final Handler<HttpServerRequest> api;
+  private final RejectionLogger rejections;
+  private final AnonymousConnections anonymousConnections;
+  private final RateLimiter enrollmentLimiter =
+      new RateLimiter(ENROLLMENT_BURST, ENROLLMENTS_PER_SECOND);
+  private final RateLimiter admissionLimiter =
+      new RateLimiter(ENROLLMENT_BURST, ADMISSIONS_PER_SECOND);
+  private final HttpServer server;
+
+  /** Burst size for enrollments, large enough for a rack of new hosts to join at the same time. */
+  private static final int ENROLLMENT_BURST = 50;
+
+  /**
+   * Rate limit for enrollment attempts, which slows down token guessing and misconfigured clients.
+   * A successful enrollment is refunded when it completes.
+   */
+  private static final double ENROLLMENTS_PER_SECOND = 10;
+
+  /**
+   * Maximum rate at which successful enrollments are exempted from the enrollment rate limit. It
+   * prevents a client with a valid token from keeping the leader busy signing certificates.
+   */
+  private static final double ADMISSIONS_PER_SECOND = 40;
+
+  /**
+   * Creates the server.
+   *
+   * @param ready returns whether the cluster state is loaded; all requests are rejected until then
+   * @param api the handler for API requests from other managers
+   * @param rejections logs rejected requests
+   */
+  ClusterServer(
+      Vertx vertx,
+      ClusterTls tls,
+      Store store,
+      BooleanSupplier ready,
+      Dispatcher dispatcher,
+      EnrollmentService enrollment,
+      NodeTunnels tunnels,
+      Handler<HttpServerRequest> api,
+      RejectionLogger rejections) {
+    this.store = store;
+    this.ready = ready;
+    this.dispatcher = dispatcher;
+    this.enrollment = enrollment;
+    this.tunnels = tunnels;
+    this.api = api;
+    this.rejections = rejections;
+    this.anonymousConnections =
+        new AnonymousConnections(
+            vertx,
+            AnonymousConnections.REQUEST_TIMEOUT,
+            AnonymousConnections.MAX_CONNECTIONS,
+            rejections);
+    HttpServerOptions options =
+        new HttpServerOptions()
+            .setIdleTimeout(IDLE_TIMEOUT_SECONDS)
+            .setIdleTimeoutUnit(TimeUnit.SECONDS);
+    this.server =
+        vertx
+            .createHttpServer(tls.configureServer(SessionSocket.applyLimits(options)))
+            .connectionHandler(anonymousConnections::onConnected)
+            .requestHandler(this::route);
+  }
+
+  /**
+   * Starts listening, and blocks until the port is bound.
+   *
+   * @throws IOException if the address cannot be bound; the message is written for operators
+   */
+  int listen(HostPort address) throws IOException {
+    try {
+      return server
+          .listen(address.port(), address.host())
+          .toCompletionStage()
+          .toCompletableFuture()
+          .get(LISTEN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+          .actualPort();
+    } catch (ExecutionException e) {
+      throw new ListenException(address, Await.cause(e));
+    } catch (TimeoutException | InterruptedException e) {
+      throw new IOException("listen tcp " + address + ": timed out", e);
+    }
+  }
+
+  private void route(HttpServerRequest request) {
+    if (!ready.getAsBoolean()) {
+      // Agents try another manager and retry this one later.
+      String message = String.valueOf(LifecycleException.loading().getMessage());
+      reject(request, UNAVAILABLE, Reason.TIMEOUT, message);
+      return;
+    }
+    Optional<NodeIdentity> peer =
+        ClusterTls.peerIdentity(request.connection().sslSession()).filter(this::isMember);
+    switch (request.path()) {
+      case EnrollmentProtocol.ENROLL_PATH -> enroll(request);
+      case SessionSocket.PATH ->
+          peer.ifPresentOrElse(node -> openSession(node, request), () -> forbid(request));
+      case NodeTunnels.PATH ->
+          peer.ifPresentOrElse(node -> tunnels.onConnection(node, request), () -> forbid(request));
+      case EnrollmentProtocol.RENEW_PATH ->
+          peer.ifPresentOrElse(
+              node -> readAndRespond(request, renewal -> enrollment.renew(node.node(), renewal)),
+              () -> forbid(request));
+      case null, default ->
+          peer.ifPresentOrElse(node -> serveApi(node, request), () -> forbid(request));
+    }
+  }
+
+  private void serveApi(NodeIdentity peer, HttpServerRequest request) {
+    if (peer.isManager() && isManager(peer)) {
+      api.handle(request);
+    } else {
+      reject(
+          request,
+          FORBIDDEN,
+          Reason.NOT_MEMBER,
+          "this node has left the cluster or is not a manager; run the command on a manager");
+    }
+  }
+
+  /**
+   * Returns whether the certificate belongs to this cluster. Current membership is checked later:
+   * by the leader for sessions and renewals, and against the cluster state for API requests.
+   */
+  private boolean isMember(NodeIdentity peer) {
+    return store.state().cluster().filter(c -> c.id().equals(peer.cluster())).isPresent();
+  }
+
+  private boolean isManager(NodeIdentity peer) {
+    return store
+        .state()
+        .node(peer.node())
+        .filter(node -> NodeIdentity.roleFor(node) == Node.Role.MANAGER)
+        .isPresent();
+  }
+
+  private void openSession(NodeIdentity peer, HttpServerRequest request) {
+    request
+        .toWebSocket()
+        .onSuccess(socket -> SessionSocket.serve(peer, socket, dispatcher))
+        .onFailure(failure ->
+            LOG.atDebug()
+                .addKeyValue("node", peer.node())
+                .log("failed to open a session: {}", failure));
+  }
+
+  private void enroll(HttpServerRequest request) {
+    if (enrollmentLimiter.tryAcquire()) {
+      readAndRespond(request, this::admit);
+    } else {
+      reject(
+          request,
+          TOO_MANY_REQUESTS,
+          Reason.TIMEOUT,
+          "too many nodes are joining at the same time; try again");
+    }
+  }
+
+  private EnrollmentProtocol.Response admit(EnrollmentProtocol.Request request) {
+    EnrollmentProtocol.Response response = enrollment.enroll(request);
+    if (!response.certificate().isEmpty() && admissionLimiter.tryAcquire()) {
+      enrollmentLimiter.refund();
+    }
+    return response;
+  }
+
+  private interface CertificateHandler {
+    EnrollmentProtocol.Response handle(EnrollmentProtocol.Request request);
+  }
+
+  private void readAndRespond(HttpServerRequest request, CertificateHandler handler) {
+    Buffer received = Buffer.buffer();
+    request.handler(chunk -> {
+      if (received.length() + chunk.length() > EnrollmentProtocol.MAX_REQUEST_BYTES) {
+        request.connection().close();
+      } else {
+        received.appendBuffer(chunk);
+      }
+    });
+    request.endHandler(end -> {
+      anonymousConnections.onRequestReceived(request.connection());
+      Thread.ofVirtual()
+          .start(() ->
+              respond(request, received.toString(), handler)
+                  .onComplete(sent -> request.connection().close()));
+    });
+  }
+
+  private Future<Void> respond(HttpServerRequest request, String body, CertificateHandler handler) {
+    try {
+      EnrollmentProtocol.Response response =
+          handler.handle(ApiCodec.decode(body, EnrollmentProtocol.Request.class));
+      return request.response().end(ApiCodec.encode(response));
+    } catch (LifecycleException e) {
+      int status = e.reason() == Reason.TIMEOUT ? UNAVAILABLE : BAD_REQUEST;
+      return reject(request, status, e.reason(), String.valueOf(e.getMessage()), e.dockerMessage());
+    } catch (RejectedException e) {
+      return reject(request, BAD_REQUEST, Reason.TOKEN_REJECTED, String.valueOf(e.getMessage()));
+    } catch (StoreException e) {
+      return reject(request, UNAVAILABLE, Reason.TIMEOUT, String.valueOf(e.getMessage()));
+    } catch (IllegalArgumentException e) {
+      return reject(
+          request, BAD_REQUEST, Reason.TOKEN_REJECTED, "invalid request: " + e.getMessage());
+    } catch (RuntimeException e) {
+      LOG.error("enrollment failed", e);
+      return reject(
+          request,
+          INTERNAL_ERROR,
+          Reason.TIMEOUT,
+          "internal error on the manager; see its daemon log for details");
+    }
+  }
+
+  private void forbid(HttpServerRequest request) {
+    reject(
+        request,
+        FORBIDDEN,
+        Reason.NOT_MEMBER,
+        "a client certificate from a current cluster member is required");
+  }
+
+  private Future<Void> reject(
+      HttpServerRequest request, int status, Reason reason, String message) {
+    return reject(request, status, reason, message, message);
+  }
+
+  private Future<Void> reject(
+      HttpServerRequest request, int status, Reason reason, String message, String dockerMessage) {
+    if (status < INTERNAL_ERROR) {
+      rejections.record(String.valueOf(request.remoteAddress()), message);
+    }
+    return request
+        .response()
+        .setStatusCode(status)
+        .end(ApiCodec.encode(new EnrollmentProtocol.ErrorResponse(reason, message, dockerMessage)));
+  }
+
+  /** Stops listening and closes all connections. Blocks until the server has stopped. */
+  @Override
+  public void close() {
+    Await.on(server.close().toCompletionStage());
+  }
+}

@@ -1,0 +1,308 @@
+package dev.skep.server.cluster.membership.manager;
+
+import dev.skep.api.store.Store;
+import dev.skep.server.cluster.dispatcher.Dispatcher;
+import dev.skep.server.cluster.dispatcher.HostPort;
+import dev.skep.server.cluster.membership.Await;
+import dev.skep.server.cluster.membership.LifecycleException;
+import dev.skep.server.cluster.membership.MemberFiles;
+import dev.skep.server.cluster.membership.MemberRecordFile;
+import dev.skep.server.cluster.membership.NodeEnvironment;
+import dev.skep.server.cluster.membership.enrollment.EnrollmentService;
+import dev.skep.server.cluster.membership.enrollment.ManagerAddressCheck;
+import dev.skep.server.cluster.membership.enrollment.MemberAddresses;
+import dev.skep.server.cluster.pki.ClusterKey;
+import dev.skep.server.cluster.pki.ClusterTls;
+import dev.skep.server.cluster.pki.EnvelopeCipher;
+import dev.skep.server.cluster.pki.NodeIdentity;
+import dev.skep.server.cluster.store.ChangeFeed;
+import dev.skep.server.cluster.store.StoreAccess;
+import dev.skep.server.cluster.tunnel.NodeTunnels;
+import dev.skep.server.leader.webhook.Notifier;
+import dev.skep.server.leader.webhook.WebhookClient;
+import dev.skep.server.metrics.ControllerMetrics;
+import dev.skep.server.metrics.StoreMetrics;
+import dev.skep.store.atomix.AtomixStore;
+import dev.skep.store.atomix.MemberListener;
+import dev.skep.store.atomix.StoreSettings;
+import dev.skep.store.atomix.transport.PeerTransport;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts and stops the manager components as the node is promoted and demoted: the store, the
+ * controllers that run on the leader, the agent sessions and the cluster server. If they fail to
+ * start, it reports the reason.
+ */
+public final class ManagerRole implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ManagerRole.class);
+  private static final String STOPPED = "manager stopped: ";
+
+  private final NodeEnvironment environment;
+  private final MemberFiles files;
+  private final MemberRecordFile record;
+  private final ClusterTls tls;
+  private final NodeTunnels tunnels;
+  private final Runnable onRemovedCallback;
+  private final CompletableFuture<Void> ready = new CompletableFuture<>();
+
+  /** The open components, which are closed in reverse order of creation. */
+  private final Deque<AutoCloseable> components = new ArrayDeque<>();
+
+  private volatile Optional<RunningManager> manager = Optional.empty();
+  private volatile String error = "";
+  private boolean failedPermanently;
+  private boolean closed;
+
+  /**
+   * Creates an inactive manager role.
+   *
+   * @param tunnels receives the tunnel connections that other nodes open
+   * @param removed called when the store reports that this node is no longer a manager
+   */
+  public ManagerRole(
+      NodeEnvironment environment,
+      MemberFiles files,
+      MemberRecordFile record,
+      ClusterTls tls,
+      NodeTunnels tunnels,
+      Runnable removed) {
+    this.environment = environment;
+    this.files = files;
+    this.record = record;
+    this.tls = tls;
+    this.tunnels = tunnels;
+    this.onRemovedCallback = removed;
+  }
+
+  /**
+   * Returns the running manager, or empty if this node is a worker or the manager could not be
+   * started.
+   */
+  public Optional<RunningManager> manager() {
+    return manager;
+  }
+
+  /**
+   * Returns a stage that completes when the manager is up to date, or fails if it cannot be
+   * started.
+   */
+  public CompletionStage<Void> ready() {
+    return ready;
+  }
+
+  /**
+   * Returns the reason why the manager failed to start or stopped running, or an empty string if
+   * there is no error.
+   */
+  public String error() {
+    return error;
+  }
+
+  /**
+   * Starts the manager components unless they are already running. It can be called again after a
+   * failure, for example when a port was in use.
+   */
+  public synchronized void start(NodeIdentity identity) {
+    if (closed || failedPermanently || manager.isPresent()) {
+      return;
+    }
+    Optional<String> addressError =
+        ManagerAddressCheck.detectAddressChange(record.get(), identity.node());
+    if (addressError.isPresent()) {
+      failed(new IOException(addressError.get()));
+      return;
+    }
+    try {
+      open(identity);
+    } catch (IOException | RuntimeException e) {
+      closeAll();
+      failed(e);
+    }
+  }
+
+  /**
+   * Creates and starts all manager components.
+   *
+   * @throws IOException if a file or port cannot be used; the message is written for operators
+   */
+  private void open(NodeIdentity identity) throws IOException {
+    ClusterKey key = files.clusterKey();
+    EnvelopeCipher cipher = new EnvelopeCipher(key, environment.random());
+    ExecutorService executor =
+        Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("skep-manager-", 0).factory());
+    components.push(executor::shutdownNow);
+    MonotonicClock monotonicClock = new MonotonicClock(environment.clock());
+    ManagerPeers peers = new ManagerPeers(identity.cluster(), record);
+    AtomixStore store =
+        register(
+            AtomixStore.open(
+                settings(identity, peers), monotonicClock, executor, new StoreListener()));
+    peers.attachStore(store);
+    StoreClock clock = new StoreClock(store, monotonicClock);
+    Store instrumentedStore =
+        register(new StoreMetrics(environment.metrics(), store)).instrumentedStore();
+    StoreAccess access = new StoreAccess(instrumentedStore, cipher, clock, environment.random());
+    ControllerMetrics controllers = register(new ControllerMetrics(environment.metrics()));
+    DriverLoop driver = register(new DriverLoop(instrumentedStore, clock, controllers));
+    Dispatcher dispatcher =
+        register(
+            new Dispatcher(
+                identity.node(),
+                instrumentedStore,
+                access::decrypt,
+                driver::observe,
+                clock,
+                environment.random()));
+    MembershipReconciler reconciler = register(new MembershipReconciler(store, access));
+    register(
+        new ChangeFeed(
+            store,
+            committed -> {
+              peers.committed(committed);
+              reconciler.committed(committed);
+            },
+            peers::savePeers));
+    Notifier notifier =
+        register(
+            new Notifier(
+                access,
+                () -> store.leadership().view().isSelf(),
+                register(new WebhookClient(environment.vertx())),
+                clock));
+    EnrollmentService enrollment =
+        new EnrollmentService(
+            access, key, cipher, store::addMember, environment.clock(), environment.random());
+    ManagerStartup startup = new ManagerStartup(identity.node(), store, files, executor);
+    ClusterServer server =
+        register(
+            new ClusterServer(
+                environment.vertx(),
+                tls,
+                store,
+                startup::isReady,
+                dispatcher,
+                enrollment,
+                tunnels,
+                environment.api(),
+                environment.rejections()));
+    server.listen(HostPort.parse(record.get().listenAddress(), 0));
+    driver.start();
+    manager = Optional.of(new RunningManager(store, access, cipher, startup));
+    error = "";
+    LOG.atInfo()
+        .addKeyValue("listen", record.get().listenAddress())
+        .addKeyValue("raft", record.get().raftAddress())
+        .log("manager started");
+    reconciler.start();
+    notifier.start();
+    startup.start(record.get().peers()).whenComplete(this::onStartupCompleted);
+  }
+
+  private StoreSettings settings(NodeIdentity identity, ManagerPeers peers) {
+    String self = identity.node().toString();
+    HostPort raft =
+        MemberAddresses.listenAddresses(record.get(), environment.raftListen()).getLast();
+    PeerTransport.Settings transport =
+        new PeerTransport.Settings(
+            self,
+            new InetSocketAddress(raft.host(), raft.port()),
+            peers,
+            tls::context,
+            peers,
+            environment.rejections());
+    return StoreSettings.defaults(identity.node(), files.store(), transport)
+        .withName(environment.host().description().hostname());
+  }
+
+  private <T extends AutoCloseable> T register(T component) {
+    components.push(component);
+    return component;
+  }
+
+  private void onStartupCompleted(Object ignored, Throwable failure) {
+    if (failure == null) {
+      LOG.info("manager is up to date");
+      ready.complete(null);
+    } else {
+      failed(Await.cause(failure));
+    }
+  }
+
+  private void failed(Throwable cause) {
+    failed(STOPPED + cause.getMessage(), cause);
+  }
+
+  private void failed(String message, Throwable cause) {
+    if (!error.equals(message)) {
+      // Omit the stack trace for I/O errors, such as an unusable port or file.
+      LOG.error(message, cause instanceof IOException ? null : cause);
+    }
+    error = message;
+    String dockerMessage =
+        cause instanceof ListenException listen ? STOPPED + listen.dockerMessage() : message;
+    ready.completeExceptionally(
+        new LifecycleException(LifecycleException.Reason.CANNOT_SERVE, message, dockerMessage));
+  }
+
+  /**
+   * Stops the manager components and deletes the store's files. The role can be started again
+   * later. This method blocks.
+   */
+  public synchronized void stopAndDeleteStore() {
+    closeAll();
+    try {
+      files.deleteStore();
+    } catch (IOException e) {
+      failed("failed to delete the Raft store files: " + e.getMessage(), e);
+    }
+  }
+
+  /** Stops the manager components and blocks until they have stopped. The files are kept. */
+  @Override
+  public synchronized void close() {
+    closed = true;
+    closeAll();
+  }
+
+  private void closeAll() {
+    while (!components.isEmpty()) {
+      try {
+        components.pop().close();
+      } catch (Exception e) {
+        LOG.warn("failed to close a manager component", e);
+      }
+    }
+    manager = Optional.empty();
+  }
+
+  private final class StoreListener implements MemberListener {
+    @Override
+    public void onRemoved() {
+      onRemovedCallback.run();
+    }
+
+    @Override
+    public void onFailed(Throwable cause) {
+      Thread.ofVirtual()
+          .start(() -> {
+            synchronized (ManagerRole.this) {
+              // The cause is a disk failure or a log from a newer version, so reopening the store
+              // would fail again.
+              failedPermanently = true;
+              closeAll();
+            }
+            ManagerRole.this.failed(cause);
+          });
+    }
+  }
+}

@@ -1,0 +1,174 @@
+package dev.skep.server.cluster.pki;
+
+import java.io.IOException;
+import java.math.BigInteger;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.Period;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
+import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+
+/**
+ * The cluster's certificate authority (CA). The root signs node certificates directly. Its private
+ * key is stored encrypted in the cluster store, and managers decrypt it only to sign a certificate.
+ *
+ * @param root the root certificate
+ * @param key the root's private key
+ */
+public record ClusterCa(X509Certificate root, PrivateKey key) {
+  static final String SIGNATURE_ALGORITHM = "SHA256withECDSA";
+
+  /** Validity period of the root certificate, as in Docker Swarm. */
+  static final Period ROOT_VALIDITY = Period.ofYears(20);
+
+  /** How far certificates are backdated to tolerate clock skew, as in Docker Swarm. */
+  static final Duration BACKDATE = Duration.ofHours(1);
+
+  /**
+   * Minimum validity of a node certificate, as in Docker Swarm. A shorter validity would leave no
+   * time for renewal.
+   */
+  public static final Duration MIN_VALIDITY = Duration.ofHours(1);
+
+  private static final int SERIAL_BYTES = 16;
+  private static final Pattern IP_ADDRESS =
+      Pattern.compile("[0-9.]+|[0-9a-fA-F:.]*:[0-9a-fA-F:.]*");
+
+  /**
+   * Creates a CA with a new key pair and a self-signed root certificate.
+   *
+   * @param now the current time, from which the validity period is calculated
+   * @param random the generator for the serial number
+   */
+  public static ClusterCa create(Instant now, RandomGenerator random) {
+    KeyPair pair = EcKeys.generate();
+    X500Principal name = new X500Principal("CN=swarm-ca");
+    Date notAfter = Date.from(now.atOffset(ZoneOffset.UTC).plus(ROOT_VALIDITY).toInstant());
+    try {
+      X509v3CertificateBuilder builder =
+          new JcaX509v3CertificateBuilder(
+                  name,
+                  randomSerial(random),
+                  Date.from(now.minus(BACKDATE)),
+                  notAfter,
+                  name,
+                  pair.getPublic())
+              .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
+              .addExtension(
+                  Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+      return new ClusterCa(sign(builder, pair.getPrivate()), pair.getPrivate());
+    } catch (IOException e) {
+      throw new IllegalStateException("cannot encode the certificate extensions", e);
+    }
+  }
+
+  /**
+   * Issues a certificate for a node.
+   *
+   * @param key the node's public key, already verified by {@link SigningRequest}
+   * @param identity the identity to put in the certificate subject
+   * @param addresses the hostnames and IP addresses at which the node is reachable
+   * @param now the current time, from which the validity period is calculated
+   * @param validity the validity period, raised to {@link #MIN_VALIDITY} if it is shorter
+   * @param random the generator for the serial number
+   */
+  public X509Certificate issueCertificate(
+      PublicKey key,
+      NodeIdentity identity,
+      List<String> addresses,
+      Instant now,
+      Duration validity,
+      RandomGenerator random) {
+    X500Principal subject =
+        new X500Principal(
+            "CN="
+                + identity.node()
+                + ",OU="
+                + identity.organizationalUnit()
+                + ",O="
+                + identity.cluster());
+    Duration effectiveValidity = validity.compareTo(MIN_VALIDITY) < 0 ? MIN_VALIDITY : validity;
+    try {
+      X509v3CertificateBuilder builder =
+          new JcaX509v3CertificateBuilder(
+                  root.getSubjectX500Principal(),
+                  randomSerial(random),
+                  Date.from(now.minus(BACKDATE)),
+                  Date.from(now.plus(effectiveValidity)),
+                  subject,
+                  key)
+              .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
+              .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
+              .addExtension(
+                  Extension.extendedKeyUsage,
+                  false,
+                  new ExtendedKeyUsage(
+                      new KeyPurposeId[] {
+                        KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
+                      }))
+              .addExtension(Extension.subjectAlternativeName, false, names(identity, addresses));
+      return sign(builder, this.key);
+    } catch (IOException e) {
+      throw new IllegalStateException("cannot encode the certificate extensions", e);
+    }
+  }
+
+  private static GeneralNames names(NodeIdentity identity, List<String> addresses) {
+    List<GeneralName> names = new ArrayList<>();
+    names.add(new GeneralName(GeneralName.dNSName, identity.organizationalUnit()));
+    names.add(new GeneralName(GeneralName.dNSName, identity.node().toString()));
+    for (String address : addresses) {
+      boolean ip = IP_ADDRESS.matcher(address).matches();
+      names.add(new GeneralName(ip ? GeneralName.iPAddress : GeneralName.dNSName, address));
+    }
+    return new GeneralNames(names.toArray(GeneralName[]::new));
+  }
+
+  private static X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey key) {
+    try {
+      return new JcaX509CertificateConverter()
+          .getCertificate(
+              builder.build(new JcaContentSignerBuilder(SIGNATURE_ALGORITHM).build(key)));
+    } catch (OperatorCreationException | GeneralSecurityException e) {
+      throw new IllegalStateException("cannot sign the certificate with ECDSA P-256", e);
+    }
+  }
+
+  private static BigInteger randomSerial(RandomGenerator random) {
+    byte[] bytes = new byte[SERIAL_BYTES];
+    random.nextBytes(bytes);
+    // RFC 5280 requires a positive serial number.
+    return new BigInteger(1, bytes).add(BigInteger.ONE);
+  }
+
+  /**
+   * Returns a description that contains the digest of the root certificate and omits the private
+   * key.
+   */
+  @Override
+  public String toString() {
+    return "ClusterCa[" + SwarmJoinToken.digestOf(root) + "]";
+  }
+}

@@ -1,0 +1,108 @@
+package dev.skep.server.cluster.pki;
+
+import dev.skep.store.atomix.transport.CipherSuites;
+import io.vertx.core.http.ClientAuth;
+import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.net.ClientOptionsBase;
+import io.vertx.core.net.KeyCertOptions;
+import io.vertx.core.net.TCPSSLOptions;
+import io.vertx.core.net.TrustOptions;
+import java.security.GeneralSecurityException;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
+
+/** Configures TLS between nodes, using credentials that can be renewed at any time. */
+public final class ClusterTls {
+  private static final String PROTOCOL = "TLSv1.3";
+
+  private final Supplier<Credentials> credentials;
+
+  /**
+   * @param credentials supplies the current credentials; called on every handshake
+   */
+  public ClusterTls(Supplier<Credentials> credentials) {
+    this.credentials = credentials;
+  }
+
+  /** Returns the node's current credentials. */
+  public Credentials credentials() {
+    return credentials.get();
+  }
+
+  /**
+   * Creates the TLS context for Raft connections. Both sides present a certificate, and the peer
+   * predicate checks the role.
+   */
+  public SSLContext context() throws GeneralSecurityException {
+    SSLContext context = SSLContext.getInstance(PROTOCOL);
+    context.init(
+        new KeyManager[] {new NodeKeyManager(credentials)},
+        new TrustManager[] {ClusterTrust.of(credentials)},
+        null);
+    return context;
+  }
+
+  /**
+   * Configures server options for TLS. Client certificates are optional because an enrolling node
+   * does not have one yet. Use {@link #peerIdentity} to authorize requests.
+   */
+  public HttpServerOptions configureServer(HttpServerOptions options) {
+    return configureMember(options).setClientAuth(ClientAuth.REQUEST);
+  }
+
+  /** Configures client options for a cluster member that connects to a manager. */
+  public <O extends ClientOptionsBase> O configureClient(O options) {
+    return configureMember(options);
+  }
+
+  /** Configures client options for a new node that connects to a manager with a join token. */
+  public static <O extends ClientOptionsBase> O configureEnrollmentClient(
+      O options, SwarmJoinToken token) {
+    return enableTls(options, ClusterTrust.of(token));
+  }
+
+  private <O extends TCPSSLOptions> O configureMember(O options) {
+    options.setKeyCertOptions(KeyCertOptions.wrap(new NodeKeyManager(credentials)));
+    return enableTls(options, ClusterTrust.of(credentials));
+  }
+
+  private static <O extends TCPSSLOptions> O enableTls(O options, TrustManager trust) {
+    options
+        .setSsl(true)
+        .setTrustOptions(TrustOptions.wrap(trust))
+        .setEnabledSecureTransportProtocols(Set.of(PROTOCOL));
+    CipherSuites.PREFERRED.forEach(options::addEnabledCipherSuite);
+    return options;
+  }
+
+  /**
+   * Returns the identity of the peer, or empty if it did not present a valid certificate.
+   *
+   * @param session the TLS session of a connection accepted with the {@link #configureServer}
+   *     options, or null if TLS is not used
+   */
+  public static Optional<NodeIdentity> peerIdentity(@Nullable SSLSession session) {
+    if (session == null) {
+      return Optional.empty();
+    }
+    try {
+      Certificate[] chain = session.getPeerCertificates();
+      X509Certificate leaf = (X509Certificate) chain[0];
+      // Check the validity here because a resumed session bypasses the trust manager.
+      leaf.checkValidity();
+      return Optional.of(NodeIdentity.of(leaf));
+    } catch (SSLPeerUnverifiedException | CertificateException e) {
+      return Optional.empty();
+    }
+  }
+}

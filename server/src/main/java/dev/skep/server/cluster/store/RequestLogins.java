@@ -1,0 +1,141 @@
+package dev.skep.server.cluster.store;
+
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.registry.StagedLogins;
+import dev.skep.api.Bytes;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Service;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.ImageName;
+import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.value.RegistryLogin;
+import dev.skep.api.value.RegistryName;
+import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.rest.RegistryView;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Holds the registry credentials sent with a request and stages them for storage in the cluster.
+ */
+public final class RequestLogins {
+  private static final Logger LOG = LoggerFactory.getLogger(RequestLogins.class);
+
+  /**
+   * JSON fields that hold a secret. Valid credentials have at least one; clients without
+   * credentials send an empty object.
+   */
+  private static final List<String> SECRET_FIELDS =
+      List.of("password", "identitytoken", "registrytoken", "auth");
+
+  private final Map<RegistryName, Bytes> credentials = new HashMap<>();
+
+  /** Returns an empty set of credentials. */
+  public static RequestLogins empty() {
+    return new RequestLogins();
+  }
+
+  /** Returns the credentials sent with a native API request. */
+  public static RequestLogins of(List<RegistryView.Login> sent) {
+    RequestLogins logins = empty();
+    sent.forEach(login -> logins.add(RegistryName.of(login.registry()), login.credentials()));
+    return logins;
+  }
+
+  /**
+   * Adds the credentials for a registry.
+   *
+   * @param login the credentials, encoded as in the Docker Engine's {@code X-Registry-Auth} header
+   * @throws dev.skep.admission.decision.RejectedException if the credentials are malformed; the
+   *     message does not include them
+   */
+  public RequestLogins add(RegistryName registry, String login) {
+    // Some clients use standard instead of URL-safe base64. Older Docker Engines accepted both.
+    String urlSafe = login.strip().replace('+', '-').replace('/', '_');
+    if (!urlSafe.isEmpty() && containsSecret(registry, urlSafe)) {
+      credentials.put(registry, Bytes.utf8(urlSafe));
+    }
+    return this;
+  }
+
+  private static boolean containsSecret(RegistryName registry, String login) {
+    try {
+      String json = new String(Base64.getUrlDecoder().decode(login), StandardCharsets.UTF_8);
+      Map<?, ?> fields = ApiCodec.decode(json, Map.class);
+      return SECRET_FIELDS.stream()
+          .anyMatch(name -> fields.get(name) instanceof String text && !text.isEmpty());
+    } catch (IllegalArgumentException e) {
+      throw Rejection.invalid(
+          "invalid X-Registry-Auth header: the credentials for " + registry + " are malformed");
+    }
+  }
+
+  /**
+   * Encrypts and stores the credentials so that they can be attached to an admission operation
+   * using {@link StagedLogins#applyTo}.
+   */
+  public CompletionStage<StagedLogins> stage(ClusterAccess cluster, String actor) {
+    CompletionStage<Map<RegistryName, PayloadVersion>> stage =
+        CompletableFuture.completedStage(new HashMap<>());
+    for (Map.Entry<RegistryName, Bytes> login : credentials.entrySet()) {
+      stage =
+          stage.thenCompose(versions ->
+              cluster
+                  .stage(actor, login.getValue())
+                  .thenApply(version -> {
+                    versions.put(login.getKey(), version);
+                    return versions;
+                  }));
+    }
+    return stage.thenApply(StagedLogins::new);
+  }
+
+  /**
+   * Returns a function that selects the credentials for an image lookup. Credentials from the
+   * request take precedence over those stored in the cluster.
+   */
+  public Function<ImageName, Optional<Bytes>> withClusterFallback(ClusterAccess cluster) {
+    ClusterState state = cluster.store().state();
+    List<RegistryLogin> clusterLogins = state.cluster().map(Cluster::logins).orElse(List.of());
+    List<RegistryLogin> serviceLogins =
+        state
+            .services()
+            .map(Service::logins)
+            .flatMap(List::stream)
+            .sorted(Comparator.comparing(RegistryLogin::storedAt))
+            .toList();
+    return image ->
+        Optional.ofNullable(credentials.get(RegistryName.of(image)))
+            .or(() ->
+                RegistryLogin.select(image.toString(), serviceLogins, clusterLogins)
+                    .flatMap(login -> tryDecrypt(cluster, login)));
+  }
+
+  /**
+   * Decrypts stored credentials, or returns empty on failure. Many images can be resolved
+   * anonymously, so unreadable credentials must not fail the lookup.
+   */
+  private static Optional<Bytes> tryDecrypt(ClusterAccess cluster, RegistryLogin login) {
+    try {
+      return Optional.of(cluster.decrypt(login.credentials()));
+    } catch (IllegalStateException e) {
+      LOG.warn(
+          "cannot decrypt the registry credentials for {} (digest {}); querying the registry"
+              + " anonymously: {}",
+          login.scope(),
+          login.credentials().digest(),
+          e.getMessage());
+      return Optional.empty();
+    }
+  }
+}

@@ -1,0 +1,199 @@
+package dev.skep.server.cluster.tunnel;
+
+import dev.skep.api.Id;
+import dev.skep.api.wire.agent.SessionMessage.ContainerPort;
+import dev.skep.api.wire.agent.SessionMessage.DaemonTunnelRequest;
+import dev.skep.api.wire.agent.SessionMessage.EngineTunnelRequest;
+import dev.skep.api.wire.agent.SessionMessage.PortTunnelRequest;
+import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
+import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
+import dev.skep.server.cluster.pki.NodeIdentity;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import io.vertx.core.http.HttpServerRequest;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The manager side of reverse tunnels to endpoints on other nodes. This class is thread-safe and
+ * non-blocking.
+ */
+public final class NodeTunnels implements AutoCloseable {
+  /** The path on which managers accept tunnel connections from nodes. */
+  public static final String PATH = "/skep/v1/tunnel";
+
+  static final String PROTOCOL = "skep-tunnel";
+  static final String TOKEN_HEADER = "Skep-Token";
+
+  /**
+   * Header with the URL-encoded reason why the node cannot reach the tunnel target. It is absent on
+   * success.
+   */
+  static final String PROBLEM_HEADER = "Skep-Error";
+
+  private static final int TOKEN_BYTES = 32;
+
+  /**
+   * How long to wait for a node to connect. A healthy node needs a few milliseconds, or a few
+   * seconds under heavy CPU load.
+   */
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(15);
+
+  /**
+   * Maximum number of tunnels, which is far above normal use. Each one needs two sockets and about
+   * 50 KiB.
+   */
+  private static final int MAX_TUNNELS = 8_192;
+
+  private static final String TIMEOUT_MESSAGE =
+      "the node did not connect in time; it may be overloaded, unable to reach this manager, or"
+          + " running an older version of skepd";
+
+  private static final int NO_CONTENT = 204;
+  private static final int FORBIDDEN = 403;
+
+  private record PendingRequest(Id node, CompletableFuture<PendingTunnel> tunnel) {}
+
+  private final Predicate<TunnelRequest> sendToLeader;
+  private final RandomGenerator random;
+  private final Duration timeout;
+  private final Map<String, PendingRequest> pendingRequests = new ConcurrentHashMap<>();
+  private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+
+  /**
+   * Creates an instance with the default timeout.
+   *
+   * @param sendToLeader sends a tunnel request to the leader, and returns false if the leader is
+   *     currently unreachable
+   * @param random the source of tokens; must be cryptographically secure
+   */
+  public NodeTunnels(Predicate<TunnelRequest> sendToLeader, RandomGenerator random) {
+    this(sendToLeader, random, CONNECT_TIMEOUT);
+  }
+
+  /**
+   * Creates an instance with a custom timeout.
+   *
+   * @param timeout how long to wait for a node to connect
+   */
+  public NodeTunnels(
+      Predicate<TunnelRequest> sendToLeader, RandomGenerator random, Duration timeout) {
+    this.sendToLeader = sendToLeader;
+    this.random = random;
+    this.timeout = timeout;
+  }
+
+  /**
+   * Requests a tunnel to a node's Docker Engine.
+   *
+   * @return a stage that completes with the tunnel, or fails with an {@link UnreachableException}
+   *     whose message gives the reason but does not name the node
+   */
+  public CompletionStage<PendingTunnel> toEngine(Id node) {
+    return open(node, token -> new EngineTunnelRequest(token, node));
+  }
+
+  /**
+   * Requests a tunnel to the API of a node's daemon.
+   *
+   * @return a stage that completes or fails as described for {@link #toEngine}
+   */
+  public CompletionStage<PendingTunnel> toDaemon(Id node) {
+    return open(node, token -> new DaemonTunnelRequest(token, node));
+  }
+
+  /**
+   * Requests a tunnel to a port in a container.
+   *
+   * @return a stage that completes or fails as described for {@link #toEngine}
+   */
+  public CompletionStage<PendingTunnel> toPort(Id node, ContainerPort port) {
+    return open(node, token -> new PortTunnelRequest(token, node, port));
+  }
+
+  private CompletionStage<PendingTunnel> open(
+      Id node, Function<String, TunnelRequest> requestFactory) {
+    if (channels.size() + pendingRequests.size() >= MAX_TUNNELS) {
+      return failed(
+          ("too many open tunnels to other nodes (%d): close some connections, or use another"
+                  + " manager")
+              .formatted(MAX_TUNNELS));
+    }
+    byte[] tokenBytes = new byte[TOKEN_BYTES];
+    random.nextBytes(tokenBytes);
+    String token = HexFormat.of().formatHex(tokenBytes);
+    CompletableFuture<PendingTunnel> tunnel = new CompletableFuture<>();
+    pendingRequests.put(token, new PendingRequest(node, tunnel));
+    CompletableFuture.delayedExecutor(timeout.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
+        .execute(() -> fail(token, TIMEOUT_MESSAGE));
+    if (!sendToLeader.test(requestFactory.apply(token))) {
+      fail(token, "the cluster has no leader: try again in a few seconds");
+    }
+    return tunnel;
+  }
+
+  private static <T> CompletionStage<T> failed(String message) {
+    return CompletableFuture.failedStage(new UnreachableException(message));
+  }
+
+  private void fail(String token, String message) {
+    @Nullable PendingRequest pending = pendingRequests.remove(token);
+    if (pending != null) {
+      pending.tunnel().completeExceptionally(new UnreachableException(message));
+    }
+  }
+
+  /** Fails a tunnel request that the leader could not deliver to the node. */
+  public void onRejected(TunnelRejected rejection) {
+    fail(rejection.token(), rejection.reason());
+  }
+
+  /** Handles a tunnel connection from a node. Must be called on the connection's event loop. */
+  public void onConnection(NodeIdentity peer, HttpServerRequest request) {
+    String token = request.headers().get(TOKEN_HEADER);
+    @Nullable PendingRequest pending = token == null ? null : pendingRequests.get(token);
+    if (pending == null
+        || !pending.node().equals(peer.node())
+        || !pendingRequests.remove(token, pending)) {
+      request.response().setStatusCode(FORBIDDEN).end("unknown or expired tunnel token");
+      return;
+    }
+    @Nullable String error = request.getHeader(PROBLEM_HEADER);
+    if (error != null) {
+      pending.tunnel().completeExceptionally(new UnreachableException(decodeError(error)));
+      request.response().setStatusCode(NO_CONTENT).end();
+      return;
+    }
+    request.pause();
+    PendingTunnel tunnel = new PendingTunnel(request);
+    channels.add(tunnel.channel());
+    pending.tunnel().complete(tunnel);
+  }
+
+  private static String decodeError(String error) {
+    try {
+      return URLDecoder.decode(error, StandardCharsets.UTF_8);
+    } catch (IllegalArgumentException e) {
+      return "the node could not open the tunnel and sent a malformed error message";
+    }
+  }
+
+  /** Fails all pending requests and closes all open tunnels. */
+  @Override
+  public void close() {
+    pendingRequests.keySet().forEach(token -> fail(token, "this manager is shutting down"));
+    channels.close();
+  }
+}

@@ -1,0 +1,272 @@
+package dev.skep.server.dockerapi;
+
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.store.Store;
+import dev.skep.api.wire.json.JsonObjectBuilder;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.server.cluster.membership.NodeLifecycle;
+import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.engineproxy.EngineProxy;
+import dev.skep.server.http.BufferedResponse;
+import dev.skep.server.ops.logs.ClusterLogs;
+import dev.skep.server.ops.logs.LogQuery;
+import dev.skep.server.rest.Caller;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import io.vertx.ext.web.handler.BodyHandler;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/** Serves the Docker Engine API for one daemon. */
+public final class DockerApi implements AutoCloseable {
+  private static final int OK = 200;
+  private static final int TOO_LARGE = 413;
+
+  /**
+   * Maximum size of a request body that is handled on the event loop, in bytes. Larger bodies would
+   * delay other requests on the same thread.
+   */
+  private static final int MAX_INLINE_BODY_BYTES = 16 * 1024;
+
+  private final Vertx vertx;
+  private final NodeLifecycle lifecycle;
+  private final LocalEngine engine;
+  private final EngineProxy proxy;
+  private final ServiceJsonCache serviceJsonCache = new ServiceJsonCache();
+  private final LogHandlers logs;
+
+  /**
+   * Creates the API for a node.
+   *
+   * @param engine the address of the node's container engine, or empty if it has none
+   * @param logs provides the logs of all tasks in the cluster
+   */
+  public DockerApi(
+      Vertx vertx, NodeLifecycle lifecycle, Optional<EngineAddress> engine, ClusterLogs logs) {
+    this.vertx = vertx;
+    this.lifecycle = lifecycle;
+    this.engine = new LocalEngine(vertx, engine);
+    this.proxy = new EngineProxy(engine);
+    this.logs = new LogHandlers(logs);
+  }
+
+  /**
+   * Returns all routes that are not simply proxied to the engine. More specific routes come first.
+   */
+  static List<DockerRoute> routes() {
+    List<DockerRoute> routes = new ArrayList<>();
+    routes.addAll(SystemHandlers.routes());
+    routes.addAll(SwarmHandlers.routes());
+    routes.addAll(NodeHandlers.routes());
+    routes.addAll(ServiceHandlers.routes());
+    routes.addAll(TaskHandlers.routes());
+    routes.addAll(PayloadHandlers.routes());
+    routes.addAll(NetworkHandlers.routes());
+    routes.addAll(NetworkConnectHandlers.routes());
+    routes.addAll(VolumeHandlers.routes());
+    return List.copyOf(routes);
+  }
+
+  /** Registers the API's routes with the daemon's router. */
+  public void addTo(Router router) {
+    router.route().handler(this::checkAccess);
+    router.routeWithRegex("(?:/v[0-9.]+)?/_ping").handler(this::ping);
+    router
+        .routeWithRegex(HttpMethod.GET, "(?:/v[0-9.]+)?/events")
+        .handler(context ->
+            events(context, new DockerRequest(context, lifecycle, engine, serviceJsonCache)));
+    router
+        .routeWithRegex(HttpMethod.GET, LogHandlers.PATH)
+        .handler(context ->
+            logs(context, new DockerRequest(context, lifecycle, engine, serviceJsonCache)));
+    for (DockerRoute route : routes()) {
+      router
+          .routeWithRegex(route.method(), route.pattern())
+          .handler(BodyHandler.create(false).setBodyLimit(DockerRoute.MAX_BODY_BYTES))
+          .handler(context -> handle(context, route))
+          .failureHandler(this::handleFailure);
+    }
+    router.route().handler(context -> proxy.forward(context.request()));
+  }
+
+  @Override
+  public void close() {
+    proxy.close();
+  }
+
+  /**
+   * Checks authorization and the API version. Access to an engine requires permission to manage the
+   * cluster.
+   */
+  private void checkAccess(RoutingContext context) {
+    Optional<String> versionError =
+        ApiVersion.of(context.request().path()).flatMap(ApiVersion::unsupportedReason);
+    if (!Caller.of(context.request()).canManage()) {
+      fail(
+          context,
+          new DockerException(
+              403, "the Docker API is available only on the local socket and to managers"));
+    } else if (versionError.isPresent()) {
+      fail(context, DockerException.invalid(versionError.get()));
+    } else {
+      context.next();
+    }
+  }
+
+  private void handle(RoutingContext context, DockerRoute route) {
+    DockerRequest request = new DockerRequest(context, lifecycle, engine, serviceJsonCache);
+    invokeHandler(
+            request, route, context.body().length() <= MAX_INLINE_BODY_BYTES && route.inline())
+        .compose(stage -> Future.fromCompletionStage(stage, vertx.getOrCreateContext()))
+        .compose(response ->
+            serializeBody(response).onSuccess(json -> send(context, response.status(), json)))
+        .onFailure(failure -> fail(context, failure));
+  }
+
+  /**
+   * Invokes the route's handler. Fast handlers run on the event loop, because dispatching to a
+   * worker would take longer than the handler itself.
+   */
+  private Future<CompletionStage<DockerResponse>> invokeHandler(
+      DockerRequest request, DockerRoute route, boolean inline) {
+    return inline
+        ? Future.succeededFuture(request).map(route.handler()::handle)
+        : vertx.executeBlocking(() -> route.handler().handle(request), false);
+  }
+
+  private Future<Optional<String>> serializeBody(DockerResponse response) {
+    return response.isSmall()
+        ? Future.succeededFuture(response.body().map(Supplier::get))
+        : vertx.executeBlocking(() -> response.body().map(Supplier::get), false);
+  }
+
+  private void fail(RoutingContext context, Throwable failure) {
+    DockerException error = DockerErrors.of(failure);
+    Tree body =
+        new JsonObjectBuilder().put("message", Tree.of(String.valueOf(error.getMessage()))).build();
+    send(context, error.status(), Optional.of(JsonWriter.compact(body)));
+  }
+
+  private static void send(RoutingContext context, int status, Optional<String> json) {
+    HttpServerResponse response = context.response();
+    if (response.headWritten() || response.closed()) {
+      return;
+    }
+    response
+        .setStatusCode(status)
+        .putHeader("Api-Version", ApiVersion.MAX_SUPPORTED.toString())
+        .putHeader("Docker-Experimental", "false")
+        .putHeader("Ostype", "linux");
+    if (json.isPresent()) {
+      response.putHeader("Content-Type", "application/json").end(json.get() + "\n");
+    } else {
+      response.end();
+    }
+  }
+
+  /**
+   * Handles routing failures. Requests that the router rejects may have only a status code and no
+   * exception.
+   */
+  private void handleFailure(RoutingContext context) {
+    Throwable failure = context.failure();
+    fail(
+        context,
+        context.statusCode() == TOO_LARGE
+            ? new DockerException(TOO_LARGE, "request body is too large")
+            : failure == null ? DockerException.invalid("malformed request") : failure);
+  }
+
+  private void events(RoutingContext context, DockerRequest request) {
+    MergedEvents merged;
+    Optional<Store> store;
+    try {
+      store =
+          lifecycle.info().controlAvailable()
+              ? Optional.of(request.cluster().store())
+              : Optional.empty();
+      merged =
+          new MergedEvents(
+              vertx.getOrCreateContext(),
+              context.response(),
+              new ClusterEvents(DockerFilters.parse(request.query("filters"))),
+              MergedEvents.parseTime(request.query("since")),
+              MergedEvents.parseTime(request.query("until")));
+    } catch (RuntimeException e) {
+      fail(context, e);
+      return;
+    }
+    EngineProxy.disableIdleTimeout(context.request());
+    engine
+        .openStream(context.request().uri())
+        .onFailure(failure -> fail(context, failure))
+        .onSuccess(response -> {
+          if (response.statusCode() != OK) {
+            BufferedResponse.read(response)
+                .onSuccess(reply ->
+                    send(context, reply.status(), Optional.of(reply.body().toString().strip())))
+                .onFailure(failure -> fail(context, failure));
+            return;
+          }
+          merged.start(response, store);
+        });
+  }
+
+  private void logs(RoutingContext context, DockerRequest request) {
+    LogQuery query;
+    CompletionStage<ClusterState> latest;
+    try {
+      query = LogHandlers.query(request);
+      latest = request.latestState();
+    } catch (RuntimeException e) {
+      fail(context, e);
+      return;
+    }
+    Future.fromCompletionStage(latest, vertx.getOrCreateContext())
+        .onSuccess(state -> {
+          try {
+            logs.stream(context, request, query, state);
+          } catch (RuntimeException e) {
+            fail(context, e);
+          }
+        })
+        .onFailure(failure -> fail(context, failure));
+  }
+
+  /**
+   * Handles {@code /_ping}. The advertised API version is capped at the engine's version, because
+   * proxied requests must be valid for the engine.
+   */
+  private void ping(RoutingContext context) {
+    engine
+        .send(HttpMethod.GET, "/_ping", io.vertx.core.buffer.Buffer.buffer())
+        .whenComplete((reply, failure) -> {
+          HttpServerResponse response = context.response();
+          if (reply != null) {
+            reply
+                .headers()
+                .forEach(header -> {
+                  if (!header.getKey().equalsIgnoreCase("Content-Length")) {
+                    response.putHeader(header.getKey(), header.getValue());
+                  }
+                });
+            String version = String.valueOf(reply.headers().get("Api-Version"));
+            response.putHeader("Api-Version", ApiVersion.advertised(version).toString());
+          } else {
+            response
+                .putHeader("Api-Version", ApiVersion.MAX_SUPPORTED.toString())
+                .putHeader("Ostype", "linux");
+          }
+          response.putHeader("Swarm", SystemHandlers.swarmHeader(lifecycle.info()));
+          response.end(context.request().method().equals(HttpMethod.HEAD) ? "" : "OK");
+        });
+  }
+}

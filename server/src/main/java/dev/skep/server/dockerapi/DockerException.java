@@ -1,0 +1,36 @@
+package dev.skep.server.dockerapi;
+
+/**
+ * An error response of the Docker Engine API, with the status code and message that Docker uses.
+ */
+final class DockerException extends RuntimeException {
+  private static final long serialVersionUID = 1L;
+
+  private final int status;
+
+  DockerException(int status, String message) {
+    // These errors are expected, so skip the cost of capturing a stack trace.
+    super(message, null, false, false);
+    this.status = status;
+  }
+
+  static DockerException invalid(String message) {
+    return new DockerException(400, message);
+  }
+
+  static DockerException notFound(String message) {
+    return new DockerException(404, message);
+  }
+
+  /**
+   * Creates the error for an object that was modified after the client read it. Clients match this
+   * exact message.
+   */
+  static DockerException outOfSequence() {
+    return new DockerException(500, DockerErrors.rpc("Unknown", "update out of sequence"));
+  }
+
+  int status() {
+    return status;
+  }
+}

@@ -1,0 +1,239 @@
+package dev.skep.server.dockerapi;
+
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.api.Id;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.ImageName;
+import dev.skep.api.value.RegistryName;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Position;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Sequence;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.server.cluster.membership.NodeLifecycle;
+import dev.skep.server.cluster.store.AdmissionFunction;
+import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.cluster.store.RequestLogins;
+import dev.skep.server.cluster.store.SubmitResult;
+import dev.skep.server.engineproxy.EngineProxy;
+import dev.skep.server.http.BufferedResponse;
+import dev.skep.server.rest.Caller;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.ext.web.RoutingContext;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A Docker Engine API request, together with the dependencies that handlers need to process it. */
+final class DockerRequest {
+  private static final Logger LOG = LoggerFactory.getLogger(DockerRequest.class);
+  private static final long POLL_INTERVAL_MILLIS = 100;
+  private static final Set<String> FALSE_VALUES = Set.of("", "0", "no", "false", "none");
+
+  private final RoutingContext context;
+  private final NodeLifecycle lifecycle;
+  private final LocalEngine engine;
+  private final ServiceJsonCache serviceJsonCache;
+
+  DockerRequest(
+      RoutingContext context,
+      NodeLifecycle lifecycle,
+      LocalEngine engine,
+      ServiceJsonCache serviceJsonCache) {
+    this.context = context;
+    this.lifecycle = lifecycle;
+    this.engine = engine;
+    this.serviceJsonCache = serviceJsonCache;
+  }
+
+  /** Returns the cache that serializes service lists. */
+  ServiceJsonCache serviceJsonCache() {
+    return serviceJsonCache;
+  }
+
+  /** Fetches the mapping between cluster networks and the local engine's networks. */
+  CompletionStage<NetworkIdMap> fetchNetworkIds() {
+    return NetworkIdMap.fetch(engine);
+  }
+
+  /** Returns a stage that completes after a short delay, for use between polling attempts. */
+  static CompletionStage<Void> pollDelay() {
+    return CompletableFuture.runAsync(
+        () -> {}, CompletableFuture.delayedExecutor(POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS));
+  }
+
+  /** Forwards this request to the local engine. */
+  CompletionStage<BufferedResponse> engine() {
+    Buffer body = Objects.requireNonNullElseGet(context.body().buffer(), Buffer::buffer);
+    return engine.send(context.request().method(), context.request().uri(), body);
+  }
+
+  /**
+   * Forwards a modified version of this request to the local engine, without a timeout.
+   *
+   * @param uri rewrites the request URI
+   * @param body rewrites the request body
+   */
+  CompletionStage<BufferedResponse> engine(UnaryOperator<String> uri, UnaryOperator<Buffer> body) {
+    EngineProxy.disableIdleTimeout(context.request());
+    Buffer rawBody = Objects.requireNonNullElseGet(context.body().buffer(), Buffer::buffer);
+    return engine.sendWithoutTimeout(
+        context.request().method(), uri.apply(context.request().uri()), body.apply(rawBody));
+  }
+
+  NodeLifecycle lifecycle() {
+    return lifecycle;
+  }
+
+  /**
+   * Returns the interface for reading and modifying the cluster state. Throws an exception if this
+   * node is not an active manager.
+   */
+  ClusterAccess cluster() {
+    return lifecycle.cluster();
+  }
+
+  /** Returns this node's ID, or empty if it is not in a cluster. */
+  Optional<Id> localNodeId() {
+    return lifecycle.info().node();
+  }
+
+  /** Runs an admission function against the latest state and commits the result. */
+  CompletionStage<SubmitResult> submit(AdmissionFunction admission) {
+    return cluster().submit(callerName(), admission);
+  }
+
+  /**
+   * Runs an admission function for a service and commits the result. Registry credentials sent with
+   * the request are stored for the service.
+   *
+   * @param image the service's image
+   */
+  CompletionStage<SubmitResult> submit(String image, AdmissionFunction admission) {
+    return parseRegistryAuth(RegistryName.of(ImageName.of(image)))
+        .stage(cluster(), callerName())
+        .thenCompose(logins ->
+            submit((state, request) ->
+                logins.applyToSingleService(state, admission.evaluate(state, request))));
+  }
+
+  /**
+   * Parses the X-Registry-Auth header. Like the Docker Engine, this ignores malformed credentials,
+   * because some clients rely on that.
+   */
+  private RequestLogins parseRegistryAuth(RegistryName registry) {
+    String header = Objects.requireNonNullElse(context.request().getHeader("X-Registry-Auth"), "");
+    try {
+      return RequestLogins.empty().add(registry, header);
+    } catch (RejectedException e) {
+      LOG.warn("ignoring invalid registry credentials from {}: {}", callerName(), e.getMessage());
+      return RequestLogins.empty();
+    }
+  }
+
+  /** Returns the caller's name, which is recorded in events. */
+  String callerName() {
+    return Caller.of(context.request()).name();
+  }
+
+  /** Returns the object name or ID from the request path. */
+  String ref() {
+    return context.pathParam(DockerRoute.REF);
+  }
+
+  /** Returns a query parameter, or an empty string if it is absent. */
+  String query(String name) {
+    @Nullable String value = context.request().getParam(name);
+    return Objects.requireNonNullElse(value, "");
+  }
+
+  /** Returns whether a boolean query parameter is true, using the Docker Engine's parsing rules. */
+  boolean isSet(String name) {
+    return !FALSE_VALUES.contains(query(name).strip().toLowerCase(java.util.Locale.ROOT));
+  }
+
+  /** Parses the {@code filters} query parameter, accepting only the given keys. */
+  DockerFilters filters(Set<String> allowedKeys) {
+    return DockerFilters.parse(query("filters"), allowedKeys);
+  }
+
+  /**
+   * Returns the {@code version} query parameter, which is the object version that the client's
+   * update is based on.
+   *
+   * @param kind the object type for the error message, such as {@code node} or {@code service}
+   */
+  long version(String kind) {
+    String text = query("version");
+    try {
+      return Long.parseUnsignedLong(text);
+    } catch (NumberFormatException e) {
+      throw DockerException.invalid(
+          "invalid "
+              + kind
+              + " version '"
+              + text
+              + "': strconv.ParseUint: parsing \""
+              + text
+              + "\": invalid syntax");
+    }
+  }
+
+  /**
+   * Returns the JSON body with field names normalized to their documented case.
+   *
+   * @param type the engine's Go type name for the body, used in error messages
+   */
+  Mapping body(String type) {
+    return FieldNameNormalizer.normalize(rawBody(type));
+  }
+
+  /** Returns the JSON body with its original field names, for forwarding to the engine. */
+  Mapping rawBody(String type) {
+    String header = Objects.requireNonNullElse(context.request().getHeader("Content-Type"), "");
+    @Nullable String text = context.body().asString();
+    if (text == null || text.isBlank()) {
+      return Mapping.empty(Position.NONE);
+    }
+    if (!header.isEmpty() && !header.split(";", 2)[0].strip().equals("application/json")) {
+      throw DockerException.invalid(
+          "unsupported Content-Type header (" + header + "): must be 'application/json'");
+    }
+    Tree json = json(text);
+    if (json instanceof Mapping object) {
+      return object;
+    }
+    throw DockerException.invalid(
+        "invalid JSON: json: cannot unmarshal " + goKind(json) + " into Go value of type " + type);
+  }
+
+  private static Tree json(String text) {
+    try {
+      return JsonReader.read(text);
+    } catch (IllegalArgumentException e) {
+      throw DockerException.invalid("invalid JSON: " + e.getMessage());
+    }
+  }
+
+  private static String goKind(Tree json) {
+    return switch (json) {
+      case Sequence _ -> "array";
+      case Scalar scalar when scalar.isText() -> "string";
+      case Scalar scalar when scalar.isNumber() -> "number";
+      default -> "bool";
+    };
+  }
+
+  /** Returns the latest cluster state, as confirmed by the leader. */
+  CompletionStage<ClusterState> latestState() {
+    return cluster().store().latest();
+  }
+}

@@ -1,0 +1,167 @@
+package dev.skep.server.dockerapi;
+
+import dev.skep.admission.Admission;
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.api.Bytes;
+import dev.skep.api.model.Config;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.Secret;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.wire.docker.PayloadResponse;
+import dev.skep.api.wire.json.JsonObjectBuilder;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.PayloadView;
+import dev.skep.server.ops.view.ObjectViews;
+import dev.skep.server.rest.CreatePayloadOperation;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Handles the {@code /secrets} and {@code /configs} endpoints. */
+final class PayloadHandlers {
+  private static final Set<String> FILTERS = Set.of("id", "label", "name", "names");
+
+  private PayloadHandlers() {}
+
+  static List<DockerRoute> routes() {
+    return List.of(
+        list("/secrets", Kind.SECRET),
+        list("/configs", Kind.CONFIG),
+        DockerRoute.read(
+            "/secrets/{ref}",
+            (state, httpRequest) ->
+                PayloadResponse.of(ObjectViews.of(ObjectLookup.secret(state, httpRequest.ref())))),
+        DockerRoute.read(
+            "/configs/{ref}",
+            (state, httpRequest) ->
+                config(httpRequest, ObjectLookup.config(state, httpRequest.ref()))),
+        create("/secrets/create", Kind.SECRET),
+        create("/configs/create", Kind.CONFIG),
+        update("/secrets/{ref}/update", Kind.SECRET),
+        update("/configs/{ref}/update", Kind.CONFIG),
+        DockerRoute.delete(
+            "/secrets/{ref}",
+            httpRequest ->
+                DeleteOperation.of(
+                    httpRequest, Kind.SECRET, httpRequest.ref(), Admission::removeSecret)),
+        DockerRoute.delete(
+            "/configs/{ref}",
+            httpRequest ->
+                DeleteOperation.of(
+                    httpRequest, Kind.CONFIG, httpRequest.ref(), Admission::removeConfig)));
+  }
+
+  private static DockerRoute list(String path, Kind kind) {
+    return DockerRoute.read(
+        path,
+        (state, httpRequest) -> {
+          DockerFilters filters = httpRequest.filters(FILTERS);
+          return Tree.of(
+              state
+                  .resources(kind)
+                  .filter(it -> filters.matchesPrefix("id", it.id().toString()))
+                  .filter(it -> filters.matchesPrefix("name", it.meta().name()))
+                  .filter(it -> filters.matchesExactly("names", it.meta().name()))
+                  .filter(it -> filters.matchesLabels("label", it.meta().labels()))
+                  .map(it ->
+                      it instanceof Secret secret
+                          ? PayloadResponse.of(ObjectViews.of(secret))
+                          : config(httpRequest, (Config) it))
+                  .toList());
+        });
+  }
+
+  private static Mapping config(DockerRequest httpRequest, Config config) {
+    return PayloadResponse.of(ObjectViews.of(config, httpRequest.cluster()));
+  }
+
+  private static DockerRoute create(String path, Kind kind) {
+    return DockerRoute.post(
+        path,
+        httpRequest -> {
+          Mapping spec =
+              httpRequest.body("swarm." + (kind == Kind.SECRET ? "SecretSpec" : "ConfigSpec"));
+          if (!spec.mappingOrEmpty("Driver").text("Name").isEmpty()) {
+            throw new DockerException(
+                501, DockerErrors.rpc("Unimplemented", "secret drivers are not supported"));
+          }
+          decodeData(spec.text("Data"));
+          PayloadView.CreateRequest desired =
+              new PayloadView.CreateRequest(
+                  spec.text("Name"),
+                  spec.at("Labels").stringMap(),
+                  spec.mappingOrEmpty("Templating").text("Name"),
+                  spec.text("Data"));
+          return new CreatePayloadOperation(httpRequest.cluster(), httpRequest.callerName(), kind)
+              .create(desired)
+              .thenApply(changes ->
+                  DockerResponse.created(
+                      new JsonObjectBuilder()
+                          .put("ID", Tree.of(changes.changes().getFirst().id()))));
+        });
+  }
+
+  /**
+   * Creates the update route. Only labels can be changed. Clients either omit the other fields or
+   * send them unchanged.
+   */
+  private static DockerRoute update(String path, Kind kind) {
+    return DockerRoute.post(
+        path,
+        httpRequest -> {
+          long version = httpRequest.version(kind.displayName());
+          Mapping spec =
+              httpRequest.body("swarm." + (kind == Kind.SECRET ? "SecretSpec" : "ConfigSpec"));
+          Map<String, String> labels = spec.at("Labels").stringMap();
+          return httpRequest
+              .submit((state, request) -> {
+                Resource payload =
+                    kind == Kind.SECRET
+                        ? ObjectLookup.secret(state, httpRequest.ref())
+                        : ObjectLookup.config(state, httpRequest.ref());
+                if (payload.meta().version() != version) {
+                  throw DockerException.outOfSequence();
+                }
+                if (changesMoreThanLabels(httpRequest, payload, spec)) {
+                  throw DockerException.invalid(
+                      DockerErrors.rpc("InvalidArgument", "only updates to Labels are allowed"));
+                }
+                return Admission.relabelPayload(state, request, payload, labels);
+              })
+              .thenApply(_ -> DockerResponse.ok());
+        });
+  }
+
+  private static boolean changesMoreThanLabels(
+      DockerRequest httpRequest, Resource payload, Mapping spec) {
+    String data = spec.text("Data");
+    List<PayloadVersion> versions =
+        payload instanceof Config config ? config.versions() : ((Secret) payload).versions();
+    boolean sameData =
+        data.isEmpty()
+            || httpRequest.cluster().digest(decodeData(data)).equals(versions.getLast().digest());
+    return !spec.text("Name").equals(payload.meta().name()) || !sameData;
+  }
+
+  /**
+   * Decodes base64 data. The error message must start like that of older Docker versions, because
+   * Swarmpit first sends the user's input unencoded and encodes it only after it receives this
+   * error.
+   */
+  private static Bytes decodeData(String base64) {
+    try {
+      return Bytes.of(Base64.getDecoder().decode(base64));
+    } catch (IllegalArgumentException e) {
+      long invalidOffset = base64.chars().takeWhile(PayloadHandlers::isBase64).count();
+      throw DockerException.invalid("illegal base64 data at input byte " + invalidOffset);
+    }
+  }
+
+  private static boolean isBase64(int character) {
+    return character < 128
+        && (Character.isLetterOrDigit(character) || "+/=".indexOf(character) >= 0);
+  }
+}

@@ -1,0 +1,300 @@
+package dev.skep.server.dockerapi;
+
+import dev.skep.admission.Admission;
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
+import dev.skep.api.wire.docker.InvalidFieldListener;
+import dev.skep.api.wire.docker.ReferenceResolver;
+import dev.skep.api.wire.docker.ServiceCodec;
+import dev.skep.api.wire.json.JsonObjectBuilder;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Position;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.manifests.values.ImageReference;
+import dev.skep.manifests.values.InvalidValueException;
+import dev.skep.server.ops.view.ServiceViews;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
+
+/** Handles the {@code /services} endpoints. */
+final class ServiceHandlers {
+  private static final Set<String> FILTERS = Set.of("id", "label", "mode", "name", "runtime");
+
+  /**
+   * Rejects invalid fields in a service spec. Errors about user-supplied values use Docker's exact
+   * messages, because clients match on them.
+   */
+  private static final InvalidFieldListener REJECT_INVALID_FIELDS =
+      (object, name, key, problem) -> {
+        throw DockerException.invalid(
+            switch (key) {
+              case "Order" -> "unrecognized update order " + object.text(key);
+              case "FailureAction" -> "unrecognized update failure action " + object.text(key);
+              case "Condition" -> "invalid RestartCondition: \"" + object.text(key) + "\"";
+              default -> "invalid " + key + ": the value " + problem;
+            });
+      };
+
+  private static final List<String> POLICIES = List.of("UpdateConfig", "RollbackConfig");
+
+  /** A service spec in which every field has its default value. */
+  private static final Mapping DEFAULTS =
+      ServiceCodec.write(ServiceCodec.read(Mapping.empty(Position.NONE), REJECT_INVALID_FIELDS));
+
+  private ServiceHandlers() {}
+
+  static List<DockerRoute> routes() {
+    return List.of(
+        DockerRoute.get("/services", ServiceHandlers::list),
+        DockerRoute.read(
+            "/services/{ref}",
+            (state, httpRequest) ->
+                toResponse(
+                    state,
+                    ObjectLookup.service(state, httpRequest.ref()),
+                    httpRequest.isSet("insertDefaults"))),
+        DockerRoute.post("/services/create", ServiceHandlers::create).asInline(),
+        DockerRoute.post("/services/{ref}/update", ServiceHandlers::update).asInline(),
+        DockerRoute.delete(
+            "/services/{ref}",
+            httpRequest ->
+                httpRequest
+                    .submit((state, request) ->
+                        Admission.removeService(state, request, httpRequest.ref()))
+                    .thenApply(_ -> DockerResponse.ok())));
+  }
+
+  private static CompletionStage<DockerResponse> list(DockerRequest httpRequest) {
+    DockerFilters filters = httpRequest.filters(FILTERS);
+    return httpRequest
+        .latestState()
+        .thenApply(state ->
+            DockerResponse.ofJson(() ->
+                httpRequest
+                    .serviceJsonCache()
+                    .list(state, matchingServices(state, filters), httpRequest.isSet("status"))));
+  }
+
+  private static List<Service> matchingServices(ClusterState state, DockerFilters filters) {
+    if (filters.valuesByKey().isEmpty()) {
+      return state.activeServices().toList();
+    }
+    return state
+        .activeServices()
+        .filter(service -> filters.matchesPrefix("id", service.id().toString()))
+        .filter(service -> filters.matchesPrefix("name", service.meta().name()))
+        .filter(service -> filters.matchesLabels("label", service.meta().labels()))
+        .filter(service -> filters.matchesExactly("runtime", "container"))
+        .filter(
+            service -> !filters.has("mode") || filters.matchesExactly("mode", mode(state, service)))
+        .toList();
+  }
+
+  private static String mode(ClusterState state, Service service) {
+    return state.spec(service.id()).map(spec -> ServiceViews.mode(spec.mode())).orElse("");
+  }
+
+  /** Renders a service, optionally with Swarm's default values filled in. */
+  static Mapping toResponse(ClusterState state, Service service, boolean insertDefaults) {
+    ServiceView view = ServiceViews.of(state, service, _ -> Optional.empty());
+    UnaryOperator<ServiceSpec> toSwarmSpec = spec -> ReferenceResolver.toSwarm(state, spec);
+    UnaryOperator<ServiceSpec> renderSpec =
+        spec -> toSwarmSpec.apply(insertDefaults ? withDefaults(spec) : spec);
+    Mapping swarmService =
+        ServiceViews.toSwarmResponse(state, service, view, renderSpec, toSwarmSpec);
+    Mapping response =
+        (wasLastUpdateNoOp(state, service)
+                ? swarmService.with("PreviousSpec", swarmService.at("Spec"))
+                : swarmService)
+            .mapValue("PreviousSpec", ServiceHandlers::withoutDefaults)
+            .mapValue("Spec", spec -> insertDefaults ? spec : withoutDefaults(spec));
+    Optional<ServiceSpec> job = state.spec(service.id()).filter(ServiceSpec::isJob);
+    if (job.isEmpty()) {
+      return response;
+    }
+    Mapping full =
+        insertDefaults ? response.mapValue("Spec", ServiceHandlers::withPolicies) : response;
+    return full.with("JobStatus", jobStatus(state, service, job.get()));
+  }
+
+  /**
+   * Returns whether the last update left the spec unchanged. In that case PreviousSpec must equal
+   * Spec, because tools that check for new images compare the two. A rollback still restores the
+   * most recent spec that was different.
+   */
+  private static boolean wasLastUpdateNoOp(ClusterState state, Service service) {
+    return state
+        .serviceRevision(service.revision())
+        .filter(revision -> revision.meta().version() < service.meta().version())
+        .isPresent();
+  }
+
+  private static ServiceSpec withDefaults(ServiceSpec spec) {
+    ContainerSpec container = spec.task().container();
+    return spec.withTask(
+        spec.task()
+            .withContainer(
+                container.toBuilder()
+                    .stopGracePeriod(container.effectiveStopGracePeriod())
+                    .build()));
+  }
+
+  /**
+   * Removes from a spec the policies that are set to their default values. These are included only
+   * if the client requests defaults.
+   */
+  private static Tree withoutDefaults(Tree spec) {
+    return ((Mapping) spec)
+        .withoutMatching((key, value) -> POLICIES.contains(key) && value.equals(DEFAULTS.at(key)))
+        .mapValue(
+            "TaskTemplate",
+            task ->
+                ((Mapping) task)
+                    .withoutMatching((key, value) ->
+                        key.equals("RestartPolicy")
+                            && value.equals(DEFAULTS.at("TaskTemplate").at(key))));
+  }
+
+  /**
+   * Adds the default update and rollback policies to a job. Swarm includes them in its defaults,
+   * although jobs never use them.
+   */
+  private static Mapping withPolicies(Tree spec) {
+    Mapping job = ((Mapping) spec).without("EndpointSpec");
+    for (String policy : POLICIES) {
+      job = job.with(policy, DEFAULTS.at(policy));
+    }
+    return job.with("EndpointSpec", spec.at("EndpointSpec"));
+  }
+
+  private static Mapping jobStatus(ClusterState state, Service service, ServiceSpec spec) {
+    JsonObjectBuilder status = new JsonObjectBuilder();
+    long iteration = TaskHandlers.jobIteration(state, service.id(), spec).orElse(0);
+    status.nested("JobIteration", true).putIfNotEmpty("Index", Tree.of(iteration));
+    return status.put("LastExecution", Tree.of(service.meta().updatedAt().toString())).build();
+  }
+
+  private static CompletionStage<DockerResponse> create(DockerRequest httpRequest) {
+    return NetworkIdMap.withClusterIds(httpRequest, readSpec(httpRequest))
+        .thenApply(spec -> ServiceCodec.read(spec, REJECT_INVALID_FIELDS))
+        .thenCompose(desired ->
+            httpRequest.submit(
+                desired.task().container().image(),
+                (state, request) ->
+                    Admission.createService(
+                        state,
+                        request,
+                        ReferenceResolver.toModel(state, desired, Optional.empty()))))
+        .thenApply(result -> {
+          String name =
+              result.admitted().changes().stream()
+                  .filter(change -> change.kind() == Kind.SERVICE)
+                  .findFirst()
+                  .orElseThrow()
+                  .name();
+          ClusterState state = result.committed().state();
+          return DockerResponse.created(
+              new JsonObjectBuilder()
+                  .put("ID", Tree.of(state.idByName(Kind.SERVICE, name).orElseThrow().toString()))
+                  .put("Warnings", Scalar.NULL_VALUE));
+        });
+  }
+
+  /**
+   * Reads and validates the spec in the request body. The Docker Engine performs these checks
+   * before it contacts a manager.
+   */
+  private static Mapping readSpec(DockerRequest httpRequest) {
+    Mapping spec = httpRequest.body("swarm.ServiceSpec");
+    if (!spec.mappingOrEmpty("TaskTemplate").allowsKey("ContainerSpec")
+        || spec.mappingOrEmpty("TaskTemplate").get("ContainerSpec").isEmpty()) {
+      throw DockerException.invalid("mismatched Runtime and *Spec fields");
+    }
+    Mapping task = spec.mappingOrEmpty("TaskTemplate");
+    checkImage(image(spec));
+    rejectUnsupported(task);
+    // Older clients put the networks at the top level of the spec, and Swarm still accepts that.
+    boolean hasLegacyNetworks = !task.at("Networks").isPresent() && spec.at("Networks").isPresent();
+    return hasLegacyNetworks
+        ? spec.with("TaskTemplate", task.with("Networks", spec.at("Networks")))
+        : spec;
+  }
+
+  private static String image(Mapping spec) {
+    return spec.mappingOrEmpty("TaskTemplate").mappingOrEmpty("ContainerSpec").text("Image");
+  }
+
+  /**
+   * Rejects unsupported options that cannot be ignored, because the container would not work
+   * correctly without them.
+   */
+  private static void rejectUnsupported(Mapping task) {
+    if (task.mappingOrEmpty("ContainerSpec")
+        .mappingOrEmpty("Privileges")
+        .at("CredentialSpec")
+        .isPresent()) {
+      throw unsupported("CredentialSpec (Windows only)");
+    }
+    if (task.mappings("Networks").stream().anyMatch(it -> it.at("DriverOpts").isPresent())) {
+      throw unsupported("DriverOpts on service networks");
+    }
+  }
+
+  private static DockerException unsupported(String feature) {
+    return new DockerException(501, DockerErrors.rpc("Unimplemented", "not supported: " + feature));
+  }
+
+  /**
+   * Validates the image reference. Manifests and CLI flags are validated earlier, with more helpful
+   * messages.
+   */
+  private static void checkImage(String image) {
+    try {
+      if (!image.isEmpty()) {
+        ImageReference.normalize(image);
+      }
+    } catch (InvalidValueException e) {
+      throw DockerException.invalid(
+          DockerErrors.rpc(
+              "InvalidArgument", "ContainerSpec: \"" + image + "\" is not a valid repository/tag"));
+    }
+  }
+
+  private static CompletionStage<DockerResponse> update(DockerRequest httpRequest) {
+    long version = httpRequest.version("service");
+    boolean rollback = httpRequest.query("rollback").equals("previous");
+    Mapping spec = rollback ? Mapping.empty(Position.NONE) : readSpec(httpRequest);
+    return NetworkIdMap.withClusterIds(httpRequest, spec)
+        .thenCompose(desired ->
+            httpRequest.submit(
+                image(desired),
+                (state, request) -> {
+                  Service service = ObjectLookup.service(state, httpRequest.ref());
+                  if (service.meta().version() != version) {
+                    throw DockerException.outOfSequence();
+                  }
+                  String id = service.id().toString();
+                  return rollback
+                      ? Admission.rollbackService(state, request, id)
+                      : Admission.touchService(
+                          state, request, id, current -> toUpdatedSpec(state, desired, current));
+                }))
+        .thenApply(_ ->
+            DockerResponse.ok(new JsonObjectBuilder().put("Warnings", Scalar.NULL_VALUE).build()));
+  }
+
+  private static ServiceSpec toUpdatedSpec(
+      ClusterState state, Mapping desired, ServiceSpec current) {
+    return ReferenceResolver.toModel(
+        state, ServiceCodec.read(desired, current, REJECT_INVALID_FIELDS), Optional.of(current));
+  }
+}

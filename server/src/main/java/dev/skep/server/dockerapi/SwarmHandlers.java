@@ -1,0 +1,256 @@
+package dev.skep.server.dockerapi;
+
+import dev.skep.admission.Admission;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Node;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.docker.ClusterResponse;
+import dev.skep.api.wire.docker.TlsInfo;
+import dev.skep.api.wire.json.JsonObjectBuilder;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.server.cluster.membership.InitRequest;
+import dev.skep.server.cluster.membership.JoinRequest;
+import dev.skep.server.cluster.membership.NodeLifecycle;
+import dev.skep.server.ops.view.ObjectViews;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Handles the {@code /swarm} endpoints, which manage this node's membership and the cluster
+ * settings.
+ */
+final class SwarmHandlers {
+  private static final int MIN_DATA_PATH_PORT = 1024;
+  private static final int MAX_DATA_PATH_PORT = 49_151;
+
+  private static final DockerException AUTOLOCK_UNSUPPORTED =
+      new DockerException(
+          501,
+          DockerErrors.rpc(
+              "Unimplemented", "autolock is not supported yet; omit the autolock option"));
+
+  private static final DockerException CA_CHANGE_UNSUPPORTED =
+      new DockerException(
+          501,
+          DockerErrors.rpc(
+              "Unimplemented",
+              "changing the cluster's root CA is not supported yet; omit the CA options"));
+
+  private SwarmHandlers() {}
+
+  static List<DockerRoute> routes() {
+    return List.of(
+        DockerRoute.get("/swarm", SwarmHandlers::inspect),
+        DockerRoute.post("/swarm/init", SwarmHandlers::init),
+        DockerRoute.post("/swarm/join", SwarmHandlers::join),
+        DockerRoute.post(
+            "/swarm/leave",
+            httpRequest ->
+                httpRequest
+                    .lifecycle()
+                    .leave(httpRequest.isSet("force"))
+                    .thenApply(_ -> DockerResponse.ok())),
+        DockerRoute.post("/swarm/update", SwarmHandlers::update),
+        DockerRoute.get(
+            "/swarm/unlockkey",
+            httpRequest -> {
+              httpRequest.cluster();
+              // The unlock key is always empty because managers are never locked.
+              return CompletableFuture.completedStage(
+                  DockerResponse.ok(new JsonObjectBuilder().put("UnlockKey", Tree.of("")).build()));
+            }),
+        DockerRoute.post(
+            "/swarm/unlock", _ -> CompletableFuture.failedStage(AUTOLOCK_UNSUPPORTED)));
+  }
+
+  private static CompletionStage<DockerResponse> inspect(DockerRequest httpRequest) {
+    NodeLifecycle lifecycle = httpRequest.lifecycle();
+    return httpRequest
+        .latestState()
+        .thenCompose(state ->
+            lifecycle
+                .joinToken(Node.Role.WORKER, false)
+                .thenCombine(
+                    lifecycle.joinToken(Node.Role.MANAGER, false),
+                    (worker, manager) ->
+                        DockerResponse.ok(
+                            ClusterResponse.of(ObjectViews.of(cluster(state)))
+                                .put("TLSInfo", tlsInfo(state))
+                                .put("JoinTokens.Worker", Tree.of(worker))
+                                .put("JoinTokens.Manager", Tree.of(manager))
+                                .build())));
+  }
+
+  /** Returns the TLSInfo object, which describes the CA that signs node certificates. */
+  static Tree tlsInfo(ClusterState state) {
+    return TlsInfo.of(cluster(state).trust().caCertificate());
+  }
+
+  private static Cluster cluster(ClusterState state) {
+    return state
+        .cluster()
+        .orElseThrow(() -> DockerException.notFound("the cluster is not initialized yet"));
+  }
+
+  private static CompletionStage<DockerResponse> init(DockerRequest httpRequest) {
+    Mapping body = httpRequest.body("swarm.InitRequest");
+    Mapping settings = body.mappingOrEmpty("Spec");
+    rejectUnsupported(settings);
+    rejectUnsupported(body);
+    Cluster.Spec defaults = Cluster.Spec.defaults();
+    List<String> pools = body.at("DefaultAddrPool").strings();
+    checkNetworks(body, pools);
+    Cluster.Spec spec =
+        settings(settings, defaults)
+            .withAddressPool(pools.isEmpty() ? defaults.addressPool() : pools.getFirst())
+            .withSubnetSize(number(body, "SubnetSize", defaults.subnetSize()))
+            .withDataPathPort(number(body, "DataPathPort", defaults.dataPathPort()));
+    InitRequest request =
+        new InitRequest(
+            body.text("AdvertiseAddr"),
+            body.text("ListenAddr"),
+            body.text("DataPathAddr"),
+            body.text("ForceNewCluster").equals("true"),
+            availability(body),
+            spec);
+    return httpRequest
+        .lifecycle()
+        .init(request)
+        .thenApply(node -> DockerResponse.ok(Tree.of(node.toString())));
+  }
+
+  /**
+   * Validates the address pools and the data path port, with the same messages as the Docker
+   * Engine.
+   */
+  private static void checkNetworks(Mapping body, List<String> pools) {
+    int size = number(body, "SubnetSize", Cluster.Spec.defaults().subnetSize());
+    for (String pool : pools) {
+      String prefix = pool.substring(pool.indexOf('/') + 1);
+      if (prefix.matches("\\d{1,2}") && Integer.parseInt(prefix) > size) {
+        throw new DockerException(
+            500, "invalid CIDR: \"" + pool + "\". Subnet size is too small for pool: " + size);
+      }
+    }
+    int port = number(body, "DataPathPort", MIN_DATA_PATH_PORT);
+    if (port < MIN_DATA_PATH_PORT || port > MAX_DATA_PATH_PORT) {
+      throw new DockerException(
+          500,
+          "Datapath port number is not in valid range (%d-%d) : %d"
+              .formatted(MIN_DATA_PATH_PORT, MAX_DATA_PATH_PORT, port));
+    }
+  }
+
+  /**
+   * Rejects unsupported options, because ignoring them would suggest that they had been applied.
+   */
+  private static void rejectUnsupported(Mapping body) {
+    Mapping caConfig = body.mappingOrEmpty("CAConfig");
+    if (!caConfig.text("SigningCACert").isEmpty()
+        || !caConfig.text("SigningCAKey").isEmpty()
+        || caConfig.at("ExternalCAs").isPresent()
+        || number(caConfig, "ForceRotate", 0) != 0) {
+      throw CA_CHANGE_UNSUPPORTED;
+    }
+    if (body.mappingOrEmpty("EncryptionConfig").text("AutoLockManagers").equals("true")
+        || body.text("AutoLockManagers").equals("true")) {
+      throw AUTOLOCK_UNSUPPORTED;
+    }
+  }
+
+  private static Node.Availability availability(Mapping body) {
+    String value = body.text("Availability");
+    try {
+      return value.isEmpty()
+          ? Node.Availability.ACTIVE
+          : Node.Availability.valueOf(value.toUpperCase(Locale.ROOT));
+    } catch (IllegalArgumentException e) {
+      throw DockerException.invalid("invalid Availability: \"" + value + "\"");
+    }
+  }
+
+  /**
+   * Applies the Swarm cluster settings that skep supports. A value of zero leaves a setting
+   * unchanged.
+   */
+  private static Cluster.Spec settings(Mapping body, Cluster.Spec current) {
+    return current
+        .withTaskHistoryLimit(
+            number(
+                body.mappingOrEmpty("Orchestration"),
+                "TaskHistoryRetentionLimit",
+                current.taskHistoryLimit()))
+        .withHeartbeatPeriod(
+            duration(
+                body.mappingOrEmpty("Dispatcher"), "HeartbeatPeriod", current.heartbeatPeriod()))
+        .withCertificateExpiry(
+            duration(
+                body.mappingOrEmpty("CAConfig"), "NodeCertExpiry", current.certificateExpiry()));
+  }
+
+  private static int number(Mapping body, String key, int defaultValue) {
+    long number = body.at(key) instanceof Scalar scalar && scalar.isNumber() ? scalar.number() : 0;
+    if (number < Integer.MIN_VALUE || number > Integer.MAX_VALUE) {
+      throw DockerException.invalid("invalid " + key + ": " + number);
+    }
+    return number == 0 ? defaultValue : (int) number;
+  }
+
+  private static Duration duration(Mapping body, String key, Duration defaultValue) {
+    return body.at(key) instanceof Scalar scalar && scalar.isNumber() && scalar.number() != 0
+        ? Duration.ofNanos(scalar.number())
+        : defaultValue;
+  }
+
+  private static CompletionStage<DockerResponse> join(DockerRequest httpRequest) {
+    Mapping body = httpRequest.body("swarm.JoinRequest");
+    JoinRequest request =
+        new JoinRequest(
+            body.at("RemoteAddrs").strings(),
+            body.text("JoinToken"),
+            body.text("AdvertiseAddr"),
+            body.text("ListenAddr"),
+            body.text("DataPathAddr"),
+            availability(body));
+    return httpRequest.lifecycle().join(request).thenApply(_ -> DockerResponse.ok());
+  }
+
+  private static CompletionStage<DockerResponse> update(DockerRequest httpRequest) {
+    long version = httpRequest.version("swarm");
+    Mapping body = httpRequest.body("swarm.Spec");
+    if (!List.of("", Cluster.NAME).contains(body.text("Name"))) {
+      throw DockerException.invalid("swarm spec must be named \"default\"");
+    }
+    rejectUnsupported(body);
+    return httpRequest
+        .submit((state, request) -> {
+          if (cluster(state).meta().version() != version) {
+            throw DockerException.outOfSequence();
+          }
+          return Admission.updateCluster(
+              state,
+              request,
+              cluster ->
+                  cluster
+                      .withMeta(cluster.meta().withLabels(body.at("Labels").stringMap()))
+                      .withSpec(settings(body, cluster.spec())));
+        })
+        .thenCompose(
+            _ -> rotateTokenIfRequested(httpRequest, "rotateWorkerToken", Node.Role.WORKER))
+        .thenCompose(
+            _ -> rotateTokenIfRequested(httpRequest, "rotateManagerToken", Node.Role.MANAGER))
+        .thenApply(_ -> DockerResponse.ok());
+  }
+
+  private static CompletionStage<String> rotateTokenIfRequested(
+      DockerRequest httpRequest, String parameter, Node.Role role) {
+    return httpRequest.isSet(parameter)
+        ? httpRequest.lifecycle().joinToken(role, true)
+        : CompletableFuture.completedStage("");
+  }
+}

@@ -1,0 +1,70 @@
+package dev.skep.server.dockerapi;
+
+import dev.skep.api.model.Node;
+import dev.skep.api.wire.docker.ClusterResponse;
+import dev.skep.api.wire.json.Mapping;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.server.cluster.membership.NodeInfo;
+import dev.skep.server.ops.view.InfoViews;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Handles {@code /info} and {@code /version}. The responses come from the engine, with the Swarm
+ * section and the API version replaced by skep's.
+ */
+final class SystemHandlers {
+  private SystemHandlers() {}
+
+  static List<DockerRoute> routes() {
+    return List.of(
+        DockerRoute.get("/info", SystemHandlers::info),
+        DockerRoute.get("/version", SystemHandlers::version));
+  }
+
+  /** Handles {@code /version}, which some clients use to negotiate the API version. */
+  private static CompletionStage<DockerResponse> version(DockerRequest request) {
+    return request
+        .engine()
+        .thenApply(reply ->
+            reply.isOk() && DockerResponse.json(reply) instanceof Mapping version
+                ? DockerResponse.ok(
+                    version.with(
+                        "ApiVersion",
+                        Tree.of(ApiVersion.advertised(version.text("ApiVersion")).toString())))
+                : DockerResponse.of(reply));
+  }
+
+  private static CompletionStage<DockerResponse> info(DockerRequest request) {
+    return request
+        .engine()
+        .thenApply(reply ->
+            reply.isOk() && DockerResponse.json(reply) instanceof Mapping info
+                ? DockerResponse.ok(
+                    info.with(
+                        "Swarm",
+                        ClusterResponse.membership(InfoViews.forDockerApi(request.lifecycle()))
+                            .mapValue("Cluster", cluster -> withTlsInfo(request, cluster))))
+                : DockerResponse.of(reply));
+  }
+
+  private static Tree withTlsInfo(DockerRequest request, Tree cluster) {
+    return cluster.isPresent() && cluster instanceof Mapping settings
+        ? settings.with("TLSInfo", SwarmHandlers.tlsInfo(request.cluster().store().state()))
+        : cluster;
+  }
+
+  /**
+   * Returns the value of the {@code Swarm} header in {@code /_ping} responses, which describes this
+   * node's state and role.
+   */
+  static String swarmHeader(NodeInfo info) {
+    String role =
+        info.role().map(it -> it == Node.Role.MANAGER ? "/manager" : "/worker").orElse("");
+    return switch (info.state()) {
+      case ACTIVE -> "active" + role;
+      case LOADING -> "pending";
+      default -> info.state().apiName();
+    };
+  }
+}

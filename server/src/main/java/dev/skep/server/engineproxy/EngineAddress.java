@@ -1,0 +1,73 @@
+package dev.skep.server.engineproxy;
+
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.socket.nio.NioDomainSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.RequestOptions;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.URI;
+import java.net.UnixDomainSocketAddress;
+
+/**
+ * The address of a Docker Engine API endpoint.
+ *
+ * @param text the address as configured, for use in messages
+ */
+public record EngineAddress(String text, SocketAddress socket) {
+  /** Docker's default port for unencrypted connections. */
+  private static final int DEFAULT_PORT = 2375;
+
+  /**
+   * Parses an engine address.
+   *
+   * @param text an address such as {@code unix:///var/run/docker.sock} or {@code
+   *     tcp://127.0.0.1:2375}
+   * @throws IllegalArgumentException if it is neither a unix nor a tcp address
+   */
+  public static EngineAddress parse(String text) {
+    URI uri = URI.create(text);
+    return switch (uri.getScheme()) {
+      case "unix" -> new EngineAddress(text, UnixDomainSocketAddress.of(uri.getPath()));
+      case "tcp" ->
+          new EngineAddress(
+              text,
+              InetSocketAddress.createUnresolved(
+                  uri.getHost(), uri.getPort() < 0 ? DEFAULT_PORT : uri.getPort()));
+      case null, default ->
+          throw new IllegalArgumentException(
+              "invalid engine address '" + text + "': use unix://PATH or tcp://HOST:PORT");
+    };
+  }
+
+  /** Converts this address to a Vert.x socket address. */
+  public io.vertx.core.net.SocketAddress toVertx() {
+    return switch (socket) {
+      case UnixDomainSocketAddress file ->
+          io.vertx.core.net.SocketAddress.domainSocketAddress(file.getPath().toString());
+      case InetSocketAddress host ->
+          io.vertx.core.net.SocketAddress.inetSocketAddress(host.getPort(), host.getHostString());
+      default -> throw new IllegalStateException("unsupported engine address type: " + socket);
+    };
+  }
+
+  /** Returns the options for an Engine API request with a JSON body. */
+  public RequestOptions request(HttpMethod method, String uri) {
+    return new RequestOptions()
+        .setServer(toVertx())
+        .setHost("docker")
+        .setPort(0)
+        .setMethod(method)
+        .setURI(uri)
+        .putHeader("Content-Type", "application/json");
+  }
+
+  /** Returns a Netty bootstrap for connecting to this address. */
+  Bootstrap bootstrap() {
+    Bootstrap bootstrap = new Bootstrap().remoteAddress(socket);
+    return socket instanceof UnixDomainSocketAddress
+        ? bootstrap.channel(NioDomainSocketChannel.class)
+        : bootstrap.channel(NioSocketChannel.class);
+  }
+}

@@ -1,0 +1,189 @@
+package dev.skep.server.leader.webhook;
+
+import io.netty.handler.codec.DecoderException;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClientAgent;
+import io.vertx.core.http.HttpClientRequest;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.PoolOptions;
+import io.vertx.core.http.RequestOptions;
+import io.vertx.core.net.ClientSSLOptions;
+import io.vertx.core.net.PemTrustOptions;
+import io.vertx.core.net.TrustOptions;
+import java.net.ConnectException;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLException;
+
+/**
+ * Sends webhook messages with HTTP POST. Redirects are not followed, and only the response's status
+ * code is used.
+ */
+public final class WebhookClient implements AutoCloseable {
+  /**
+   * Timeout for connecting and for the response. Receivers are expected to accept a message quickly
+   * and process it later.
+   */
+  static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
+
+  /**
+   * Timeout for draining the response body. It is short because the body is read only so that the
+   * connection can be reused.
+   */
+  private static final int DRAIN_TIMEOUT_SECONDS = 1;
+
+  private static final int MAX_RESPONSE_BYTES = 64 << 10;
+
+  /**
+   * Maximum number of connections per receiver. Each notification has at most one message in
+   * flight.
+   */
+  private static final int MAX_CONNECTIONS = 100;
+
+  /**
+   * The 4xx status codes that do not depend on the message (RFC 9110, section 15.5). They indicate
+   * a wrong URL, wrong credentials or a temporary condition. All other 4xx codes mean that the
+   * specific message was rejected.
+   */
+  private static final Set<Integer> RETRYABLE_CLIENT_ERRORS =
+      Set.of(401, 402, 403, 404, 405, 407, 408, 410, 421, 425, 426, 429);
+
+  private final Vertx vertx;
+  private final HttpClientAgent client;
+  private final TrustedCertificateAuthorities authorities;
+  private final Duration timeout;
+
+  /** Creates a client. Connections are opened on demand. */
+  public WebhookClient(Vertx vertx) {
+    this(vertx, TrustedCertificateAuthorities.forLocalHost(), REQUEST_TIMEOUT);
+  }
+
+  /**
+   * @param authorities the authorities to trust when a message does not specify a CA
+   * @param timeout the timeout for the start of a response
+   */
+  WebhookClient(Vertx vertx, TrustedCertificateAuthorities authorities, Duration timeout) {
+    this.vertx = vertx;
+    this.authorities = authorities;
+    this.timeout = timeout;
+    this.client = vertx.createHttpClient(new PoolOptions().setHttp1MaxSize(MAX_CONNECTIONS));
+  }
+
+  /** Sends a message. The returned stage never completes exceptionally. */
+  CompletionStage<DeliveryResult> send(WebhookMessage message) {
+    Promise<Integer> status = Promise.promise();
+    vertx
+        .getOrCreateContext()
+        .runOnContext(_ ->
+            // Run everything inside compose so that an exception fails the future instead of
+            // leaving it incomplete.
+            Future.succeededFuture()
+                .compose(_ -> trustOptions(message))
+                .compose(trust -> client.request(requestOptions(message, trust)))
+                .compose(request -> post(request, message.body()))
+                .onComplete(status));
+    return status
+        .future()
+        .map(statusCode -> result(statusCode, message.receiver()))
+        .otherwise(failure ->
+            new DeliveryResult.Failed(message.receiver() + " " + describeFailure(failure, message)))
+        .toCompletionStage();
+  }
+
+  private static DeliveryResult result(int status, String receiver) {
+    String problem = receiver + " responded with status " + status;
+    if (status / 100 == 2) {
+      return new DeliveryResult.Delivered();
+    } else if (status / 100 == 3) {
+      return new DeliveryResult.Failed(problem + "; redirects are not followed, so update the URL");
+    }
+    return status / 100 == 4 && !RETRYABLE_CLIENT_ERRORS.contains(status)
+        ? new DeliveryResult.Rejected(problem)
+        : new DeliveryResult.Failed(problem);
+  }
+
+  /** Returns the certificate authorities used to verify the receiver. */
+  private Future<TrustOptions> trustOptions(WebhookMessage message) {
+    if (!message.ca().isEmpty()) {
+      return Future.succeededFuture(
+          new PemTrustOptions().addCertValue(Buffer.buffer(message.ca())));
+    }
+    // The trusted certificates are read from disk once, on the first HTTPS delivery.
+    return "https".equalsIgnoreCase(message.url().getScheme())
+        ? vertx.executeBlocking(authorities::trust)
+        : Future.succeededFuture(new PemTrustOptions());
+  }
+
+  private RequestOptions requestOptions(WebhookMessage message, TrustOptions trust) {
+    RequestOptions requestOptions =
+        new RequestOptions()
+            .setAbsoluteURI(message.url().toString())
+            .setMethod(HttpMethod.POST)
+            .setFollowRedirects(false)
+            .setSslOptions(
+                new ClientSSLOptions()
+                    .setHostnameVerificationAlgorithm("HTTPS")
+                    .setTrustOptions(trust))
+            .setConnectTimeout(timeout.toMillis());
+    message.headers().forEach(requestOptions::putHeader);
+    return requestOptions;
+  }
+
+  private Future<Integer> post(HttpClientRequest request, String body) {
+    return request
+        .send(Buffer.buffer(body))
+        .timeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+        .onFailure(_ -> request.reset())
+        .compose(response ->
+            drainBody(response)
+                .timeout(DRAIN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .onFailure(_ -> request.reset())
+                .transform(_ -> Future.succeededFuture(response.statusCode())));
+  }
+
+  private static Future<Void> drainBody(HttpClientResponse response) {
+    Promise<Void> drained = Promise.promise();
+    int[] length = {0};
+    response
+        .exceptionHandler(drained::tryFail)
+        .endHandler(_ -> drained.tryComplete())
+        .handler(chunk -> {
+          length[0] += chunk.length();
+          if (length[0] > MAX_RESPONSE_BYTES) {
+            drained.tryFail("response body is too large");
+          }
+        });
+    return drained.future();
+  }
+
+  /**
+   * Describes a failure without using the exception's message, which usually includes the URL and
+   * could therefore leak a secret.
+   */
+  private String describeFailure(Throwable failure, WebhookMessage message) {
+    return switch (failure) {
+      case TimeoutException _ -> "did not respond within " + timeout.toSeconds() + " s";
+      case UnknownHostException _ -> "could not be resolved";
+      case SSLException tls -> TlsFailure.of(tls, !message.ca().isEmpty()).description();
+      // In TLS 1.3, a rejection after the client has finished its part of the handshake arrives
+      // wrapped in this exception.
+      case DecoderException wrapper when wrapper.getCause() instanceof SSLException tls ->
+          describeFailure(tls, message);
+      case ConnectException _ -> "is unreachable";
+      default -> "did not respond: " + failure.getClass().getSimpleName();
+    };
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
+}

@@ -1,0 +1,163 @@
+package dev.skep.server.leader.webhook;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.model.Event;
+import dev.skep.api.model.Notification;
+import dev.skep.api.value.WebhookTemplate;
+import dev.skep.api.value.WebhookUrl;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.Tree;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * The HTTP request to send for an event. Any part of it may contain secrets, so it must never be
+ * logged.
+ *
+ * @param receiver a description of the destination that is safe to show to users
+ * @param ca the CA certificates used to verify the receiver; empty to use {@link
+ *     TrustedCertificateAuthorities}
+ */
+record WebhookMessage(
+    String receiver, URI url, Map<String, String> headers, String body, String ca) {
+  private static final String ALGORITHM = "HmacSHA256";
+
+  /**
+   * Matches a URL's scheme, host and port if they contain no secret placeholder and no credentials.
+   */
+  private static final Pattern PUBLIC_ORIGIN = Pattern.compile("https?://[^/?#{@]+(?=[/?#]|$)");
+
+  /**
+   * Builds the message by expanding the notification's placeholders, and signs it.
+   *
+   * @param secrets returns the content of a secret by name
+   * @throws IllegalStateException if the result is not a valid message; the exception message
+   *     contains no secret values
+   */
+  static WebhookMessage of(
+      Notification.Spec spec, Event event, Function<String, Bytes> secrets, Instant now) {
+    Map<String, String> eventFields = event.templateFields();
+    String body =
+        WebhookTemplate.expand(
+            spec.body(),
+            placeholder ->
+                escapeJson(
+                    eventFields.containsKey(placeholder)
+                        ? eventFields.get(placeholder)
+                        : secret(placeholder, secrets)));
+    Map<String, String> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    headers.put("Content-Type", "application/json");
+    headers.put("User-Agent", "skep");
+    spec.headers().forEach((name, value) -> headers.put(name, header(name, value, secrets)));
+    headers.put("Skep-Event", String.valueOf(event.number()));
+    if (!spec.signingKey().isEmpty()) {
+      String timestamp = String.valueOf(now.getEpochSecond());
+      headers.put("Skep-Timestamp", timestamp);
+      headers.put(
+          "Skep-Signature",
+          "sha256=" + signature(secrets.apply(spec.signingKey()), timestamp + "." + body));
+    }
+    return new WebhookMessage(receiver(spec.url()), url(spec, secrets), headers, body, spec.ca());
+  }
+
+  private static String receiver(String url) {
+    Matcher origin = PUBLIC_ORIGIN.matcher(url);
+    return origin.lookingAt() ? origin.group() : "the receiver";
+  }
+
+  private static String escapeJson(String text) {
+    String quoted = JsonWriter.compact(Tree.of(text));
+    return quoted.substring(1, quoted.length() - 1);
+  }
+
+  private static String secret(String placeholder, Function<String, Bytes> secrets) {
+    String name = placeholder.substring(WebhookTemplate.SECRET_PREFIX.length());
+    return text(secrets.apply(name))
+        .orElseThrow(
+            () -> new IllegalStateException("secret " + name + " is not valid UTF-8 text"));
+  }
+
+  /**
+   * Decodes a secret as UTF-8 and strips leading and trailing line breaks, which files often
+   * contain unintentionally. Returns empty for binary content.
+   */
+  private static Optional<String> text(Bytes content) {
+    try {
+      ByteBuffer bytes = ByteBuffer.wrap(content.toArray());
+      String text = StandardCharsets.UTF_8.newDecoder().decode(bytes).toString();
+      int from = 0;
+      int to = text.length();
+      while (from < to && isLineBreak(text.charAt(from))) {
+        from++;
+      }
+      while (from < to && isLineBreak(text.charAt(to - 1))) {
+        to--;
+      }
+      return Optional.of(text.substring(from, to));
+    } catch (CharacterCodingException e) {
+      return Optional.empty();
+    }
+  }
+
+  private static boolean isLineBreak(char character) {
+    return character == '\n' || character == '\r';
+  }
+
+  private static String header(String name, String value, Function<String, Bytes> secrets) {
+    String expanded = WebhookTemplate.expand(value, placeholder -> secret(placeholder, secrets));
+    if (expanded.chars().anyMatch(Character::isISOControl)) {
+      throw new IllegalStateException(
+          "header " + name + " would contain a line break or another control character");
+    }
+    return expanded;
+  }
+
+  private static URI url(Notification.Spec spec, Function<String, Bytes> secrets) {
+    String url = WebhookTemplate.expand(spec.url(), placeholder -> secret(placeholder, secrets));
+    String problem = WebhookUrl.validate(url);
+    if (!problem.isEmpty()) {
+      throw new IllegalStateException("after secret substitution, the URL " + problem);
+    }
+    URI address = URI.create(url);
+    if (!spec.ca().isEmpty() && !"https".equalsIgnoreCase(address.getScheme())) {
+      throw new IllegalStateException(
+          "after secret substitution, the URL does not start with https://, which"
+              + " is required when 'ca' is set");
+    }
+    return address;
+  }
+
+  private static String signature(Bytes secret, String text) {
+    // Line breaks are stripped only from text keys. A binary key may end in such bytes by chance,
+    // and they are part of the key.
+    byte[] key = text(secret).map(Bytes::utf8).orElse(secret).toArray();
+    if (key.length == 0) {
+      throw new IllegalStateException("the secret that holds the signing key is empty");
+    }
+    try {
+      Mac mac = Mac.getInstance(ALGORITHM);
+      mac.init(new SecretKeySpec(key, ALGORITHM));
+      return HexFormat.of().formatHex(mac.doFinal(text.getBytes(StandardCharsets.UTF_8)));
+    } catch (GeneralSecurityException e) {
+      throw new AssertionError("algorithm not available in this Java runtime: " + ALGORITHM, e);
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "webhook message to " + receiver;
+  }
+}

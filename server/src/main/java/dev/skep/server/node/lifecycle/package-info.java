@@ -1,9 +1,0 @@
-/**
- * The state transitions for joining and leaving a cluster. {@link
- * dev.skep.server.node.lifecycle.NodeDaemon} performs one transition at a time, and {@link
- * dev.skep.server.node.lifecycle.Member} runs while the host is part of a cluster.
- */
-@NullMarked
-package dev.skep.server.node.lifecycle;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,110 @@
+package dev.skep.server.ops.containers;
+
+import dev.skep.api.wire.agent.SessionMessage.ConnectDaemon;
+import dev.skep.api.wire.agent.SessionMessage.ConnectEngine;
+import dev.skep.api.wire.agent.SessionMessage.ConnectPort;
+import dev.skep.api.wire.agent.SessionMessage.ContainerPort;
+import dev.skep.api.wire.agent.SessionMessage.TunnelCommand;
+import dev.skep.net.netlink.KernelException;
+import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.server.cluster.tunnel.TunnelTarget;
+import dev.skep.server.cluster.tunnel.UnreachableException;
+import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.engineproxy.EngineTunnelTarget;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.StandardProtocolFamily;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+
+/**
+ * Connects tunnels to the local engine, the local daemon, or a port in a local container. Container
+ * ports are reached from inside the container's network namespace, so they do not need to be
+ * published and can be bound to 127.0.0.1.
+ */
+public final class HostTunnelTarget implements TunnelTarget {
+  private static final Executor BLOCKING_EXECUTOR = work -> Thread.ofVirtual().start(work);
+
+  private final Optional<EngineAddress> engine;
+  private final EngineAddress daemon;
+  private final EngineExecClient execClient;
+
+  /**
+   * Creates the tunnel target for this host.
+   *
+   * @param engine the engine's address, or empty if the node has no engine
+   * @param daemon the address of this daemon's API
+   */
+  public HostTunnelTarget(Vertx vertx, Optional<EngineAddress> engine, EngineAddress daemon) {
+    this.engine = engine;
+    this.daemon = daemon;
+    this.execClient = new EngineExecClient(vertx);
+  }
+
+  @Override
+  public CompletionStage<Channel> connect(TunnelCommand order, EventLoop loop) {
+    return switch (order) {
+      case ConnectEngine _ -> new EngineTunnelTarget(engine).connect(loop);
+      case ConnectDaemon _ -> new EngineTunnelTarget(Optional.of(daemon)).connect(loop);
+      case ConnectPort portOrder when engine.isPresent() -> connect(portOrder.port(), loop);
+      case ConnectPort _ -> new EngineTunnelTarget(engine).connect(loop);
+    };
+  }
+
+  private CompletionStage<Channel> connect(ContainerPort port, EventLoop loop) {
+    return execClient
+        .containerPid(engine.get(), port.container())
+        .thenApplyAsync(HostTunnelTarget::openSocketInNamespace, BLOCKING_EXECUTOR)
+        .thenCompose(socket -> connect(socket, port.port(), loop));
+  }
+
+  /**
+   * Opens a socket in a process's network namespace. The socket stays in that namespace regardless
+   * of which thread uses it.
+   */
+  private static SocketChannel openSocketInNamespace(int pid) {
+    if (pid == 0) {
+      throw new UnreachableException("the container is no longer running");
+    }
+    try {
+      return new NetworkNamespace(Path.of("/proc", String.valueOf(pid), "ns", "net"))
+          .<SocketChannel, IOException>call(() -> SocketChannel.open(StandardProtocolFamily.INET));
+    } catch (KernelException | IOException e) {
+      throw new UnreachableException(
+          "cannot enter the container's network namespace: " + e.getMessage());
+    }
+  }
+
+  private static CompletionStage<Channel> connect(SocketChannel socket, int port, EventLoop loop) {
+    CompletableFuture<Channel> result = new CompletableFuture<>();
+    ChannelFuture connectFuture =
+        new Bootstrap()
+            .group(loop)
+            .channelFactory(() -> new NioSocketChannel(socket))
+            .option(ChannelOption.AUTO_READ, false)
+            .handler(new ChannelInboundHandlerAdapter())
+            .connect(new InetSocketAddress("127.0.0.1", port));
+    connectFuture.addListener(done -> {
+      if (done.isSuccess()) {
+        result.complete(connectFuture.channel());
+      } else {
+        result.completeExceptionally(
+            new UnreachableException(
+                "no process is listening on port " + port + " in the container"));
+      }
+    });
+    return result;
+  }
+}

@@ -1,0 +1,60 @@
+package dev.skep.server.ops.containers;
+
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.api.Id;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Identifies the container of a task.
+ *
+ * @param task the task ID
+ * @param name the task's display name
+ * @param node the ID of the node that the container is on
+ * @param id the engine's container ID
+ */
+record TaskContainer(Id task, String name, Id node, String id) {
+  /**
+   * Looks up the container of a task.
+   *
+   * @param task the full task ID
+   * @throws RejectedException if the task does not exist or has no container
+   */
+  static TaskContainer of(ClusterState state, String task) {
+    Task found =
+        parse(task)
+            .flatMap(state::task)
+            .orElseThrow(() -> reject(new Rejection.NotFound("task " + task + " not found")));
+    String name =
+        state
+            .service(found.service())
+            .map(Service::meta)
+            .map(meta -> found.shortName(meta.name()))
+            .orElse(task);
+    Task.@Nullable ContainerStatus container = found.status().container();
+    @Nullable Id node = found.node();
+    if (container == null || node == null) {
+      throw reject(
+          new Rejection.FailedPrecondition(
+              "task %s has no container yet (current state: %s)"
+                  .formatted(name, found.state().wireName())));
+    }
+    return new TaskContainer(found.id(), name, node, container.id().toString());
+  }
+
+  private static Optional<Id> parse(String task) {
+    try {
+      return Optional.of(Id.parse(task));
+    } catch (IllegalArgumentException e) {
+      return Optional.empty();
+    }
+  }
+
+  private static RejectedException reject(Rejection rejection) {
+    return new RejectedException(rejection);
+  }
+}

@@ -1,0 +1,166 @@
+package dev.skep.server.ops.images;
+
+import dev.skep.agent.runtime.ImageResolver;
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.Bytes;
+import dev.skep.api.value.ImageName;
+import dev.skep.controllers.images.ImagePinning;
+import dev.skep.controllers.images.ResolveImageMode;
+import dev.skep.controllers.images.ResolvedImage;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * Resolves images by querying their registries through this host's Docker Engine. All images in a
+ * request are resolved concurrently.
+ */
+public final class DigestResolver implements ImageLookup {
+  /**
+   * Timeout for a single registry query. A geographically distant registry takes about one second.
+   */
+  public static final Duration QUERY_TIMEOUT = Duration.ofMillis(2_500);
+
+  /**
+   * Timeout for resolving all images in a request. It exceeds the timeout for a single query so
+   * that an unreachable registry is cached as such before the next request arrives.
+   */
+  private static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(3);
+
+  /** Maximum number of concurrent queries, equal to the engine client's connection pool size. */
+  private static final int MAX_CONCURRENT_QUERIES = 32;
+
+  private static final String DOCKER_HUB = "Docker Hub";
+
+  private final ImageResolver source;
+  private final Duration timeout;
+  private final UnreachableRegistryCache unreachableRegistries;
+  private final Semaphore permits = new Semaphore(MAX_CONCURRENT_QUERIES);
+  private final ExecutorService executor =
+      Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("skep-images-", 0).factory());
+
+  /**
+   * Creates a resolver. Closing it also closes the image source.
+   *
+   * @param source the image source, which must time out after {@link #QUERY_TIMEOUT}
+   */
+  public DigestResolver(ImageResolver source, InstantSource clock) {
+    this(source, clock, TOTAL_TIMEOUT);
+  }
+
+  DigestResolver(ImageResolver source, InstantSource clock, Duration timeout) {
+    this.source = source;
+    this.timeout = timeout;
+    this.unreachableRegistries = new UnreachableRegistryCache(clock);
+  }
+
+  @Override
+  public CompletionStage<ImagePinning> find(
+      Set<String> images, ResolveImageMode mode, Function<ImageName, Optional<Bytes>> logins) {
+    Map<String, CompletableFuture<ResolvedImage>> results = new TreeMap<>();
+    for (String image : images) {
+      results.put(
+          image,
+          CompletableFuture.supplyAsync(() -> findWithPermit(ImageName.of(image), logins), executor)
+              .completeOnTimeout(
+                  timedOut(ImageName.of(image)), timeout.toMillis(), TimeUnit.MILLISECONDS));
+    }
+    return CompletableFuture.allOf(results.values().toArray(CompletableFuture<?>[]::new))
+        // Switch to the executor so that the subsequent work does not block the timeout thread.
+        .thenApplyAsync(
+            ignored -> {
+              Map<String, ResolvedImage> found = new TreeMap<>();
+              results.forEach((image, result) -> found.put(image, result.join()));
+              return new ImagePinning(mode, found);
+            },
+            executor);
+  }
+
+  private ResolvedImage findWithPermit(
+      ImageName image, Function<ImageName, Optional<Bytes>> logins) {
+    try {
+      if (permits.tryAcquire(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+        try {
+          return find(image, logins);
+        } finally {
+          permits.release();
+        }
+      }
+    } catch (InterruptedException e) {
+      // The resolver was closed, so the result is no longer needed.
+    }
+    return timedOut(image);
+  }
+
+  private static ResolvedImage timedOut(ImageName image) {
+    return ResolvedImage.unknown(problem(image, "request timed out"));
+  }
+
+  /**
+   * Resolves one image. A locally built image with no registry in its name is never looked up
+   * remotely, so that an unrelated public image with the same name cannot replace it.
+   */
+  private ResolvedImage find(ImageName image, Function<ImageName, Optional<Bytes>> logins) {
+    Optional<ImageResolver.LocalImage> local =
+        local(image).filter(ImageResolver.LocalImage::localOnly);
+    if (local.isPresent() && image.registry().isEmpty()) {
+      return ResolvedImage.builtLocally(local.get().platform());
+    }
+    ResolvedImage found = findInRegistry(image, logins);
+    return found.digest().isEmpty() && local.isPresent()
+        ? new ResolvedImage("", List.of(local.get().platform()), found.problem())
+        : found;
+  }
+
+  private Optional<ImageResolver.LocalImage> local(ImageName image) {
+    try {
+      return source.findLocal(image.toString());
+    } catch (RuntimeFailure e) {
+      // The registry query that follows will hit the same failure and report it.
+      return Optional.empty();
+    }
+  }
+
+  private ResolvedImage findInRegistry(
+      ImageName image, Function<ImageName, Optional<Bytes>> logins) {
+    Optional<String> cachedProblem = unreachableRegistries.problem(image.registry());
+    if (cachedProblem.isPresent()) {
+      return ResolvedImage.unknown(cachedProblem.get());
+    }
+    try {
+      ImageResolver.RemoteImage remote =
+          source.resolveRemote(image.toString(), logins.apply(image));
+      return ResolvedImage.inRegistry(remote.digest(), remote.platforms());
+    } catch (RuntimeFailure e) {
+      String problem = problem(image, e.message());
+      if (e instanceof RuntimeFailure.Unavailable) {
+        unreachableRegistries.put(image.registry(), problem);
+      }
+      return ResolvedImage.unknown(problem);
+    }
+  }
+
+  private static String problem(ImageName image, String message) {
+    // Registry errors often repeat a phrase, as in "manifest unknown: manifest unknown".
+    String reason = String.join(": ", new LinkedHashSet<>(List.of(message.split(": "))));
+    return (image.registry().isEmpty() ? DOCKER_HUB : image.registry()) + ": " + reason;
+  }
+
+  @Override
+  public void close() {
+    executor.shutdownNow();
+    source.close();
+  }
+}

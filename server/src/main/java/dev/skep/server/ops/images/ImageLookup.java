@@ -1,0 +1,37 @@
+package dev.skep.server.ops.images;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.value.ImageName;
+import dev.skep.controllers.images.ImagePinning;
+import dev.skep.controllers.images.ResolveImageMode;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/** Resolves image references. Implementations are thread-safe. */
+@FunctionalInterface
+public interface ImageLookup extends AutoCloseable {
+  /**
+   * Resolves a set of images. The returned stage never fails and completes within a bounded time.
+   *
+   * @param images the image references as they appear in service specs; see {@link
+   *     ImagePinning#imagesToResolve}
+   * @param mode the resolution mode that the user requested, which is passed through to the result
+   * @param logins provides the registry credentials for private images
+   */
+  CompletionStage<ImagePinning> find(
+      Set<String> images, ResolveImageMode mode, Function<ImageName, Optional<Bytes>> logins);
+
+  @Override
+  default void close() {}
+
+  /**
+   * Returns a lookup that leaves all image references unchanged. It is used with the simulated
+   * runtime, which has no engine to query.
+   */
+  static ImageLookup none() {
+    return (images, mode, logins) -> CompletableFuture.completedStage(ImagePinning.none());
+  }
+}

@@ -1,0 +1,75 @@
+package dev.skep.server.ops.logs;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.state.ClusterState;
+import java.util.Optional;
+
+/** Describes requested logs that are missing or incomplete. */
+public sealed interface LogGap {
+  /** Returns a user-facing message that explains what is missing and why. */
+  String message();
+
+  /** The task has not been assigned to a node yet. */
+  record NotScheduled(Id task, String name) implements LogGap {
+    @Override
+    public String message() {
+      return name + " has not been scheduled yet";
+    }
+  }
+
+  /**
+   * A node's engine is unreachable. This is reported once for all tasks on the node.
+   *
+   * @param task one of the affected tasks
+   */
+  record NodeUnreachable(LoggedTask task, String reason) implements LogGap {
+    /**
+     * Returns the reason why a node is unreachable according to the cluster state, or empty if
+     * there is none.
+     */
+    static Optional<String> reason(ClusterState state, Id id) {
+      Optional<Node> node = state.node(id);
+      return node.isEmpty()
+          ? Optional.of("the node has left the cluster")
+          : node.filter(it -> it.status().state() == Node.State.DOWN).map(_ -> "the node is down");
+    }
+
+    @Override
+    public String message() {
+      return "no logs from " + task.host() + ": " + reason;
+    }
+  }
+
+  /** The log stream was interrupted before its end. */
+  record Interrupted(LoggedTask task, String reason) implements LogGap {
+    @Override
+    public String message() {
+      return "the log stream of "
+          + task.name()
+          + " on "
+          + task.host()
+          + " was interrupted: "
+          + reason;
+    }
+  }
+
+  /** The engine cannot provide the log. */
+  record Unreadable(LoggedTask task, String reason) implements LogGap {
+    @Override
+    public String message() {
+      return "cannot read the logs of " + task.name() + " on " + task.host() + ": " + reason;
+    }
+  }
+
+  /** The request selects more task logs than can be read concurrently. */
+  record TooManyLogs(int limit) implements LogGap {
+    @Override
+    public String message() {
+      return "cannot read more than "
+          + limit
+          + " logs at a time, so the oldest tasks are omitted; select fewer services"
+          + " or tasks";
+    }
+  }
+}

@@ -1,0 +1,248 @@
+package dev.skep.server.ops.logs;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.store.Store;
+import dev.skep.api.value.ContainerId;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpClientAgent;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Streams the logs of a set of tasks to one client. In follow mode, the session checks the cluster
+ * state once per second to add new tasks and to resume interrupted logs whose engine is reachable
+ * again.
+ */
+public final class LogSession implements AutoCloseable {
+  /** Maximum number of open logs per session. Each uses a connection and up to 64 KiB of memory. */
+  private static final int MAX_OPEN_LOGS = 1_000;
+
+  /**
+   * Reordering window when following logs. Lines written at the same time on different hosts are
+   * expected to arrive within this window.
+   */
+  private static final long REORDER_WINDOW_MILLIS = 200;
+
+  /**
+   * How long to wait for each engine's first response in follow mode. It is limited so that an
+   * unresponsive engine does not delay the other logs for long.
+   */
+  private static final long INITIAL_WAIT_MILLIS = 2_000;
+
+  /**
+   * Idle timeout for requests without follow mode. An engine can take a long time to find the first
+   * matching line in a log of several gigabytes.
+   */
+  private static final long IDLE_TIMEOUT_MILLIS = 60_000;
+
+  private static final long RECONCILE_INTERVAL_MILLIS = 1_000;
+
+  private static final Comparator<Task> NEWEST_FIRST =
+      Comparator.comparing((Task task) -> task.meta().createdAt()).reversed();
+
+  private final Vertx vertx;
+  private final Context loop;
+  private final HttpClientAgent client;
+  private final EngineSocketResolver engines;
+  private final Store store;
+  private final ClusterLogs.Selection selection;
+  private final LogQuery query;
+  private final LogSink sink;
+  private final InstantSource clock;
+  private final LogMerger merger;
+  private final Map<Id, TaskLog> logs = new HashMap<>();
+
+  /** Nodes that have already been reported as unreachable. */
+  private final Set<Id> unreachableNodes = new HashSet<>();
+
+  /**
+   * Tasks that already had a container when the session started. The tail limit does not apply to
+   * tasks that start later.
+   */
+  private final Set<Id> initialTasks = new HashSet<>();
+
+  private boolean firstPass = true;
+  private boolean limitReported;
+  private boolean drainScheduled;
+  private boolean retryScheduled;
+  private boolean closed;
+  private long reconcileTimerId;
+
+  LogSession(
+      Vertx vertx,
+      HttpClientAgent client,
+      EngineSocketResolver engines,
+      Store store,
+      ClusterLogs.Selection selection,
+      LogQuery query,
+      LogSink sink,
+      InstantSource clock) {
+    this.vertx = vertx;
+    this.loop = vertx.getOrCreateContext();
+    this.client = client;
+    this.engines = engines;
+    this.store = store;
+    this.selection = selection;
+    this.query = query;
+    this.sink = sink;
+    this.clock = clock;
+    this.merger = new LogMerger(query.follow() ? REORDER_WINDOW_MILLIS : IDLE_TIMEOUT_MILLIS);
+  }
+
+  void start() {
+    reconcileTimerId = vertx.setPeriodic(RECONCILE_INTERVAL_MILLIS, _ -> reconcile());
+    reconcile();
+    firstPass = false;
+    scheduleDrain();
+  }
+
+  private long now() {
+    return clock.millis();
+  }
+
+  /** Reconciles the open logs with the selected tasks. */
+  private void reconcile() {
+    ClusterState state = store.state();
+    long now = now();
+    logs.values().forEach(log -> log.check(state, now));
+    logs.values().stream()
+        .filter(TaskLog::isStreaming)
+        .forEach(log -> unreachableNodes.remove(log.task().node()));
+    if (firstPass || query.follow() && !query.hasEnded(now)) {
+      List<Task> tasks = selection.select(state).sorted(NEWEST_FIRST).toList();
+      tasks.forEach(task -> reconcileTask(state, task, now));
+      Set<Id> selectedIds = tasks.stream().map(Task::id).collect(Collectors.toSet());
+      logs.values().removeIf(log -> !log.isOpen() && !selectedIds.contains(log.task().id()));
+    } else if (query.follow()) {
+      scheduleDrain();
+    }
+  }
+
+  private void reconcileTask(ClusterState state, Task task, long now) {
+    Id node = task.node();
+    Task.ContainerStatus container = task.status().container();
+    TaskLog existing = logs.get(task.id());
+    if (node == null) {
+      if (firstPass && task.shouldRun()) {
+        String service = state.service(task.service()).map(it -> it.meta().name()).orElse("");
+        sink.gap(new LogGap.NotScheduled(task.id(), task.shortName(service)));
+      }
+    } else if (container != null && (existing == null || existing.shouldReopen(task, now))) {
+      if (firstPass) {
+        initialTasks.add(task.id());
+      }
+      LoggedTask loggedTask = LoggedTask.of(state, task, node);
+      Optional<String> unreachableReason = LogGap.NodeUnreachable.reason(state, node);
+      if (unreachableReason.isPresent()) {
+        gap(new LogGap.NodeUnreachable(loggedTask, unreachableReason.get()));
+      } else if (logs.values().stream().filter(TaskLog::isOpen).count() < MAX_OPEN_LOGS) {
+        open(state, task, loggedTask, container.id());
+      } else if (!limitReported) {
+        limitReported = true;
+        sink.gap(new LogGap.TooManyLogs(MAX_OPEN_LOGS));
+      }
+    }
+  }
+
+  private void open(ClusterState state, Task task, LoggedTask loggedTask, ContainerId container) {
+    boolean terminal =
+        state
+            .serviceRevision(task.revision())
+            .filter(revision -> revision.spec().task().container().tty())
+            .isPresent();
+    TaskLog existing = logs.get(task.id());
+    LogQuery taskQuery =
+        existing != null
+            ? existing.remainingQuery()
+            : initialTasks.contains(task.id()) ? query : query.withoutTail();
+    long timeout =
+        query.follow()
+            ? firstPass ? INITIAL_WAIT_MILLIS : REORDER_WINDOW_MILLIS
+            : TaskLog.RESPONSE_TIMEOUT_MILLIS;
+    TaskLog log =
+        new TaskLog(
+            loop,
+            loggedTask,
+            !terminal,
+            taskQuery,
+            merger,
+            timeout,
+            this::gap,
+            this::scheduleDrain,
+            clock);
+    logs.put(task.id(), log);
+    log.open(loop, engines, client, container);
+  }
+
+  /**
+   * Reports missing logs to the sink. An unreachable node is reported only once, not once per task.
+   */
+  private void gap(LogGap gap) {
+    if (!closed
+        && !(gap instanceof LogGap.NodeUnreachable node
+            && !unreachableNodes.add(node.task().node()))) {
+      sink.gap(gap);
+    }
+  }
+
+  /**
+   * Schedules {@link #drain} on the event loop, so that it runs after the data already received has
+   * been processed.
+   */
+  private void scheduleDrain() {
+    if (!drainScheduled) {
+      drainScheduled = true;
+      loop.runOnContext(_ -> {
+        drainScheduled = false;
+        drain();
+      });
+    }
+  }
+
+  /** Writes the available lines to the sink until it is full. */
+  public void drain() {
+    if (closed) {
+      return;
+    }
+    long now = now();
+    while (!sink.isFull()) {
+      Optional<LogLine> line = merger.next(now);
+      if (line.isEmpty()) {
+        break;
+      }
+      sink.line(line.get());
+    }
+    sink.flush();
+    if ((!query.follow() || query.hasEnded(now)) && merger.isEmpty()) {
+      close();
+      sink.end();
+    } else if (query.follow() && merger.hasPendingLines() && !sink.isFull() && !retryScheduled) {
+      retryScheduled = true;
+      vertx.setTimer(
+          REORDER_WINDOW_MILLIS / 4,
+          _ -> {
+            retryScheduled = false;
+            drain();
+          });
+    }
+  }
+
+  @Override
+  public void close() {
+    if (!closed) {
+      closed = true;
+      vertx.cancelTimer(reconcileTimerId);
+      logs.values().forEach(TaskLog::close);
+    }
+  }
+}

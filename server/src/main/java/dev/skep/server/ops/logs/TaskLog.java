@@ -1,0 +1,206 @@
+package dev.skep.server.ops.logs;
+
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.ContainerId;
+import io.vertx.core.Context;
+import io.vertx.core.http.HttpClientAgent;
+import io.vertx.core.net.SocketAddress;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The state of one task's log within a log session. */
+final class TaskLog implements ContainerLogStream.Listener {
+  /** Timeout for the engine's response, long enough for a busy node. */
+  static final long RESPONSE_TIMEOUT_MILLIS = 10_000;
+
+  /**
+   * Delay before reopening a log that has ended. If the task has terminated, this leaves time for
+   * its status to be updated.
+   */
+  private static final long RETRY_DELAY_MILLIS = 5_000;
+
+  /** How long to wait for remaining lines after the end of the requested time range. */
+  private static final long GRACE_PERIOD_MILLIS = 2_000;
+
+  private static final int NO_SUCH_CONTAINER = 404;
+  private static final int DYING_CONTAINER = 409;
+
+  /** HTTP status returned when the engine is temporarily unreachable. */
+  private static final int UNAVAILABLE = 503;
+
+  private final LoggedTask task;
+  private final LogQuery query;
+  private final LogDecoder decoder;
+  private final ContainerLogStream log;
+  private final LogMerger.Input mergeInput;
+  private final Consumer<LogGap> gaps;
+  private final Runnable onProgress;
+  private final InstantSource clock;
+  private final long openedAt;
+  private boolean responded;
+  private boolean open = true;
+  private boolean permanentlyFailed;
+  private boolean incomplete;
+  private long endedAt;
+
+  /**
+   * @param framed whether the stream is framed, which is the case if the task has no TTY
+   * @param timeout how long other logs wait for this log's first line, in milliseconds
+   * @param gaps notified when the log cannot be read
+   * @param onProgress called when more lines may be available
+   */
+  TaskLog(
+      Context loop,
+      LoggedTask task,
+      boolean framed,
+      LogQuery query,
+      LogMerger merger,
+      long timeout,
+      Consumer<LogGap> gaps,
+      Runnable onProgress,
+      InstantSource clock) {
+    this.clock = clock;
+    this.openedAt = clock.millis();
+    this.task = task;
+    this.query = query;
+    this.decoder = new LogDecoder(task, framed, query.details());
+    this.log = new ContainerLogStream(loop, decoder, this);
+    this.mergeInput = merger.open(log::next, openedAt + timeout);
+    this.gaps = gaps;
+    this.onProgress = onProgress;
+  }
+
+  private long now() {
+    return clock.millis();
+  }
+
+  /** Requests the log from the engine. The request is sent on the event loop. */
+  void open(
+      Context loop, EngineSocketResolver engines, HttpClientAgent client, ContainerId container) {
+    engines
+        .addressOf(task.node())
+        .whenComplete((socket, failure) ->
+            loop.runOnContext(_ -> sendRequest(client, container, socket, failure)));
+  }
+
+  private void sendRequest(
+      HttpClientAgent client,
+      ContainerId container,
+      @Nullable SocketAddress socket,
+      @Nullable Throwable failure) {
+    if (socket == null) {
+      onEnd(Optional.of(new ContainerLogStream.ReadFailure(0, false, message(failure))));
+    } else if (open) {
+      log.open(client, socket, query.path(container));
+    }
+  }
+
+  private static String message(@Nullable Throwable failure) {
+    Throwable cause = failure == null ? null : failure.getCause();
+    return failure == null ? "" : String.valueOf((cause == null ? failure : cause).getMessage());
+  }
+
+  LoggedTask task() {
+    return task;
+  }
+
+  boolean isOpen() {
+    return open;
+  }
+
+  /** Returns whether the engine has responded and the stream is still open. */
+  boolean isStreaming() {
+    return open && responded;
+  }
+
+  /** Returns the query for the part of the log that has not been received yet. */
+  LogQuery remainingQuery() {
+    return decoder.lastTimestamp() > 0 ? query.resumingAfter(decoder.lastTimestamp()) : query;
+  }
+
+  @Override
+  public void onData() {
+    responded = true;
+    mergeInput.onData(now());
+    onProgress.run();
+  }
+
+  @Override
+  public void onResume() {
+    mergeInput.onResume(now());
+  }
+
+  @Override
+  public void onEnd(Optional<ContainerLogStream.ReadFailure> failure) {
+    if (open) {
+      open = false;
+      endedAt = now();
+      failure.flatMap(this::toGap).ifPresent(gaps);
+      mergeInput.end();
+      onProgress.run();
+    }
+  }
+
+  private Optional<LogGap> toGap(ContainerLogStream.ReadFailure failure) {
+    permanentlyFailed = failure.status() > 0 && failure.status() != UNAVAILABLE;
+    // If a resumed stream fails again before it delivers a line, the log is corrupt.
+    incomplete = !permanentlyFailed && (!failure.partial() || decoder.lastTimestamp() > 0);
+    return switch (failure.status()) {
+      case 0 ->
+          Optional.of(
+              failure.partial()
+                  ? new LogGap.Interrupted(task, failure.message())
+                  : new LogGap.NodeUnreachable(task, failure.message()));
+      case UNAVAILABLE -> Optional.of(new LogGap.NodeUnreachable(task, failure.message()));
+      // The container has been removed, along with its log.
+      case NO_SUCH_CONTAINER, DYING_CONTAINER -> Optional.empty();
+      default -> Optional.of(new LogGap.Unreadable(task, failure.message()));
+    };
+  }
+
+  /** Closes the stream if no more data can be expected. */
+  void check(ClusterState state, long now) {
+    Optional<String> unreachableReason =
+        open ? LogGap.NodeUnreachable.reason(state, task.node()) : Optional.empty();
+    boolean timedOut =
+        open
+            && (responded
+                ? !query.follow() && mergeInput.isOverdue(now)
+                : now > openedAt + RESPONSE_TIMEOUT_MILLIS);
+    if (unreachableReason.isPresent() || timedOut) {
+      log.close();
+      onEnd(
+          Optional.of(
+              new ContainerLogStream.ReadFailure(
+                  0, responded, unreachableReason.orElse("the engine is not responding"))));
+    } else if (open
+        && responded
+        && query.hasEnded(now - GRACE_PERIOD_MILLIS)
+        && mergeInput.isOverdue(now)) {
+      // Close the stream here, because the engine does not close it at the end of the time range
+      // until the task writes another line.
+      log.close();
+      onEnd(Optional.empty());
+    }
+  }
+
+  /**
+   * Returns whether the log should be reopened after it has ended. This is the case if the task is
+   * still running, for example after an engine restart, or if the log was not read to the end.
+   */
+  boolean shouldReopen(Task current, long time) {
+    return !open
+        && !permanentlyFailed
+        && mergeInput.isDrained()
+        && (incomplete || !current.state().isTerminal())
+        && time > endedAt + RETRY_DELAY_MILLIS;
+  }
+
+  void close() {
+    open = false;
+    log.close();
+  }
+}

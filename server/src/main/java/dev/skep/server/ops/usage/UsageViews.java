@@ -1,0 +1,106 @@
+package dev.skep.server.ops.usage;
+
+import dev.skep.agent.usage.NodeUsage;
+import dev.skep.agent.usage.UsageMeter;
+import dev.skep.agent.usage.UsageSample;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.rest.TaskUsageView;
+import dev.skep.api.wire.rest.UsageView;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Converts resource usage measurements to their API views. */
+final class UsageViews {
+  /** CPU usage is rounded to a thousandth of a core, because finer values are noise. */
+  private static final double PRECISION = 1000;
+
+  private UsageViews() {}
+
+  /** Returns the API view of the local node's resource usage. */
+  static UsageView.Node node(String id, String name, NodeUsage usage) {
+    return new UsageView.Node(
+        id,
+        name,
+        usage.at(),
+        usage.host().cores(),
+        rounded(usage.cpu()),
+        usage.host().memoryBytes(),
+        usage.host().memoryTotalBytes(),
+        usage.tasks().entrySet().stream()
+            .map(UsageViews::task)
+            .sorted(Comparator.comparing(UsageView.Task::task))
+            .toList());
+  }
+
+  /** Returns a copy of the view without the per-task resource usage. */
+  static UsageView withoutTasks(UsageView all) {
+    return new UsageView(
+        all.nodes().stream()
+            .map(node ->
+                new UsageView.Node(
+                    node.node(),
+                    node.name(),
+                    node.at(),
+                    node.cores(),
+                    node.cpu(),
+                    node.memoryBytes(),
+                    node.memoryTotalBytes(),
+                    List.of()))
+            .toList(),
+        all.missing());
+  }
+
+  private static UsageView.Task task(Map.Entry<Id, NodeUsage.TaskUsage> entry) {
+    UsageSample sample = entry.getValue().sample();
+    return new UsageView.Task(
+        entry.getKey().toString(),
+        rounded(sample.cpu()),
+        sample.memoryBytes(),
+        entry.getValue().counters().memoryLimitBytes(),
+        sample.receivedPerSecond(),
+        sample.sentPerSecond());
+  }
+
+  /**
+   * Validates a node's report against the cluster state. The node's identity is taken from the
+   * state, and tasks that are not assigned to the node are dropped.
+   */
+  static UsageView.Node sanitize(ClusterState state, Node node, UsageView.Node reported) {
+    Set<String> tasks =
+        state.tasksOnNode(node.id()).map(task -> task.id().toString()).collect(Collectors.toSet());
+    return new UsageView.Node(
+        node.id().toString(),
+        node.description().hostname(),
+        reported.at(),
+        reported.cores(),
+        reported.cpu(),
+        reported.memoryBytes(),
+        reported.memoryTotalBytes(),
+        reported.tasks().stream().filter(task -> tasks.contains(task.task())).toList());
+  }
+
+  /** Returns the API view of a task's resource usage over the last hour. */
+  static TaskUsageView history(String task, List<UsageSample> samples) {
+    return new TaskUsageView(
+        task,
+        (int) UsageMeter.SAMPLE_INTERVAL.toSeconds(),
+        samples.stream()
+            .map(sample ->
+                new TaskUsageView.Sample(
+                    sample.at(),
+                    rounded(sample.cpu()),
+                    sample.memoryBytes(),
+                    sample.receivedPerSecond(),
+                    sample.sentPerSecond()))
+            .toList());
+  }
+
+  private static double rounded(double cpu) {
+    return Math.round(cpu * PRECISION) / PRECISION;
+  }
+}

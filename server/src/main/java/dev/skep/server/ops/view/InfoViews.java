@@ -1,0 +1,77 @@
+package dev.skep.server.ops.view;
+
+import dev.skep.api.Id;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
+import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
+import dev.skep.api.wire.rest.DaemonInfo;
+import dev.skep.server.cluster.membership.NodeInfo;
+import dev.skep.server.cluster.membership.NodeLifecycle;
+import dev.skep.store.atomix.ManagerAlarm;
+import dev.skep.store.atomix.log.RaftSettings;
+import java.util.Optional;
+
+/** Builds the API view of a daemon's status. */
+public final class InfoViews {
+  private static final DaemonInfo.Raft RAFT =
+      new DaemonInfo.Raft(
+          ObjectViews.formatDuration(RaftSettings.HEARTBEAT_INTERVAL),
+          ObjectViews.formatDuration(RaftSettings.ELECTION_TIMEOUT));
+
+  private InfoViews() {}
+
+  /** Returns the status of the node that serves the request. */
+  public static DaemonInfo of(NodeLifecycle lifecycle) {
+    NodeInfo info = lifecycle.info();
+    return of(lifecycle, info, info.error());
+  }
+
+  /** Returns the status of the node that serves the request, with Docker's error message. */
+  public static DaemonInfo forDockerApi(NodeLifecycle lifecycle) {
+    NodeInfo info = lifecycle.info();
+    return of(lifecycle, info, info.dockerError());
+  }
+
+  private static DaemonInfo of(NodeLifecycle lifecycle, NodeInfo info, String error) {
+    Optional<ClusterState> state =
+        info.controlAvailable()
+            ? Optional.of(lifecycle.cluster().store().state())
+            : Optional.empty();
+    return new DaemonInfo(
+        info.host().skepVersion(),
+        info.state().apiName(),
+        info.node().map(Id::toString).orElse(""),
+        info.cluster().map(Id::toString).orElse(""),
+        info.role().map(NodeViews::apiName).orElse(""),
+        info.address(),
+        info.controlAvailable(),
+        info.leader(),
+        error,
+        info.managers().stream().map(InfoViews::manager).toList(),
+        NodeViews.host(info.host()),
+        info.engineError(),
+        state.map(InfoViews::clusterCounts).orElse(null),
+        state.flatMap(ClusterState::cluster).map(ObjectViews::of).orElse(null),
+        state.map(ignored -> RAFT).orElse(null),
+        info.alarms().stream().map(InfoViews::alarm).toList());
+  }
+
+  private static DaemonInfo.Alarm alarm(ManagerAlarm alarm) {
+    return new DaemonInfo.Alarm(alarm.manager().toString(), alarm.name(), alarm.message());
+  }
+
+  private static DaemonInfo.Manager manager(ManagerAddress manager) {
+    return new DaemonInfo.Manager(manager.node().toString(), manager.address());
+  }
+
+  private static DaemonInfo.ClusterStats clusterCounts(ClusterState state) {
+    return new DaemonInfo.ClusterStats(
+        state.revision().value(),
+        state.term(),
+        state.count(Kind.NODE),
+        (int) state.nodes().filter(node -> node.manager() != null).count(),
+        state.count(Kind.STACK),
+        (int) state.activeServices().count(),
+        state.count(Kind.TASK));
+  }
+}

@@ -1,0 +1,108 @@
+package dev.skep.server.ops.view;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Node;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.rest.HostView;
+import dev.skep.api.wire.rest.NodeView;
+import dev.skep.store.atomix.ManagerAlarm;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Builds the API views of nodes. */
+public final class NodeViews {
+  private static final String REACHABLE = "reachable";
+
+  private NodeViews() {}
+
+  public static List<NodeView> all(
+      ClusterState state, Optional<Id> self, List<ManagerAlarm> alarms) {
+    return state
+        .nodes()
+        .sorted(Comparator.comparing(Node::id))
+        .map(node -> of(state, node, self, alarms))
+        .toList();
+  }
+
+  public static NodeView.Detail detail(
+      ClusterState state, Node node, Optional<Id> self, List<ManagerAlarm> alarms) {
+    String root = state.cluster().map(Cluster::trust).map(Cluster.Trust::caCertificate).orElse("");
+    return new NodeView.Detail(of(state, node, self, alarms), root);
+  }
+
+  /**
+   * Returns the view of a node.
+   *
+   * @param self the node that serves the request
+   * @param alarms the manager alarms known to that node
+   */
+  public static NodeView of(
+      ClusterState state, Node node, Optional<Id> self, List<ManagerAlarm> alarms) {
+    return new NodeView(
+        node.id().toString(),
+        node.meta().name(),
+        self.filter(node.id()::equals).isPresent(),
+        apiName(node.role()),
+        apiName(node.availability()),
+        apiName(node.status().state()),
+        node.status().message(),
+        node.status().address(),
+        manager(state, node, alarms),
+        node.meta().labels(),
+        host(node.description()),
+        state.reservations(node.id()).activeTasks(),
+        node.meta().version(),
+        node.meta().createdAt(),
+        node.meta().updatedAt());
+  }
+
+  private static NodeView.@Nullable ManagerStatus manager(
+      ClusterState state, Node node, List<ManagerAlarm> alarms) {
+    Node.Manager manager = node.manager();
+    if (manager == null) {
+      return null;
+    }
+    boolean isLeader = state.leader().filter(node.id()::equals).isPresent();
+    String reachability = isLeader ? REACHABLE : reachability(manager);
+    String alarm =
+        alarms.stream()
+            .filter(candidate -> candidate.manager().equals(node.id()))
+            .map(ManagerAlarm::message)
+            .findFirst()
+            .orElse("");
+    return new NodeView.ManagerStatus(isLeader, reachability, manager.apiAddress(), alarm);
+  }
+
+  /**
+   * Returns Docker Swarm's reachability value for a manager, which indicates whether the leader can
+   * replicate the Raft log to it.
+   */
+  public static String reachability(Node.Manager manager) {
+    @Nullable Boolean reached = manager.reachable();
+    return reached == null ? "unknown" : reached ? REACHABLE : "unreachable";
+  }
+
+  public static HostView host(Node.Description description) {
+    return new HostView(
+        description.hostname(),
+        description.os(),
+        description.architecture(),
+        description.nanoCpus(),
+        description.memoryBytes(),
+        description.genericResources(),
+        description.engineVersion(),
+        description.engineLabels(),
+        description.plugins(),
+        description.runtime(),
+        description.skepVersion());
+  }
+
+  /** Returns the API spelling of an enum constant: lower case, with hyphens. */
+  public static String apiName(Enum<?> constant) {
+    return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+}

@@ -1,0 +1,228 @@
+package dev.skep.server.ops.view;
+
+import dev.skep.admission.policy.PolicyReview;
+import dev.skep.admission.policy.SchemaValidator;
+import dev.skep.api.Id;
+import dev.skep.api.model.ApplySet;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Config;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.Notification;
+import dev.skep.api.model.Payload;
+import dev.skep.api.model.Policy;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.Stack;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.rest.ApplySetView;
+import dev.skep.api.wire.rest.ClusterView;
+import dev.skep.api.wire.rest.NetworkView;
+import dev.skep.api.wire.rest.NotificationView;
+import dev.skep.api.wire.rest.PayloadView;
+import dev.skep.api.wire.rest.PolicyView;
+import dev.skep.api.wire.rest.RegistryView;
+import dev.skep.server.cluster.store.ClusterAccess;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Builds the API views of networks, secrets, configs, apply sets and the cluster. */
+public final class ObjectViews {
+  private ObjectViews() {}
+
+  /** Returns the views of all objects of a kind, sorted by name. */
+  public static <T extends Resource, V> List<V> all(
+      ClusterState state, Kind kind, Class<T> type, Function<T, V> view) {
+    return state
+        .resources(kind)
+        .map(type::cast)
+        .sorted(Comparator.comparing(resource -> resource.meta().name()))
+        .map(view)
+        .toList();
+  }
+
+  /** Returns the name of an object, or its ID if the object no longer exists. */
+  static String name(ClusterState state, Kind kind, Id id) {
+    return state.resource(kind, id).map(found -> found.meta().name()).orElse(id.toString());
+  }
+
+  /**
+   * Returns the name of the stack that an object belongs to, or an empty string if there is none.
+   */
+  public static String stackOf(Resource resource) {
+    return resource.meta().labels().getOrDefault(Stack.NAMESPACE_LABEL, "");
+  }
+
+  /**
+   * Returns the stored registry logins, sorted by registry, with cluster-wide logins before
+   * per-service ones.
+   */
+  public static List<RegistryView> logins(ClusterState state) {
+    Stream<RegistryView> clusterLogins =
+        state.cluster().stream()
+            .flatMap(cluster -> cluster.logins().stream())
+            .map(login -> new RegistryView(login.registry().host(), "", "", login.storedAt()));
+    Stream<RegistryView> serviceLogins =
+        state
+            .services()
+            .filter(service -> !service.isRemoving())
+            .flatMap(service ->
+                service.logins().stream()
+                    .map(login ->
+                        new RegistryView(
+                            login.registry().host(),
+                            service.meta().name(),
+                            login.scope(),
+                            login.storedAt())));
+    return Stream.concat(clusterLogins, serviceLogins)
+        .sorted(
+            Comparator.comparing(RegistryView::registry)
+                .thenComparing(RegistryView::service)
+                .thenComparing(RegistryView::repository))
+        .toList();
+  }
+
+  public static NetworkView of(ClusterState state, Network network) {
+    Network.Spec spec = network.spec();
+    Optional<Network.Status> status = Optional.ofNullable(network.status());
+    return new NetworkView(
+        network.id().toString(),
+        network.meta().name(),
+        spec.driver(),
+        spec.attachable(),
+        spec.internal(),
+        spec.ipv6(),
+        spec.options(),
+        spec.subnets(),
+        network.meta().labels(),
+        stackOf(network),
+        network.meta().version(),
+        network.meta().createdAt(),
+        network.meta().updatedAt(),
+        status.map(Network.Status::vni).orElse(0),
+        status.stream().flatMap(s -> s.subnets().stream()).map(ObjectViews::pool).toList(),
+        state.networkUsage(network.meta().name()).allocatedCount(),
+        status.map(Network.Status::capacity).orElse(0L),
+        status.stream()
+            .flatMap(s -> s.loadBalancers().stream())
+            .collect(
+                Collectors.toMap(
+                    balancer -> balancer.node().toString(),
+                    balancer -> balancer.address().toString())),
+        state.waitReason(network.id()).orElse(""));
+  }
+
+  private static NetworkView.Pool pool(Network.Subnet subnet) {
+    String range = subnet.pool() == null ? "" : subnet.pool().toString();
+    return new NetworkView.Pool(subnet.range().toString(), subnet.gateway().toString(), range);
+  }
+
+  public static PayloadView of(Payload payload) {
+    PayloadVersion current = payload.versions().getLast();
+    return new PayloadView(
+        payload.id().toString(),
+        payload.meta().name(),
+        payload.meta().labels(),
+        stackOf(payload),
+        current.digest(),
+        current.sizeBytes(),
+        payload.versions().size(),
+        payload.templateDriver(),
+        payload.meta().version(),
+        payload.meta().createdAt(),
+        payload.meta().updatedAt());
+  }
+
+  /** Returns the view of a config, including its content. */
+  public static PayloadView.Config of(Config config, ClusterAccess cluster) {
+    byte[] content = cluster.decrypt(config.versions().getLast()).toArray();
+    return new PayloadView.Config(of(config), Base64.getEncoder().encodeToString(content));
+  }
+
+  /** Returns the view of a notification, including its delivery status. */
+  public static NotificationView of(Notification notification) {
+    Notification.Spec spec = notification.spec();
+    return new NotificationView(
+        notification.id().toString(),
+        notification.meta().name(),
+        notification.meta().labels(),
+        spec.url(),
+        spec.kinds().stream().map(Kind::displayName).toList(),
+        spec.names(),
+        spec.reasons(),
+        JsonReader.read(spec.body()),
+        spec.headers(),
+        spec.signingKey(),
+        spec.ca(),
+        notification.problem(),
+        notification.meta().version(),
+        notification.meta().createdAt(),
+        notification.meta().updatedAt());
+  }
+
+  /** Returns the view of a policy, including its violations in the given state. */
+  public static PolicyView of(ClusterState state, Policy policy, SchemaValidator schemas) {
+    return new PolicyView(
+        policy.id().toString(),
+        policy.meta().name(),
+        policy.meta().labels(),
+        policy.message(),
+        policy.enforce().wireName(),
+        policy.appliesTo(),
+        JsonReader.read(policy.schema()),
+        PolicyReview.of(state, policy, schemas).stream()
+            .limit(PolicyView.MAX_VIOLATIONS)
+            .map(violation ->
+                new PolicyView.Violation(
+                    violation.service(), String.join(".", violation.path()), violation.problem()))
+            .toList(),
+        policy.meta().version(),
+        policy.meta().createdAt(),
+        policy.meta().updatedAt());
+  }
+
+  public static ClusterView of(Cluster cluster) {
+    Cluster.Spec spec = cluster.spec();
+    return new ClusterView(
+        cluster.id().toString(),
+        cluster.meta().name(),
+        cluster.meta().labels(),
+        formatDuration(spec.heartbeatPeriod()),
+        spec.missedHeartbeats(),
+        spec.taskHistoryLimit(),
+        spec.addressPool(),
+        spec.subnetSize(),
+        spec.dataPathPort(),
+        formatDuration(spec.certificateExpiry()),
+        cluster.meta().version(),
+        cluster.meta().createdAt(),
+        cluster.meta().updatedAt());
+  }
+
+  /** Formats a duration in manifest syntax, for example {@code 1m30s}. */
+  public static String formatDuration(Duration duration) {
+    return duration.toString().substring("PT".length()).toLowerCase(Locale.ROOT);
+  }
+
+  public static ApplySetView of(ClusterState state, ApplySet set) {
+    return new ApplySetView(
+        set.meta().name(),
+        set.members().stream().map(member -> member(state, member)).toList(),
+        set.meta().createdAt(),
+        set.meta().updatedAt());
+  }
+
+  private static ApplySetView.Member member(ClusterState state, ApplySet.Member member) {
+    String name = name(state, member.kind(), member.object());
+    return new ApplySetView.Member(
+        member.kind().displayName(), name, member.fields(), member.pendingDeletion());
+  }
+}

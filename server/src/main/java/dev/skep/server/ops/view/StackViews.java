@@ -1,0 +1,77 @@
+package dev.skep.server.ops.view;
+
+import dev.skep.api.model.Service;
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.rest.StackView;
+import dev.skep.manifests.yaml.YamlWriter;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Builds the API views of stacks. */
+public final class StackViews {
+  private StackViews() {}
+
+  public static List<StackView> all(ClusterState state) {
+    return state
+        .resources(Kind.STACK)
+        .map(Stack.class::cast)
+        .filter(stack -> !stack.isRemoving())
+        .sorted(Comparator.comparing((Stack stack) -> stack.meta().name()))
+        .map(stack -> of(state, stack))
+        .toList();
+  }
+
+  public static StackView.Detail detail(ClusterState state, Stack stack) {
+    return new StackView.Detail(
+        of(state, stack), YamlWriter.write(JsonReader.read(stack.manifest())));
+  }
+
+  /** Returns a stack's revision history, oldest first. */
+  public static List<StackView.Revision> revisions(Stack stack) {
+    return stack.revisions().stream()
+        .map(revision ->
+            new StackView.Revision(
+                revision.number(),
+                stack.current().filter(revision::equals).isPresent(),
+                revision.appliedAt(),
+                revision.appliedBy(),
+                revision.files(),
+                revision.services().size(),
+                revision.summary()))
+        .toList();
+  }
+
+  static StackView of(ClusterState state, Stack stack) {
+    Stack.Revision last = stack.revisions().isEmpty() ? null : stack.revisions().getLast();
+    Instant applied = last == null ? stack.meta().updatedAt() : last.appliedAt();
+    return new StackView(
+        stack.id().toString(),
+        stack.meta().name(),
+        (int) state.services().filter(belongsTo(stack.meta().name())).count(),
+        last == null ? 0 : last.number(),
+        applied,
+        stack.meta().createdAt());
+  }
+
+  /**
+   * Returns a predicate that matches a stack's services, excluding those that are being removed.
+   */
+  public static Predicate<Service> belongsTo(String stack) {
+    return service -> !service.isRemoving() && ObjectViews.stackOf(service).equals(stack);
+  }
+
+  /** Returns the tasks of a stack's services. */
+  public static Stream<Task> tasks(ClusterState state, String stack) {
+    return state
+        .services()
+        .filter(belongsTo(stack))
+        .flatMap(service -> state.tasksOfService(service.id()));
+  }
+}

@@ -1,0 +1,97 @@
+package dev.skep.server.ops.view;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
+import dev.skep.api.wire.rest.PortView;
+import dev.skep.api.wire.rest.TaskView;
+import dev.skep.controllers.slots.RolloutAttempts;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Builds the API views of the tasks in a cluster state. */
+public final class TaskViews {
+  private static final Comparator<Task> ORDER =
+      Comparator.comparing(Task::service)
+          .thenComparingInt(Task::slot)
+          .thenComparing(task -> task.meta().createdAt())
+          .thenComparing(Task::id);
+
+  private final ClusterState state;
+
+  /** Caches the rollout attempts for each service's current spec, keyed by service ID. */
+  private final Map<Id, RolloutAttempts> attempts = new HashMap<>();
+
+  TaskViews(ClusterState state) {
+    this.state = state;
+  }
+
+  /** Returns the views of the tasks, sorted by service, slot and creation time. */
+  public static List<TaskView> all(ClusterState state, Stream<Task> tasks) {
+    TaskViews views = new TaskViews(state);
+    return tasks.sorted(ORDER).map(views::of).toList();
+  }
+
+  public static TaskView single(ClusterState state, Task task) {
+    return new TaskViews(state).of(task);
+  }
+
+  /** Returns a task's display name: {@code service.slot}. */
+  public static String name(ClusterState state, Task task) {
+    return task.shortName(ObjectViews.name(state, Kind.SERVICE, task.service()));
+  }
+
+  TaskView of(Task task) {
+    Optional<Service> service = state.service(task.service());
+    Task.Status status = task.status();
+    Task.@Nullable ContainerStatus container = status.container();
+    return new TaskView(
+        task.id().toString(),
+        name(state, task),
+        task.service().toString(),
+        service.map(s -> s.meta().name()).orElse(""),
+        service.map(ObjectViews::stackOf).orElse(""),
+        task.slot(),
+        task.node() == null ? "" : task.node().toString(),
+        task.node() == null ? "" : ObjectViews.name(state, Kind.NODE, task.node()),
+        spec(task.revision()).map(spec -> spec.task().container().image()).orElse(""),
+        task.desired().wireName(),
+        task.state().wireName(),
+        status.at(),
+        status.message(),
+        status.error(),
+        state.waitReason(task.id()).orElse(""),
+        ports(status),
+        container == null ? "" : container.id().toString(),
+        container == null ? 0 : container.exitCode(),
+        service.map(s -> attempts(s).includes(task)).orElse(false),
+        task.meta().createdAt(),
+        status.misconfigured());
+  }
+
+  private RolloutAttempts attempts(Service service) {
+    return attempts.computeIfAbsent(
+        service.id(),
+        id -> RolloutAttempts.of(state, service, spec(service.revision()).orElseThrow()));
+  }
+
+  private Optional<ServiceSpec> spec(Id revision) {
+    return state.serviceRevision(revision).map(ServiceRevision::spec);
+  }
+
+  private static List<PortView> ports(Task.Status status) {
+    return status.ports().stream()
+        .map(port ->
+            new PortView(port.protocol().wireName(), port.target(), port.published(), "host"))
+        .toList();
+  }
+}

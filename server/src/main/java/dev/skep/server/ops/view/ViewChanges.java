@@ -1,0 +1,109 @@
+package dev.skep.server.ops.view;
+
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
+import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.ViewChange;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Converts object changes to incremental updates for clients that cache API views. Tasks change
+ * most often, so their updates contain only the changed fields. Counts that a view derives from
+ * other objects are refreshed only when the view's own object changes.
+ */
+public final class ViewChanges {
+  private final ClusterState state;
+  private final TaskViews tasks;
+
+  private ViewChanges(ClusterState state) {
+    this.state = state;
+    this.tasks = new TaskViews(state);
+  }
+
+  /**
+   * Returns the view changes for nodes, services, stacks and tasks, in order.
+   *
+   * @param state the state after the changes
+   * @param changes the changes; an update whose old and new values are equal is sent as the full
+   *     object
+   */
+  public static List<ViewChange> of(ClusterState state, List<Change> changes) {
+    ViewChanges views = new ViewChanges(state);
+    return changes.stream().flatMap(change -> views.of(change).stream()).toList();
+  }
+
+  private Optional<ViewChange> of(Change change) {
+    return switch (change) {
+      case Change.Created(Stack after) when after.isRemoving() ->
+          Optional.of(change("deleted", after, Map.of()));
+      case Change.Created(Resource after) ->
+          view(after).map(view -> change("created", after, view));
+      case Change.Updated(Service before, Service after) ->
+          // Send the full view, because the previous revision may have been deleted.
+          view(after).map(view -> change("updated", after, view));
+      case Change.Updated(Resource _, Stack after) when after.isRemoving() ->
+          Optional.of(change("deleted", after, Map.of()));
+      case Change.Updated(Resource before, Resource after) ->
+          view(after)
+              .map(view -> {
+                if (!after.equals(before)) {
+                  view.entrySet().removeAll(view(before).orElse(Map.of()).entrySet());
+                }
+                return change("updated", after, view);
+              });
+      case Change.Deleted(Resource before) ->
+          isShown(before.kind())
+              ? Optional.of(change("deleted", before, Map.of()))
+              : Optional.empty();
+      case Change.WaitReasonChanged(Kind kind, var id, String reason) when isShown(kind) ->
+          Optional.of(
+              new ViewChange(
+                  "updated",
+                  kind.displayName(),
+                  id.toString(),
+                  Tree.of(Map.of("waitingOn", Tree.of(reason)))));
+      case Change.WaitReasonChanged _, Change.EventRecorded _, Change.TermStarted _ ->
+          Optional.empty();
+    };
+  }
+
+  private static boolean isShown(Kind kind) {
+    return switch (kind) {
+      case NODE, SERVICE, STACK, TASK -> true;
+      default -> false;
+    };
+  }
+
+  private static ViewChange change(String op, Resource object, Map<?, ?> fields) {
+    return new ViewChange(op, object.kind().displayName(), object.id().toString(), tree(fields));
+  }
+
+  private static Tree tree(Map<?, ?> fields) {
+    return JsonReader.read(ApiCodec.encode(fields));
+  }
+
+  private Optional<Map<?, ?>> view(Resource object) {
+    return switch (object) {
+      case Task task -> Optional.of(fields(tasks.of(task)));
+      case Node node -> Optional.of(fields(NodeViews.of(state, node, Optional.empty(), List.of())));
+      case Service service ->
+          Optional.of(fields(ServiceViews.of(state, service, _ -> Optional.empty())));
+      case Stack stack -> Optional.of(fields(StackViews.of(state, stack)));
+      default -> Optional.empty();
+    };
+  }
+
+  private static Map<?, ?> fields(Record view) {
+    return (Map<?, ?>) ApiCodec.toTree(view);
+  }
+}

@@ -1,0 +1,127 @@
+package dev.skep.server.ops.view;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Event;
+import dev.skep.api.model.Notification;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.store.CommitResult;
+import dev.skep.api.value.Kind;
+import dev.skep.api.wire.rest.WatchEntry;
+import java.util.List;
+import java.util.Optional;
+
+/** Converts commits to watch entries. */
+public final class WatchEntries {
+  private WatchEntries() {}
+
+  /** Returns one entry for each change in a commit, in order. */
+  public static List<WatchEntry> of(CommitResult committed) {
+    return committed.changes().stream()
+        .filter(change -> !isCursorUpdate(change))
+        .map(change -> entry(committed, change))
+        .toList();
+  }
+
+  /**
+   * Returns whether a change only advances a notification's delivery cursor, which is of no
+   * interest to watchers.
+   */
+  private static boolean isCursorUpdate(Change change) {
+    return change instanceof Change.Updated(Notification before, Notification after)
+        && after.withMeta(before.meta()).withLastSentEvent(before.lastSentEvent()).equals(before)
+        && after.meta().labels().equals(before.meta().labels());
+  }
+
+  private static WatchEntry entry(CommitResult committed, Change change) {
+    ClusterState state = committed.state();
+    return switch (change) {
+      case Change.Created(Resource after) ->
+          changed(committed, "created", after, WatchSummaries.created(state, after), "");
+      case Change.Updated(Resource before, Resource after) ->
+          changed(
+              committed,
+              "updated",
+              after,
+              WatchSummaries.updated(state, before, after),
+              WatchSummaries.reason(before, after));
+      case Change.Deleted(Resource before) -> changed(committed, "deleted", before, "", "");
+      case Change.WaitReasonChanged(Kind kind, Id id, String reason) ->
+          entry(
+              committed,
+              "waiting",
+              kind,
+              id.toString(),
+              state.resource(kind, id).map(r -> name(state, r)).orElse(id.toString()),
+              reason.isEmpty() ? "no longer waiting" : "",
+              reason);
+      case Change.EventRecorded(Event event) -> of(event);
+      case Change.TermStarted(long term, Id leader) ->
+          entry(
+              committed,
+              "term",
+              Kind.NODE,
+              leader.toString(),
+              ObjectViews.name(state, Kind.NODE, leader),
+              "elected leader in term " + term,
+              "");
+    };
+  }
+
+  /** Returns the entry for a committed event. */
+  public static WatchEntry of(Event event) {
+    return new WatchEntry(
+        event.revision(),
+        event.at(),
+        "event",
+        event.kind().displayName(),
+        event.object().toString(),
+        event.name(),
+        event.reason(),
+        event.message(),
+        event.source());
+  }
+
+  private static WatchEntry changed(
+      CommitResult committed, String op, Resource resource, String summary, String reason) {
+    return entry(
+        committed,
+        op,
+        resource.kind(),
+        resource.id().toString(),
+        name(committed.state(), resource),
+        summary,
+        reason);
+  }
+
+  private static WatchEntry entry(
+      CommitResult committed,
+      String op,
+      Kind kind,
+      String id,
+      String name,
+      String summary,
+      String reason) {
+    return new WatchEntry(
+        committed.revision().value(),
+        committed.at(),
+        op,
+        kind.displayName(),
+        id,
+        name,
+        summary,
+        reason,
+        "");
+  }
+
+  private static String name(ClusterState state, Resource resource) {
+    if (resource instanceof Task task) {
+      return TaskViews.name(state, task);
+    }
+    return Optional.of(resource.meta().name())
+        .filter(name -> !name.isEmpty())
+        .orElse(resource.id().toString());
+  }
+}

@@ -1,0 +1,58 @@
+package dev.skep.server.ops.watch;
+
+import dev.skep.api.state.Revision;
+import dev.skep.api.wire.rest.ViewChange;
+import dev.skep.api.wire.rest.WatchEntry;
+import dev.skep.server.ops.view.ViewChanges;
+import dev.skep.server.ops.view.WatchEntries;
+import io.vertx.core.buffer.Buffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.zip.Deflater;
+
+/**
+ * A batch of changes, encoded once and shared by all clients that receive it.
+ *
+ * @param lastRevision the last revision in the batch
+ * @param text the server-sent events, of which the last has the revision as its ID; empty if there
+ *     is nothing to send
+ * @param compressed the events compressed with DEFLATE (RFC 1951)
+ */
+record EncodedChangeBatch(Revision lastRevision, Buffer text, Buffer compressed) {
+  private static final int BLOCK_BYTES = 16 * 1024;
+
+  static EncodedChangeBatch of(ChangeBatch batch) {
+    List<ViewChange> objects = ViewChanges.of(batch.state(), batch.objects());
+    List<WatchEntry> events = batch.events().stream().map(WatchEntries::of).toList();
+    String id = "id: " + batch.lastRevision() + '\n';
+    StringBuilder text = new StringBuilder();
+    if (!objects.isEmpty()) {
+      text.append(events.isEmpty() ? id : "").append(SseEncoder.encode("objects", objects));
+    }
+    for (WatchEntry event : events) {
+      text.append(event == events.getLast() ? id : "").append(SseEncoder.encode("change", event));
+    }
+    byte[] bytes = text.toString().getBytes(StandardCharsets.UTF_8);
+    return new EncodedChangeBatch(batch.lastRevision(), Buffer.buffer(bytes), deflate(bytes));
+  }
+
+  /**
+   * Compresses the events as a self-contained DEFLATE stream, so that a client can decode it
+   * regardless of earlier messages.
+   */
+  private static Buffer deflate(byte[] text) {
+    Deflater deflater = new Deflater(Deflater.DEFAULT_COMPRESSION, true);
+    try {
+      deflater.setInput(text);
+      deflater.finish();
+      Buffer compressed = Buffer.buffer();
+      byte[] block = new byte[BLOCK_BYTES];
+      while (!deflater.finished()) {
+        compressed.appendBytes(block, 0, deflater.deflate(block));
+      }
+      return compressed;
+    } finally {
+      deflater.end();
+    }
+  }
+}

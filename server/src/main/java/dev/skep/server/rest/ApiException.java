@@ -1,0 +1,34 @@
+package dev.skep.server.rest;
+
+import dev.skep.api.wire.rest.ErrorResponse;
+
+/** Thrown when the API layer itself rejects a request. */
+final class ApiException extends RuntimeException {
+  private static final long serialVersionUID = 1L;
+
+  private final int status;
+  private final transient ErrorResponse body;
+
+  ApiException(int status, ErrorResponse body) {
+    // These are expected outcomes, so skip the cost of capturing a stack trace.
+    super(body.message(), null, false, false);
+    this.status = status;
+    this.body = body;
+  }
+
+  static ApiException invalid(String message) {
+    return new ApiException(400, ErrorResponse.of(ErrorResponse.INVALID, message));
+  }
+
+  static ApiException notFound(String message) {
+    return new ApiException(404, ErrorResponse.of(ErrorResponse.NOT_FOUND, message));
+  }
+
+  int status() {
+    return status;
+  }
+
+  ErrorResponse body() {
+    return body;
+  }
+}

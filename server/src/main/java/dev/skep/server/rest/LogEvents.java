@@ -1,0 +1,216 @@
+package dev.skep.server.rest;
+
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.api.Id;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.store.Store;
+import dev.skep.api.wire.rest.TaskLogLine;
+import dev.skep.server.ops.logs.ClusterLogs;
+import dev.skep.server.ops.logs.LogGap;
+import dev.skep.server.ops.logs.LogLine;
+import dev.skep.server.ops.logs.LogQuery;
+import dev.skep.server.ops.logs.LogSession;
+import dev.skep.server.ops.logs.LogSink;
+import dev.skep.server.ops.logs.LogTime;
+import dev.skep.server.ops.view.StackViews;
+import dev.skep.server.ops.watch.EventSink;
+import dev.skep.server.ops.watch.SseEncoder;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.ext.web.RoutingContext;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Streams container logs as server-sent events: one event per line, and one for each log that
+ * cannot be read.
+ */
+final class LogEvents implements LogSink {
+  /**
+   * Interval between keep-alive messages, which let each side detect a lost connection on an idle
+   * stream.
+   */
+  private static final long PING_INTERVAL_MILLIS = 15_000;
+
+  private static final int FLUSH_THRESHOLD_BYTES = 32 * 1024;
+
+  private final EventSink sink;
+  private Buffer buffer = Buffer.buffer();
+
+  private LogEvents(EventSink sink) {
+    this.sink = sink;
+  }
+
+  /** Responds to a request with a log stream. */
+  static void open(ApiRoute.Sources sources, RoutingContext request) {
+    if (EventSink.isWebSocketRequest(request.request())) {
+      request
+          .request()
+          .pause(); // A request can only be upgraded to a WebSocket before it has ended.
+    }
+    try {
+      LogQuery query = query(request);
+      Store store = sources.lifecycle().cluster().store();
+      Future.fromCompletionStage(store.latest(), sources.vertx().getOrCreateContext())
+          .map(state -> selection(request, state))
+          .onSuccess(tasks -> stream(sources, request, store, tasks, query))
+          .onFailure(failure -> NativeApi.fail(request, failure));
+    } catch (RuntimeException e) {
+      NativeApi.fail(request, e);
+    }
+  }
+
+  private static void stream(
+      ApiRoute.Sources sources,
+      RoutingContext request,
+      Store store,
+      ClusterLogs.Selection tasks,
+      LogQuery query) {
+    if (request.response().closed()) {
+      return;
+    }
+    EventSink.open(request.request(), Map.of())
+        .onFailure(request::fail)
+        .onSuccess(sink -> {
+          LogEvents events = new LogEvents(sink);
+          LogSession session = sources.logs().read(store, tasks, query, events);
+          long ping = sources.vertx().setPeriodic(PING_INTERVAL_MILLIS, _ -> events.ping());
+          sink.onDrain(session::drain);
+          sink.onClose(() -> {
+            sources.vertx().cancelTimer(ping);
+            session.close();
+          });
+        });
+  }
+
+  private static LogQuery query(RoutingContext request) {
+    String stream = parameter(request, "stream").orElse("");
+    if (!List.of("", "stdout", "stderr").contains(stream)) {
+      throw ApiException.invalid(
+          "invalid stream=" + stream + ": must be stdout or stderr, or omitted for both");
+    }
+    return new LogQuery(
+        !stream.equals("stderr"),
+        !stream.equals("stdout"),
+        parameter(request, "follow").filter(Boolean::parseBoolean).isPresent(),
+        parameter(request, "since").map(text -> parseTime("since", text)),
+        parameter(request, "until").map(text -> parseTime("until", text)),
+        parameter(request, "tail").map(LogEvents::parseTail).orElse(OptionalLong.empty()),
+        parameter(request, "details").filter(Boolean::parseBoolean).isPresent());
+  }
+
+  private static Optional<String> parameter(RoutingContext request, String name) {
+    return request.queryParam(name).stream().filter(text -> !text.isEmpty()).findFirst();
+  }
+
+  private static Instant parseTime(String name, String text) {
+    try {
+      return Instant.parse(text);
+    } catch (DateTimeException e) {
+      throw ApiException.invalid(
+          name + "=" + text + " is not a valid time: use a format such as 2026-01-31T12:00:00Z");
+    }
+  }
+
+  private static OptionalLong parseTail(String text) {
+    if (text.matches("\\d{1,18}")) {
+      return OptionalLong.of(Long.parseLong(text));
+    }
+    throw ApiException.invalid("invalid tail=" + text + ": must be a non-negative integer");
+  }
+
+  /**
+   * Returns a selection of the tasks, services and stacks named in the request. Services that are
+   * later added to a selected stack are included.
+   */
+  private static ClusterLogs.Selection selection(RoutingContext request, ClusterState state) {
+    Set<Id> services = ids(request, "service", ref -> ObjectLookup.service(state, ref).id());
+    Set<Id> tasks = ids(request, "task", ref -> ServiceRoutes.task(state, ref).id());
+    List<String> stacks = new ArrayList<>();
+    request
+        .queryParam("stack")
+        .forEach(ref -> stacks.add(ObjectLookup.stack(state, ref).meta().name()));
+    if (services.isEmpty() && tasks.isEmpty() && stacks.isEmpty()) {
+      throw ApiException.invalid("specify a service, task or stack, for example ?service=web");
+    }
+    return current ->
+        Stream.of(
+                services.stream().flatMap(current::tasksOfService),
+                tasks.stream().flatMap(task -> current.task(task).stream()),
+                stacks.stream().flatMap(stack -> StackViews.tasks(current, stack)))
+            .flatMap(Function.identity())
+            .distinct();
+  }
+
+  private static Set<Id> ids(RoutingContext request, String name, Function<String, Id> find) {
+    Set<Id> ids = new HashSet<>();
+    request.queryParam(name).forEach(ref -> ids.add(find.apply(ref)));
+    return ids;
+  }
+
+  @Override
+  public boolean isFull() {
+    return sink.isFull();
+  }
+
+  @Override
+  public void line(LogLine line) {
+    String text = line.text().toString();
+    boolean complete = text.endsWith("\n");
+    String withoutNewline = complete ? text.substring(0, text.length() - 1) : text;
+    appendEvent(
+        "line",
+        new TaskLogLine(
+            LogTime.format(line.nanos()),
+            line.task().id().toString(),
+            line.task().name(),
+            line.task().host(),
+            line.error() ? "stderr" : "stdout",
+            line.details(),
+            withoutNewline.endsWith("\r")
+                ? withoutNewline.substring(0, withoutNewline.length() - 1)
+                : withoutNewline,
+            !complete));
+  }
+
+  @Override
+  public void gap(LogGap gap) {
+    appendEvent("missing", new TaskLogLine.MissingLogsNotice(gap.message()));
+  }
+
+  private void appendEvent(String type, Record data) {
+    buffer.appendString(SseEncoder.encode(type, data));
+    if (buffer.length() >= FLUSH_THRESHOLD_BYTES) {
+      flush();
+    }
+  }
+
+  @Override
+  public void flush() {
+    if (buffer.length() > 0) {
+      sink.write(buffer);
+      buffer = Buffer.buffer();
+    }
+  }
+
+  private void ping() {
+    if (!sink.isFull()) {
+      sink.write(Buffer.buffer(SseEncoder.COMMENT));
+    }
+  }
+
+  @Override
+  public void end() {
+    flush();
+    sink.end();
+  }
+}

@@ -1,0 +1,126 @@
+package dev.skep.server.rest;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.ChangeOutcome;
+import dev.skep.api.model.Service;
+import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.server.cluster.membership.NodeLifecycle;
+import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.ops.images.ImageLookup;
+import dev.skep.store.atomix.ManagerAlarm;
+import io.vertx.ext.web.RoutingContext;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** An API request, together with the dependencies that a route needs to handle it. */
+final class RequestContext {
+  private final RoutingContext context;
+  private final NodeLifecycle lifecycle;
+  private final ImageLookup images;
+
+  RequestContext(RoutingContext context, NodeLifecycle lifecycle, ImageLookup images) {
+    this.context = context;
+    this.lifecycle = lifecycle;
+    this.images = images;
+  }
+
+  /** Returns the lookup that resolves the images referenced by the request. */
+  ImageLookup images() {
+    return images;
+  }
+
+  NodeLifecycle lifecycle() {
+    return lifecycle;
+  }
+
+  /**
+   * Returns the interface for reading and modifying the cluster state. Throws an exception if this
+   * node is not an active manager.
+   */
+  ClusterAccess cluster() {
+    return lifecycle.cluster();
+  }
+
+  /** Returns the actor to record in events. */
+  String actor() {
+    return Caller.of(context.request()).name();
+  }
+
+  /** Returns the value of a path parameter. */
+  String pathParam(String name) {
+    return context.pathParam(name);
+  }
+
+  /**
+   * Resolves a node reference, replacing {@code self} with the ID of the node that serves the
+   * request.
+   */
+  String nodeRef(String text) {
+    return text.equals("self") ? self().map(Id::toString).orElse(text) : text;
+  }
+
+  /** Returns this node's ID. */
+  Optional<Id> self() {
+    return lifecycle.info().node();
+  }
+
+  /** Returns the manager alarms known to this node. */
+  List<ManagerAlarm> alarms() {
+    return lifecycle.info().alarms();
+  }
+
+  /** Returns the value of a query parameter, or empty if it is missing or has no value. */
+  Optional<String> queryParam(String name) {
+    @Nullable String value = context.request().getParam(name);
+    return Optional.ofNullable(value).filter(text -> !text.isEmpty());
+  }
+
+  /**
+   * Returns the commit revision in the {@code change} query parameter, or empty if the parameter is
+   * missing.
+   */
+  OptionalLong changeRevision() {
+    Optional<String> text = queryParam("change");
+    try {
+      return text.isEmpty() ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(text.get()));
+    } catch (NumberFormatException e) {
+      throw ApiException.invalid(
+          "invalid change '" + text.get() + "': must be the revision number of a commit");
+    }
+  }
+
+  /**
+   * Returns a function that reports the outcome, for a given service, of the commit specified by
+   * the {@code change} query parameter. The function returns empty if the parameter is missing.
+   */
+  Function<Service, Optional<ChangeOutcome>> changeOutcome() {
+    OptionalLong commit = changeRevision();
+    boolean scaling = isSet("scaling");
+    return service ->
+        commit.isEmpty()
+            ? Optional.empty()
+            : Optional.of(
+                scaling
+                    ? ChangeOutcome.ofScaling(service, commit.getAsLong())
+                    : ChangeOutcome.of(service, commit.getAsLong()));
+  }
+
+  /** Returns whether a boolean query parameter is true. */
+  boolean isSet(String name) {
+    return queryParam(name).map(Boolean::parseBoolean).orElse(false);
+  }
+
+  /** Decodes the JSON request body into a record. */
+  <T extends Record> T body(Class<T> type) {
+    @Nullable String text = context.body().asString();
+    try {
+      return ApiCodec.decode(text == null || text.isBlank() ? "{}" : text, type);
+    } catch (IllegalArgumentException e) {
+      throw ApiException.invalid(
+          "request body does not match the schema in skep.yaml: " + e.getMessage());
+    }
+  }
+}

@@ -1,0 +1,124 @@
+package dev.skep.server.rest;
+
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Node;
+import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
+import dev.skep.api.wire.rest.JoinToken;
+import dev.skep.api.wire.rest.SwarmInitRequest;
+import dev.skep.api.wire.rest.SwarmJoinRequest;
+import dev.skep.api.wire.rest.SwarmLeaveRequest;
+import dev.skep.server.cluster.membership.InitRequest;
+import dev.skep.server.cluster.membership.JoinRequest;
+import dev.skep.server.cluster.membership.NodeInfo;
+import dev.skep.server.cluster.membership.NodeLifecycle;
+import dev.skep.server.ops.view.InfoViews;
+import dev.skep.server.ops.view.NodeViews;
+import io.vertx.core.http.HttpMethod;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** API routes for this node's cluster membership. They are available on every node. */
+final class SwarmRoutes {
+  private SwarmRoutes() {}
+
+  static List<ApiRoute> all() {
+    return List.of(
+        ApiRoute.Command.of(
+            HttpMethod.GET,
+            "/info",
+            context -> CompletableFuture.completedStage(InfoViews.of(context.lifecycle()))),
+        ApiRoute.Command.of(HttpMethod.POST, "/swarm/init", SwarmRoutes::init),
+        ApiRoute.Command.of(HttpMethod.POST, "/swarm/join", SwarmRoutes::join),
+        ApiRoute.Command.of(HttpMethod.POST, "/swarm/leave", SwarmRoutes::leave),
+        ApiRoute.Command.of(
+            HttpMethod.GET,
+            "/swarm/join-token",
+            context ->
+                token(
+                    context.lifecycle(),
+                    EnumParser.parseRole(context.queryParam("role").orElse("worker")),
+                    false)),
+        ApiRoute.Command.of(
+            HttpMethod.POST,
+            "/swarm/join-token",
+            context ->
+                token(
+                    context.lifecycle(),
+                    EnumParser.parseRole(context.body(JoinToken.RotateRequest.class).role()),
+                    true)));
+  }
+
+  private static CompletionStage<?> init(RequestContext context) {
+    SwarmInitRequest body = context.body(SwarmInitRequest.class);
+    NodeLifecycle lifecycle = context.lifecycle();
+    InitRequest request =
+        new InitRequest(
+            body.advertiseAddress(),
+            body.listenAddress(),
+            body.dataPathAddress(),
+            body.forceNewCluster(),
+            EnumParser.parseAvailability(body.availability()),
+            spec(body));
+    return lifecycle
+        .init(request)
+        .thenCompose(node ->
+            token(lifecycle, Node.Role.WORKER, false)
+                .thenApply(token -> new SwarmInitRequest.Response(node.toString(), token)));
+  }
+
+  private static Cluster.Spec spec(SwarmInitRequest body) {
+    Cluster.Spec defaults = Cluster.Spec.defaults();
+    return new Cluster.Spec(
+        defaults.heartbeatPeriod(),
+        defaults.missedHeartbeats(),
+        defaults.taskHistoryLimit(),
+        body.addressPool().isEmpty() ? defaults.addressPool() : body.addressPool(),
+        body.subnetSize() == 0 ? defaults.subnetSize() : body.subnetSize(),
+        defaults.certificateExpiry(),
+        defaults.orphanedAfter(),
+        body.dataPathPort());
+  }
+
+  private static CompletionStage<?> join(RequestContext context) {
+    SwarmJoinRequest body = context.body(SwarmJoinRequest.class);
+    if (body.remoteAddresses().isEmpty()) {
+      throw ApiException.invalid("'remoteAddresses' must contain at least one manager address");
+    }
+    JoinRequest request =
+        new JoinRequest(
+            body.remoteAddresses(),
+            body.token(),
+            body.advertiseAddress(),
+            body.listenAddress(),
+            body.dataPathAddress(),
+            EnumParser.parseAvailability(body.availability()));
+    return context
+        .lifecycle()
+        .join(request)
+        .thenApply(role -> new SwarmJoinRequest.Response(NodeViews.apiName(role)));
+  }
+
+  private static CompletionStage<?> leave(RequestContext context) {
+    boolean force = context.body(SwarmLeaveRequest.class).force();
+    return context.lifecycle().leave(force).thenApply(ignored -> Map.of());
+  }
+
+  private static CompletionStage<JoinToken> token(
+      NodeLifecycle lifecycle, Node.Role role, boolean rotate) {
+    return lifecycle
+        .joinToken(role, rotate)
+        .thenApply(
+            token -> new JoinToken(NodeViews.apiName(role), token, address(lifecycle.info())));
+  }
+
+  /** Returns the address at which this manager accepts agent sessions. */
+  private static String address(NodeInfo info) {
+    return info.managers().stream()
+        .filter(manager -> info.node().filter(manager.node()::equals).isPresent())
+        .map(ManagerAddress::address)
+        .findFirst()
+        .orElse(info.address());
+  }
+}

@@ -1,0 +1,182 @@
+package dev.skep.server.rest;
+
+import dev.skep.api.state.Revision;
+import dev.skep.api.store.CommitResult;
+import dev.skep.api.store.Store;
+import dev.skep.api.store.StoreException;
+import dev.skep.api.store.Subscription;
+import dev.skep.server.ops.watch.EventSink;
+import dev.skep.server.ops.watch.SseEncoder;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.ext.web.RoutingContext;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Streams human-readable watch entries as server-sent events. Commits arrive on a store thread and
+ * are written on the connection's event loop. A client that reads too slowly is disconnected and
+ * can resume from the last event ID that it received. The event ID is the revision. It is attached
+ * to the last entry of each commit, so a resumed watch misses nothing.
+ */
+final class WatchStream {
+  private static final Logger LOG = LoggerFactory.getLogger(WatchStream.class);
+
+  /**
+   * Maximum number of commits queued for a slow client. Queued commits share their memory with the
+   * store's history.
+   */
+  private static final int MAX_PENDING = 2_000;
+
+  /**
+   * Interval between keep-alive messages, which let each side detect a lost connection on an idle
+   * stream.
+   */
+  private static final long PING_INTERVAL_MILLIS = 15_000;
+
+  private static final int MAX_WRITE_BYTES = 64 * 1024;
+
+  private static final String LAST_EVENT_ID = "Last-Event-ID";
+
+  private final Context loop;
+  private final EventSink sink;
+  private final WatchEventCache eventCache;
+  private final Queue<CommitResult> pending = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger pendingCount = new AtomicInteger();
+  private final AtomicBoolean drainScheduled = new AtomicBoolean();
+  private boolean ended;
+
+  private WatchStream(Context loop, EventSink sink, WatchEventCache eventCache) {
+    this.loop = loop;
+    this.sink = sink;
+    this.eventCache = eventCache;
+  }
+
+  /** Responds to a request with a watch stream. */
+  static void open(ApiRoute.Sources sources, RoutingContext context) {
+    HttpServerRequest request = context.request();
+    Store store;
+    Revision after;
+    try {
+      store = sources.lifecycle().cluster().store();
+      after = after(request).orElseGet(() -> store.state().revision());
+    } catch (RuntimeException e) {
+      NativeApi.fail(context, e);
+      return;
+    }
+    boolean objects = Boolean.parseBoolean(request.getParam("objects"));
+    EventSink.open(request, Map.of(NativeApi.REVISION_HEADER, after.toString()))
+        .onFailure(context::fail)
+        .onSuccess(sink -> {
+          if (objects) {
+            sources.objects().subscribe(store, after, sink);
+          } else {
+            startStream(sources, store, after, sink);
+          }
+        });
+  }
+
+  private static void startStream(
+      ApiRoute.Sources sources, Store store, Revision after, EventSink sink) {
+    Vertx vertx = sources.vertx();
+    WatchStream stream = new WatchStream(vertx.getOrCreateContext(), sink, sources.watchEvents());
+    Subscription subscription = store.watch(after, stream::onCommit);
+    long ping = vertx.setPeriodic(PING_INTERVAL_MILLIS, timer -> stream.ping());
+    sink.onDrain(stream::drain);
+    sink.onClose(() -> {
+      stream.ended = true;
+      vertx.cancelTimer(ping);
+      subscription.close();
+    });
+    subscription
+        .completion()
+        .whenComplete((end, failure) -> stream.loop.runOnContext(ignored -> stream.end(failure)));
+  }
+
+  private static Optional<Revision> after(HttpServerRequest request) {
+    String text = request.getParam("after");
+    String lastEventId = request.getHeader(LAST_EVENT_ID);
+    String requested = text == null ? lastEventId : text;
+    if (requested == null || requested.isEmpty()) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(new Revision(Long.parseUnsignedLong(requested)));
+    } catch (NumberFormatException e) {
+      throw ApiException.invalid(
+          "after=" + requested + " is not a valid revision: use a non-negative integer");
+    }
+  }
+
+  /** Queues a commit for sending. Called on a store thread. */
+  private void onCommit(CommitResult committed) {
+    if (pendingCount.incrementAndGet() > MAX_PENDING) {
+      throw new SlowClientException();
+    }
+    pending.add(committed);
+    if (drainScheduled.compareAndSet(false, true)) {
+      loop.runOnContext(ignored -> {
+        drainScheduled.set(false);
+        drain();
+      });
+    }
+  }
+
+  private void drain() {
+    while (!ended && !sink.isFull()) {
+      Buffer text = Buffer.buffer();
+      while (text.length() < MAX_WRITE_BYTES && !pending.isEmpty()) {
+        pendingCount.decrementAndGet();
+        text.appendBuffer(eventCache.get(pending.remove()));
+      }
+      if (text.length() == 0) {
+        return;
+      }
+      sink.write(text);
+    }
+  }
+
+  private void ping() {
+    if (!ended) {
+      sink.write(Buffer.buffer(SseEncoder.COMMENT));
+    }
+  }
+
+  private void end(@Nullable Throwable failure) {
+    if (ended) {
+      return;
+    }
+    drain();
+    ended = true;
+    switch (failure == null ? null : ApiErrors.unwrap(failure)) {
+      case null -> {
+        // The store was closed.
+      }
+      case SlowClientException ignored -> {
+        // The client can reconnect and resume.
+      }
+      case StoreException.Compacted compacted ->
+          sink.write(Buffer.buffer(SseEncoder.encode(compacted)));
+      case Throwable unexpected -> LOG.error("watch failed", unexpected);
+    }
+    sink.end();
+  }
+
+  /** Thrown when the client cannot keep up with the rate of changes. */
+  private static final class SlowClientException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    SlowClientException() {
+      super("client is too slow", null, false, false);
+    }
+  }
+}

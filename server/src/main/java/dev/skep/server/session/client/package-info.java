@@ -1,8 +1,0 @@
-/**
- * The node side of an agent session. It finds the leader, maintains a connection to it, and passes
- * the leader's messages to the agent.
- */
-@NullMarked
-package dev.skep.server.session.client;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.skep.server.access;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.skep.server.ca;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,578 @@
+package dev.skep.server.cluster.dispatcher;
+
+import static dev.skep.server.cluster.dispatcher.ClusterFixture.M1;
+import static dev.skep.server.cluster.dispatcher.ClusterFixture.M2;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.Bytes;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Node.Role;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.store.Leadership;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.value.RegistryLogin;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.AssignedTask.NetworkAddress;
+import dev.skep.api.wire.agent.NetworkEdit;
+import dev.skep.api.wire.agent.NetworkStateLine;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.agent.SessionMessage;
+import dev.skep.api.wire.agent.SessionMessage.Assignments;
+import dev.skep.api.wire.agent.SessionMessage.ConnectEngine;
+import dev.skep.api.wire.agent.SessionMessage.ConnectPort;
+import dev.skep.api.wire.agent.SessionMessage.ContainerPort;
+import dev.skep.api.wire.agent.SessionMessage.EngineTunnelRequest;
+import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
+import dev.skep.api.wire.agent.SessionMessage.Hello;
+import dev.skep.api.wire.agent.SessionMessage.ImageUsageRequest;
+import dev.skep.api.wire.agent.SessionMessage.LeaseGrant;
+import dev.skep.api.wire.agent.SessionMessage.LeaseRequest;
+import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
+import dev.skep.api.wire.agent.SessionMessage.Managers;
+import dev.skep.api.wire.agent.SessionMessage.Networks;
+import dev.skep.api.wire.agent.SessionMessage.Payload;
+import dev.skep.api.wire.agent.SessionMessage.PortTunnelRequest;
+import dev.skep.api.wire.agent.SessionMessage.Redirect;
+import dev.skep.api.wire.agent.SessionMessage.Reports;
+import dev.skep.api.wire.agent.SessionMessage.ReportsAck;
+import dev.skep.api.wire.agent.SessionMessage.TaskReport;
+import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
+import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
+import dev.skep.api.wire.agent.SessionMessage.Welcome;
+import dev.skep.controllers.Observations;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class DispatcherTest {
+  private final ClusterFixture fixture = new ClusterFixture();
+  private final ControllableStore store =
+      new ControllableStore(fixture.store, ControllableStore.leaderView(M1));
+  private volatile Observations observed = Observations.none();
+
+  /** Number of upcoming payload decryptions that fail with an unexpected exception. */
+  private final AtomicInteger decryptFailures = new AtomicInteger();
+
+  private final Dispatcher dispatcher =
+      new Dispatcher(
+          M1,
+          store,
+          this::open,
+          update -> observed = update,
+          InstantSource.system(),
+          new Random(2));
+
+  private Bytes open(PayloadVersion version) {
+    if (decryptFailures.getAndUpdate(remaining -> Math.max(0, remaining - 1)) > 0) {
+      throw new IllegalArgumentException("injected failure");
+    }
+    return Bytes.utf8("content of " + version.digest());
+  }
+
+  @AfterEach
+  void close() {
+    dispatcher.close();
+  }
+
+  @Test
+  void sendsWelcomeFollowedByCompleteAssignments() {
+    Id task = fixture.assign(1, M2);
+    fixture.assign(2, M1);
+
+    FakeChannel channel = connect(M2);
+
+    Welcome welcome = channel.awaitMessage(Welcome.class, 0);
+    assertThat(welcome.lease()).isEqualTo(ClusterFixture.LEASE);
+    assertThat(welcome.managers()).hasSize(2);
+    Assignments all = channel.awaitMessage(Assignments.class, 0);
+    assertThat(all.number()).isEqualTo(1);
+    assertThat(all.complete()).isTrue();
+    assertThat(all.put()).extracting(AssignedTask::id).containsExactly(task);
+    assertThat(channel.sent.getFirst()).isInstanceOf(Welcome.class);
+  }
+
+  @Test
+  void sendsChangesAsConsecutiveIncrements() {
+    FakeChannel channel = connect(M2);
+    channel.awaitMessage(Assignments.class, 0);
+
+    Id task = fixture.assign(1, M2);
+    Assignments placed = channel.awaitMessage(Assignments.class, 1);
+    fixture.commit(new Mutation.SetDesiredState(task, TaskState.SHUTDOWN));
+    Assignments stopped = channel.awaitMessage(Assignments.class, 2);
+    fixture.commit(new Mutation.Delete(Kind.TASK, task));
+    Assignments removed = channel.awaitMessage(Assignments.class, 3);
+
+    assertThat(placed.complete()).isFalse();
+    assertThat(placed.put().getFirst().desired()).isEqualTo(TaskState.RUNNING);
+    assertThat(stopped.put().getFirst().desired()).isEqualTo(TaskState.SHUTDOWN);
+    assertThat(removed.removed()).containsExactly(task);
+    assertThat(List.of(placed.number(), stopped.number(), removed.number()))
+        .containsExactly(2L, 3L, 4L);
+  }
+
+  @Test
+  void incrementContainsAtMost100Changes() {
+    FakeChannel channel = connect(M2);
+    channel.awaitMessage(Assignments.class, 0);
+
+    List<Id> tasks = fixture.assign(1, 250, M2);
+
+    // The number of increments depends on timing, but none of them may exceed the limit.
+    Eventually.holds(
+        "all tasks to be sent",
+        () -> increments(channel).stream().mapToInt(a -> a.put().size()).sum() == 250);
+    assertThat(increments(channel)).allMatch(a -> a.put().size() <= 100);
+    assertThat(increments(channel).stream().flatMap(a -> a.put().stream()).map(AssignedTask::id))
+        .containsExactlyInAnyOrderElementsOf(tasks);
+  }
+
+  @Test
+  void servesNodesFairlyWhenRoundLimitIsExceeded() {
+    SessionRegistry sessions = new SessionRegistry();
+    List<FakeChannel> channels =
+        IntStream.rangeClosed(0, SessionRegistry.MAX_NODES_PER_ROUND)
+            .mapToObj(number -> new FakeChannel(Samples.id("n" + number), Role.WORKER))
+            .toList();
+    for (FakeChannel channel : channels) {
+      SessionConnection connection = dispatcher.onConnected(channel);
+      connection.open();
+      sessions.open(connection);
+      sessions.mark(connection);
+    }
+    assertThat(sessions.sendMarked(store::state, this::open)).isTrue();
+    assertThat(channels)
+        .filteredOn(candidate -> candidate.sent(Assignments.class).isEmpty())
+        .hasSize(1);
+
+    // A node that was already served must not be served again before the remaining one.
+    sessions.markAll(store.state().revision());
+    sessions.sendMarked(store::state, this::open);
+    assertThat(channels).noneMatch(candidate -> candidate.sent(Assignments.class).isEmpty());
+  }
+
+  private static List<Assignments> increments(FakeChannel channel) {
+    return channel.sent(Assignments.class).stream().filter(a -> !a.complete()).toList();
+  }
+
+  @Test
+  void sendsEachPayloadOncePerSession() {
+    fixture.assign(1, M2);
+    FakeChannel channel = connect(M2);
+    Assignments first = channel.awaitMessage(Assignments.class, 0);
+    fixture.assign(2, M2);
+    Assignments second = channel.awaitMessage(Assignments.class, 1);
+
+    assertThat(first.payloads()).hasSize(1);
+    assertThat(first.payloads().getFirst().content()).isEqualTo(Bytes.utf8("content of d1"));
+    assertThat(second.payloads()).isEmpty();
+  }
+
+  @Test
+  void sendsRegistryLoginOnlyToNodesWithTasksOfService() {
+    Service web = fixture.store.state().serviceByName("web").orElseThrow();
+    PayloadVersion login = new PayloadVersion("login", Samples.id("blob"), 5);
+    fixture.commit(
+        new Mutation.Put(web.withLogins(List.of(new RegistryLogin("docker.io/web", login)))));
+    fixture.assign(1, M2);
+
+    Assignments withTask = connect(M2).awaitMessage(Assignments.class, 0);
+    Assignments elsewhere = connect(M1).awaitMessage(Assignments.class, 0);
+
+    assertThat(withTask.put()).extracting(AssignedTask::login).containsExactly("login");
+    assertThat(withTask.payloads()).extracting(Payload::digest).contains("login");
+    assertThat(elsewhere.payloads()).isEmpty();
+  }
+
+  @Test
+  void reportsImagesThatNoServiceUses() {
+    FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
+    SessionConnection connection = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
+
+    connection.onMessage(new ImageUsageRequest(List.of("web:1", "old:1")));
+
+    assertThat(channel.awaitMessage(UnusedImages.class, 0).images()).containsExactly("old:1");
+  }
+
+  @Test
+  void retriesAssignmentsAfterInternalError() {
+    decryptFailures.set(1);
+    Id task = fixture.assign(1, M2);
+
+    FakeChannel channel = connect(M2);
+
+    assertThat(channel.awaitMessage(Assignments.class, 0).put())
+        .extracting(AssignedTask::id)
+        .containsExactly(task);
+  }
+
+  @Test
+  void slowNodeReceivesOnlyLatestState() {
+    FakeChannel channel = connect(M2);
+    channel.awaitMessage(Assignments.class, 0);
+    channel.full = true;
+    Id task = fixture.assign(1, M2);
+    fixture.commit(new Mutation.SetDesiredState(task, TaskState.SHUTDOWN));
+    channel.full = false;
+
+    Assignments increment = channel.awaitMessage(Assignments.class, 1);
+
+    assertThat(increment.put()).hasSize(1);
+    assertThat(increment.put().getFirst().desired()).isEqualTo(TaskState.SHUTDOWN);
+  }
+
+  @Test
+  void sendsNetworkChangesAsDiffs() {
+    FakeChannel channel = connect(M2);
+    Networks none = channel.awaitMessage(Networks.class, 0);
+    Id task = fixture.assignOnNetwork("front", M2);
+    List<Overlay> overlays = awaitNetworks(channel, "front with 1 tasks, UNAVAILABLE");
+    Assignments assigned = channel.awaitMessage(Assignments.class, 1);
+
+    assertThat(none.number()).isEqualTo(1);
+    assertThat(none.edits()).isEmpty();
+    assertThat(assigned.put().getFirst().addresses())
+        .containsExactly(
+            new NetworkAddress(
+                overlays.getFirst().id(),
+                "front",
+                overlays.getFirst().services().getFirst().tasks().getFirst().address()));
+
+    fixture.commit(new Mutation.ReportTask(task, M2, Task.Status.of(TaskState.RUNNING, "started")));
+    awaitNetworks(channel, "front with 1 tasks, SERVING");
+    assertThat(channel.sent(Networks.class).getLast().edits())
+        .satisfiesExactly(edit -> assertThat(edit.add()).hasSize(1));
+    assertThat(channel.sent(Networks.class).getLast().revision())
+        .isEqualTo(fixture.store.state().revision().value());
+  }
+
+  /** Waits until applying all messages sent on the channel yields exactly the expected network. */
+  private static List<Overlay> awaitNetworks(FakeChannel channel, String expected) {
+    return Eventually.present(
+        expected,
+        () -> {
+          List<NetworkStateLine> lines = List.of();
+          for (Networks message : channel.sent(Networks.class)) {
+            lines = NetworkEdit.apply(lines, message.edits());
+          }
+          List<Overlay> overlays = NetworkStateLine.overlays(lines);
+          List<String> found = overlays.stream().map(DispatcherTest::describe).toList();
+          return found.equals(List.of(expected)) ? Optional.of(overlays) : Optional.empty();
+        });
+  }
+
+  private static String describe(Overlay overlay) {
+    List<Backend> tasks =
+        overlay.services().stream().flatMap(service -> service.tasks().stream()).toList();
+    return overlay.name()
+        + " with "
+        + tasks.size()
+        + " tasks, "
+        + String.join(", ", tasks.stream().map(task -> task.state().name()).toList());
+  }
+
+  @Test
+  void grantsLeasesOnlyForDesiredTasksAndOnlyWithQuorum() {
+    Id desired = fixture.assign(1, M2);
+    Id elsewhere = fixture.assign(2, M1);
+    FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
+    SessionConnection session = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
+
+    session.onMessage(new LeaseRequest(1, List.of(desired, elsewhere)));
+    assertThat(channel.awaitMessage(LeaseGrant.class, 0))
+        .isEqualTo(new LeaseGrant(1, List.of(desired)));
+
+    store.hasQuorum = false;
+    session.onMessage(new LeaseRequest(2, List.of(desired)));
+    session.onMessage(new Reports(1, List.of(running(desired))));
+    channel.awaitMessage(SessionMessage.ReportsAck.class, 0);
+    assertThat(channel.sent(LeaseGrant.class)).hasSize(1);
+
+    store.hasQuorum = true;
+    fixture.commit(new Mutation.SetDesiredState(desired, TaskState.SHUTDOWN));
+    session.onMessage(new LeaseRequest(3, List.of(desired)));
+    assertThat(channel.awaitMessage(LeaseGrant.class, 1)).isEqualTo(new LeaseGrant(3, List.of()));
+  }
+
+  @Test
+  void acknowledgesReportsAfterCommit() {
+    Id task = fixture.assign(1, M2);
+    FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
+    SessionConnection session = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
+
+    session.onMessage(new Reports(1, List.of(running(task))));
+
+    assertThat(channel.awaitMessage(ReportsAck.class, 0).number()).isEqualTo(1);
+    assertThat(fixture.stateOf(task)).isEqualTo(TaskState.RUNNING);
+  }
+
+  @Test
+  void batchesReportsIntoSharedTransactions() {
+    List<Id> tasks = fixture.assign(1, 40, M2);
+    FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
+    SessionConnection session = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
+    int before = store.commits.get();
+    CompletableFuture<Void> flushed = new CompletableFuture<>();
+    store.commitGate = flushed;
+
+    for (int i = 0; i < 20; i++) {
+      session.onMessage(
+          new Reports(i + 1, List.of(running(tasks.get(i)), running(tasks.get(20 + i)))));
+    }
+
+    flushed.complete(null);
+
+    channel.awaitMessage(ReportsAck.class, 19);
+    assertThat(tasks).allMatch(task -> fixture.stateOf(task) == TaskState.RUNNING);
+    assertThat(store.commits.get() - before)
+        .as("one commit for the first reports and one for those that arrived in the meantime")
+        .isLessThanOrEqualTo(2);
+  }
+
+  @Test
+  void retriesCommitWithUnknownOutcomeBeforeAcknowledging() {
+    Id task = fixture.assign(1, M2);
+    FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
+    SessionConnection session = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
+    store.unknownOutcomes.set(1);
+    int before = store.commits.get();
+
+    session.onMessage(new Reports(1, List.of(running(task))));
+
+    channel.awaitMessage(ReportsAck.class, 0);
+    assertThat(store.commits.get() - before).isEqualTo(2);
+  }
+
+  @Test
+  void duplicateReportCausesNoCommit() {
+    Id task = fixture.assign(1, M2);
+    FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
+    SessionConnection session = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
+    session.onMessage(new Reports(1, List.of(running(task))));
+    channel.awaitMessage(ReportsAck.class, 0);
+    int before = store.commits.get();
+
+    session.onMessage(new Reports(2, List.of(running(task))));
+
+    channel.awaitMessage(ReportsAck.class, 1);
+    assertThat(store.commits.get()).isEqualTo(before);
+  }
+
+  @Test
+  void heartbeatsExtendLeaseWithoutCommit() {
+    FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
+    SessionConnection session = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
+    Eventually.holds("an observation", () -> observed.node(M2).isPresent());
+    var first = observed.node(M2).orElseThrow();
+    int commits = store.commits.get();
+
+    Eventually.holds(
+        "the lease to be extended",
+        () -> {
+          session.onMessage(new Heartbeat(7));
+          return observed
+              .node(M2)
+              .filter(now -> now.leaseExpiry().isAfter(first.leaseExpiry()))
+              .filter(now -> now.networkRevision() == 7)
+              .isPresent();
+        });
+
+    assertThat(first.address()).isEqualTo("10.0.0.9");
+    assertThat(first.connected()).isTrue();
+    assertThat(store.commits.get()).isEqualTo(commits);
+  }
+
+  @Test
+  void closedSessionMarksNodeDisconnectedImmediately() {
+    FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
+    SessionConnection session = sendHello(channel);
+    channel.awaitMessage(Assignments.class, 0);
+
+    session.onClosed();
+
+    Eventually.holds(
+        "the node to be observed as disconnected",
+        () -> observed.node(M2).filter(node -> !node.connected()).isPresent());
+  }
+
+  @Test
+  void closesSessionWithBusyCodeWhenLeaderHasNoQuorum() {
+    store.hasQuorum = false;
+
+    FakeChannel channel = connect(M2);
+
+    assertThat(channel.awaitClose()).isEqualTo(SessionCloseCode.BUSY);
+    assertThat(channel.sent).isEmpty();
+  }
+
+  @Test
+  void rejectsSessionOfUnknownNode() {
+    FakeChannel channel = connect(Samples.id("stranger"));
+
+    assertThat(channel.awaitClose()).isEqualTo(SessionCloseCode.REMOVED);
+  }
+
+  @Test
+  void closesSessionWhenNodeIsRemoved() {
+    FakeChannel channel = connect(M2);
+    channel.awaitMessage(Assignments.class, 0);
+
+    fixture.commit(new Mutation.Delete(Kind.NODE, M2));
+
+    assertThat(channel.awaitClose()).isEqualTo(SessionCloseCode.REMOVED);
+  }
+
+  @Test
+  void rejectsHelloWithIdOfAnotherNode() {
+    FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
+    dispatcher
+        .onConnected(channel)
+        .onMessage(new Hello(M1, Node.Description.unknown("liar"), null));
+
+    assertThat(channel.awaitClose()).isEqualTo(SessionCloseCode.MALFORMED);
+  }
+
+  @Test
+  void rejectsSessionThatDoesNotStartWithHello() {
+    FakeChannel channel = new FakeChannel(M2, Role.MANAGER);
+    dispatcher.onConnected(channel).onMessage(new Reports(1, List.of()));
+
+    assertThat(channel.awaitClose()).isEqualTo(SessionCloseCode.MALFORMED);
+  }
+
+  @Test
+  void newSessionReplacesPreviousOne() {
+    FakeChannel first = connect(M2);
+    first.awaitMessage(Assignments.class, 0);
+    FakeChannel second = connect(M2);
+    second.awaitMessage(Assignments.class, 0);
+
+    assertThat(first.awaitClose()).isEqualTo(SessionCloseCode.REPLACED);
+    Id task = fixture.assign(1, M2);
+    assertThat(second.awaitMessage(Assignments.class, 1).put().getFirst().id()).isEqualTo(task);
+  }
+
+  @Test
+  void requestsCertificateRenewalWhenRoleChanged() {
+    FakeChannel channel = new FakeChannel(M2, Role.WORKER);
+    sendHello(channel);
+
+    assertThat(channel.awaitClose()).isEqualTo(SessionCloseCode.RENEW);
+  }
+
+  @Test
+  void followerRedirectsToLeader() {
+    store.setView(ControllableStore.followerView(M2));
+
+    FakeChannel channel = connect(M1);
+
+    assertThat(channel.awaitMessage(Redirect.class, 0).leaderAddress()).isEqualTo("10.0.0.1:2377");
+    assertThat(channel.awaitClose()).isEqualTo(SessionCloseCode.REDIRECTED);
+  }
+
+  @Test
+  void sessionOpenedDuringElectionWaitsForLeader() {
+    store.setView(Leadership.View.none());
+    FakeChannel channel = connect(M2);
+
+    store.setView(ControllableStore.leaderView(M1));
+
+    channel.awaitMessage(Welcome.class, 0);
+    assertThat(channel.closeCode).isEmpty();
+  }
+
+  @Test
+  void formerLeaderRedirectsNodesToNewLeader() {
+    FakeChannel channel = connect(M2);
+    channel.awaitMessage(Assignments.class, 0);
+
+    store.setView(ControllableStore.followerView(M2));
+
+    channel.awaitMessage(Redirect.class, 0);
+    assertThat(channel.awaitClose()).isEqualTo(SessionCloseCode.REDIRECTED);
+    Eventually.holds("the observations to be cleared", () -> observed.nodes().isEmpty());
+  }
+
+  @Test
+  void notifiesNodesOfNewManagers() {
+    FakeChannel channel = connect(M2);
+    channel.awaitMessage(Assignments.class, 0);
+
+    fixture.commit(new Mutation.Put(Samples.node("m3")));
+
+    assertThat(channel.awaitMessage(Managers.class, 0).managers()).hasSize(3);
+  }
+
+  @Test
+  void relaysTunnelRequestsToTargetNode() {
+    FakeChannel node = connect(M2);
+    node.awaitMessage(Welcome.class, 0);
+    FakeChannel manager = new FakeChannel(M1, Role.MANAGER);
+    SessionConnection session = sendHello(manager);
+    manager.awaitMessage(Welcome.class, 0);
+
+    session.onMessage(new EngineTunnelRequest("t1", M2));
+    assertThat(node.awaitMessage(ConnectEngine.class, 0))
+        .isEqualTo(new ConnectEngine("t1", new ManagerAddress(M1, "10.0.0.1:2377")));
+
+    ContainerPort port = new ContainerPort("c", 80);
+    session.onMessage(new PortTunnelRequest("t3", M2, port));
+    assertThat(node.awaitMessage(ConnectPort.class, 0))
+        .as("a separate message type, so that it cannot be mistaken for an engine tunnel")
+        .isEqualTo(new ConnectPort("t3", new ManagerAddress(M1, "10.0.0.1:2377"), port));
+
+    session.onMessage(new EngineTunnelRequest("t2", Samples.id("m3")));
+    assertThat(manager.awaitMessage(TunnelRejected.class, 0).token()).isEqualTo("t2");
+  }
+
+  @Test
+  void rejectsTunnelRequestFromWorker() {
+    FakeChannel node = connect(M2);
+    node.awaitMessage(Welcome.class, 0);
+    FakeChannel worker = new FakeChannel(M1, Role.WORKER);
+    SessionConnection session = sendHello(worker);
+    worker.awaitMessage(Welcome.class, 0);
+
+    session.onMessage(new EngineTunnelRequest("t1", M2));
+
+    assertThat(worker.awaitMessage(TunnelRejected.class, 0).reason()).contains("only managers");
+    assertThat(node.sent(ConnectEngine.class)).isEmpty();
+  }
+
+  private FakeChannel connect(Id node) {
+    FakeChannel channel = new FakeChannel(node, Role.MANAGER);
+    sendHello(channel);
+    return channel;
+  }
+
+  private SessionConnection sendHello(FakeChannel channel) {
+    SessionConnection connection = dispatcher.onConnected(channel);
+    connection.onMessage(
+        new Hello(channel.peer().node(), Node.Description.unknown("a host"), null));
+    return connection;
+  }
+
+  private static TaskReport running(Id task) {
+    return new TaskReport(task, Task.Status.of(TaskState.RUNNING, "started"));
+  }
+}

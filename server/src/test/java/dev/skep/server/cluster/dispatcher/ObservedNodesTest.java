@@ -1,0 +1,91 @@
+package dev.skep.server.cluster.dispatcher;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.state.Samples;
+import dev.skep.api.value.Protocol;
+import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class ObservedNodesTest {
+  private static final Instant NOON = Instant.parse("2026-01-01T12:00:00Z");
+  private static final Duration LEASE = Duration.ofSeconds(3);
+  private static final Id NODE = Samples.id("n");
+
+  private Instant now = NOON;
+  private final ObservedNodes observed = new ObservedNodes(() -> now);
+
+  private Instant leaseExpiry() {
+    return observed.observations().node(NODE).orElseThrow().leaseExpiry();
+  }
+
+  private void open() {
+    observed.onSessionOpened(NODE, "10.0.0.1", Node.Description.unknown("n"), LEASE);
+  }
+
+  @Test
+  void heartbeatExtendsLease() {
+    open();
+    now = NOON.plusSeconds(2);
+    observed.recordHeartbeat(NODE, new Heartbeat(0), LEASE);
+    assertThat(leaseExpiry()).isEqualTo(now.plus(LEASE));
+  }
+
+  @Test
+  void heartbeatReportsConflictingPorts() {
+    open();
+    List<Node.Port> conflicting = List.of(new Node.Port(Protocol.TCP, 80));
+    observed.recordHeartbeat(NODE, new Heartbeat(0, conflicting), LEASE);
+    assertThat(observed.observations().node(NODE).orElseThrow().description().conflictingPorts())
+        .isEqualTo(conflicting);
+  }
+
+  @Test
+  void grantsRestartGracePeriodWhenSessionClosesBeforeLeaseExpiry() {
+    open();
+    now = NOON.plusSeconds(1);
+    observed.onSessionClosed(NODE);
+    assertThat(leaseExpiry()).isEqualTo(now.plus(ObservedNodes.RESTART_GRACE));
+    assertThat(observed.observations().node(NODE).orElseThrow().connected()).isFalse();
+  }
+
+  @Test
+  void doesNotExtendExpiredLeaseWhenSessionCloses() {
+    open();
+    now = NOON.plus(LEASE);
+    observed.onSessionClosed(NODE);
+    assertThat(leaseExpiry()).isEqualTo(NOON.plus(LEASE));
+  }
+
+  private long appliedRevision(Node.State state) {
+    Node member = Samples.node("n").withStatus(new Node.Status(state, "", ""));
+    return observed.appliedNetworkRevision(Stream.of(member), any -> true);
+  }
+
+  @Test
+  void waitsForAllPotentiallyLiveNodesToApplyNetworkRevision() {
+    assertThat(appliedRevision(Node.State.READY))
+        .as("ready node that has not connected to this leader")
+        .isZero();
+    assertThat(appliedRevision(Node.State.UNKNOWN))
+        .as("node in unknown state that has not connected to this leader")
+        .isZero();
+    assertThat(appliedRevision(Node.State.DOWN)).isEqualTo(Long.MAX_VALUE);
+
+    open();
+    assertThat(appliedRevision(Node.State.READY)).isZero();
+    observed.recordHeartbeat(NODE, new Heartbeat(7), LEASE);
+    assertThat(appliedRevision(Node.State.READY)).isEqualTo(7);
+
+    now = NOON.plus(LEASE);
+    assertThat(appliedRevision(Node.State.READY))
+        .as("node whose lease has expired")
+        .isEqualTo(Long.MAX_VALUE);
+  }
+}

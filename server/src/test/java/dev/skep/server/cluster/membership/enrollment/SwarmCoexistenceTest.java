@@ -1,0 +1,68 @@
+package dev.skep.server.cluster.membership.enrollment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.Cluster;
+import dev.skep.server.cluster.dispatcher.HostPort;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class SwarmCoexistenceTest {
+  private static final List<HostPort> DEFAULT_ADDRESSES =
+      List.of(new HostPort("0.0.0.0", 2377), new HostPort("0.0.0.0", 2378));
+
+  private static SwarmCoexistence withPortsInUse(Integer... ports) {
+    Set<Integer> inUse = Set.of(ports);
+    return new SwarmCoexistence(inUse::contains, inUse::contains);
+  }
+
+  @Test
+  void keepsDefaultsWhenSwarmIsNotRunning() {
+    assertThat(withPortsInUse(2377).avoidConflicts(DEFAULT_ADDRESSES)).isEqualTo(DEFAULT_ADDRESSES);
+    assertThat(withPortsInUse().avoidConflicts(Cluster.Spec.defaults(), List.of()))
+        .isEqualTo(Cluster.Spec.defaults());
+  }
+
+  @Test
+  void changesBothPortsAlongsideSwarmManager() {
+    assertThat(withPortsInUse(7946, 2377, 2388).avoidConflicts(DEFAULT_ADDRESSES))
+        .containsExactly(new HostPort("0.0.0.0", 2397), new HostPort("0.0.0.0", 2398));
+  }
+
+  @Test
+  void leavesManagerPortFreeAlongsideSwarmWorker() {
+    assertThat(withPortsInUse(7946).avoidConflicts(DEFAULT_ADDRESSES))
+        .containsExactly(new HostPort("0.0.0.0", 2387), new HostPort("0.0.0.0", 2388));
+  }
+
+  @Test
+  void addressPoolAvoidsHostAddresses() {
+    Cluster.Spec defaults = Cluster.Spec.defaults();
+    assertThat(
+            withPortsInUse(7946)
+                .avoidConflicts(defaults, List.of("10.132.0.7", "fd00::1"))
+                .addressPool())
+        .isEqualTo("10.64.0.0/10");
+    assertThat(
+            withPortsInUse(7946)
+                .avoidConflicts(defaults, List.of("10.132.0.7", "10.64.1.2"))
+                .addressPool())
+        .isEqualTo("10.32.0.0/11");
+  }
+
+  @Test
+  void usesDifferentDataPathPortAndAddressPoolThanSwarm() {
+    Cluster.Spec spec =
+        withPortsInUse(7946, 4790).avoidConflicts(Cluster.Spec.defaults(), List.of("192.168.1.2"));
+    assertThat(spec.dataPathPort()).isEqualTo(4791);
+    assertThat(spec.addressPool()).isEqualTo("10.128.0.0/9");
+  }
+
+  @Test
+  void keepsExplicitUserSettings() {
+    Cluster.Spec custom =
+        Cluster.Spec.defaults().withDataPathPort(5000).withAddressPool("172.30.0.0/16");
+    assertThat(withPortsInUse(7946).avoidConflicts(custom, List.of())).isEqualTo(custom);
+  }
+}

@@ -1,0 +1,160 @@
+package dev.skep.server.cluster.pki;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node.Role;
+import dev.skep.cli.client.DaemonClient;
+import dev.skep.store.atomix.transport.CipherSuites;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpServerOptions;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLServerSocket;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests that the CLI fails over to another manager when the local daemon is unavailable. */
+class CliFailoverTest {
+  private static final Id CLUSTER = new Id(1, 1);
+  private static final Id LOCAL_NODE = new Id(2, 2);
+  private static final Id REMOTE_NODE = new Id(3, 3);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+  @TempDir private Path runDirectory;
+  private final Vertx vertx = Vertx.vertx();
+  private final TestCertificateAuthority authority = new TestCertificateAuthority(CLUSTER);
+  private DaemonClient cluster;
+
+  @BeforeEach
+  void setUp() throws IOException {
+    Files.createDirectory(runDirectory.resolve("identity"));
+    saveCredentials(Role.MANAGER);
+    cluster =
+        new DaemonClient(runDirectory.resolve("skep.sock")).withFailover(InstantSource.system());
+  }
+
+  @AfterEach
+  void close() {
+    vertx.close().await();
+  }
+
+  private void saveCredentials(Role role) throws IOException {
+    authority.credentials(LOCAL_NODE, role).save(runDirectory.resolve("identity/node.pem"));
+  }
+
+  /**
+   * Starts a fake manager that responds with the caller's node ID, and adds it to this node's list
+   * of managers.
+   */
+  private void serve(ClusterTls tls) throws IOException {
+    int port =
+        vertx
+            .createHttpServer(tls.configureServer(new HttpServerOptions()))
+            .requestHandler(request -> {
+              Id caller =
+                  ClusterTls.peerIdentity(request.connection().sslSession()).orElseThrow().node();
+              request.response().end("{\"by\":\"" + caller + "\"}");
+            })
+            .listen(0, "127.0.0.1")
+            .await()
+            .actualPort();
+    writeManagerList(port);
+  }
+
+  private void writeManagerList(int port) throws IOException {
+    Files.writeString(
+        runDirectory.resolve("identity/node.json"),
+        """
+        {"managers": [{"node": "%s", "address": "127.0.0.1:1"},
+                      {"node": "%s", "address": "127.0.0.1:%d"}]}
+        """
+            .formatted(LOCAL_NODE, REMOTE_NODE, port));
+  }
+
+  @Test
+  void failsOverUsingLocalManagerCertificate() throws IOException {
+    serve(authority.tls(REMOTE_NODE, Role.MANAGER));
+    assertThat(cluster.get("/nodes").at("by").text()).isEqualTo(LOCAL_NODE.toString());
+    assertThat(cluster.get("/nodes").at("by").text()).isEqualTo(LOCAL_NODE.toString());
+  }
+
+  @Test
+  void failsOverWhenLocalDaemonHangs() throws IOException {
+    serve(authority.tls(REMOTE_NODE, Role.MANAGER));
+    try (ServerSocketChannel unresponsive = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+      unresponsive.bind(UnixDomainSocketAddress.of(runDirectory.resolve("skep.sock")));
+      assertThat(cluster.get("/nodes").at("by").text()).isEqualTo(LOCAL_NODE.toString());
+    }
+  }
+
+  @Test
+  void rejectsPeerThatIsWorkerOrFromAnotherCluster() throws IOException {
+    serve(authority.tls(REMOTE_NODE, Role.WORKER));
+    assertThatThrownBy(() -> cluster.get("/nodes"))
+        .hasMessageContaining("is skepd running?")
+        .hasMessageContaining("cannot connect to skepd at 127.0.0.1:")
+        .hasMessageContaining("the peer is not a manager of this cluster");
+    serve(new TestCertificateAuthority(CLUSTER).tls(REMOTE_NODE, Role.MANAGER));
+    assertThatThrownBy(() -> cluster.get("/nodes"))
+        .hasMessageContaining("the certificate was not issued by this cluster");
+  }
+
+  @Test
+  void offersPreferredCipherSuiteFirst() throws Exception {
+    SSLContext tls = authority.tls(REMOTE_NODE, Role.MANAGER).context();
+    try (SSLServerSocket server =
+        (SSLServerSocket) tls.getServerSocketFactory().createServerSocket()) {
+      SSLParameters parameters = server.getSSLParameters();
+      parameters.setUseCipherSuitesOrder(false);
+      server.setSSLParameters(parameters);
+      server.bind(new InetSocketAddress("127.0.0.1", 0));
+      writeManagerList(server.getLocalPort());
+      CompletableFuture<String> negotiated = CompletableFuture.supplyAsync(() -> cipher(server));
+      assertThatThrownBy(() -> cluster.get("/nodes"))
+          .hasMessageContaining("connection closed mid-response");
+      assertThat(negotiated).succeedsWithin(TIMEOUT).isEqualTo(CipherSuites.PREFERRED.getFirst());
+    }
+  }
+
+  private static String cipher(SSLServerSocket server) {
+    try (SSLSocket client = (SSLSocket) server.accept()) {
+      client.startHandshake();
+      client.getInputStream().read();
+      return client.getSession().getCipherSuite();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Test
+  void errorOnWorkerSuggestsRunningCommandOnManager() throws IOException {
+    serve(authority.tls(REMOTE_NODE, Role.MANAGER));
+    saveCredentials(Role.WORKER);
+    assertThatThrownBy(() -> cluster.get("/nodes"))
+        .hasMessageContaining(
+            "this node is a worker; run the command on a manager, such as 127.0.0.1");
+  }
+
+  @Test
+  void doesNotFailOverWhenNodeIsNotInCluster() throws IOException {
+    Files.delete(runDirectory.resolve("identity/node.pem"));
+    assertThatThrownBy(() -> cluster.get("/nodes"))
+        .hasMessageEndingWith("start it with 'systemctl start skepd' or use --socket");
+  }
+}

@@ -1,0 +1,49 @@
+package dev.skep.server.cluster.pki;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import java.security.KeyPair;
+import java.security.SecureRandom;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+
+/** A cluster CA for tests that issues certificates for any node and role. */
+public final class TestCertificateAuthority {
+  private final SecureRandom random = new SecureRandom();
+  private final Id cluster;
+  private final ClusterCa ca = ClusterCa.create(Instant.now(), random);
+
+  public TestCertificateAuthority(Id cluster) {
+    this.cluster = cluster;
+  }
+
+  public Credentials credentials(Id node, Node.Role role) {
+    KeyPair pair = EcKeys.generate();
+    NodeIdentity identity = new NodeIdentity(node, cluster, role);
+    try {
+      return Credentials.of(
+          pair.getPrivate(),
+          ca.issueCertificate(
+              pair.getPublic(),
+              identity,
+              List.of("127.0.0.1"),
+              Instant.now(),
+              Duration.ofDays(1),
+              random),
+          ca.root());
+    } catch (CertificateException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  public ClusterTls tls(Id node, Node.Role role) {
+    Credentials credentials = credentials(node, role);
+    return new ClusterTls(() -> credentials);
+  }
+
+  public SwarmJoinToken token() {
+    return SwarmJoinToken.of(ca.root(), SwarmJoinToken.newSecret(random));
+  }
+}

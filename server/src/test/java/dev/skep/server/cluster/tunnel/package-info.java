@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.server.cluster.tunnel;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.skep.server.containers;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.skep.server.docker;
-
-import org.jspecify.annotations.NullMarked;

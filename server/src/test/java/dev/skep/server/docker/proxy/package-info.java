@@ -1,4 +1,0 @@
-@NullMarked
-package dev.skep.server.docker.proxy;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,219 @@
+package dev.skep.server.dockerapi;
+
+import dev.skep.api.wire.json.JsonObjectBuilder;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.http.BufferedResponse;
+import dev.skep.server.ops.logs.ClusterLogs;
+import dev.skep.server.ops.logs.FakeLogsEngine;
+import dev.skep.server.rest.InMemoryManager;
+import dev.skep.server.rest.UnixListener;
+import io.vertx.core.Handler;
+import io.vertx.core.MultiMap;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClientAgent;
+import io.vertx.core.http.HttpClientRequest;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.RequestOptions;
+import io.vertx.core.net.SocketAddress;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.handler.BodyHandler;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * A test client for the Docker-compatible API, served by an in-memory manager and a minimal fake
+ * engine.
+ */
+final class DockerClient implements AutoCloseable {
+  private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
+  private final InMemoryManager manager = new InMemoryManager();
+
+  /** The network list that the fake engine returns, as JSON. */
+  private volatile String networks =
+      """
+      [{"Name":"bridge","Labels":{}},{"Name":"back","Labels":{"dev.skep.network":"1"}}]\
+      """;
+
+  private final AtomicInteger networkListCount = new AtomicInteger();
+  private final FakeLogsEngine containers = new FakeLogsEngine();
+  private final HttpClientAgent client = vertx.createHttpClient();
+  private final SocketAddress socket;
+
+  /** An HTTP response. The body is empty if the server did not send one. */
+  record Response(int status, MultiMap headers, Tree body) {
+    /** Returns the message of an error response. */
+    String message() {
+      return body.at("message").text();
+    }
+  }
+
+  DockerClient(Path directory) {
+    Path engine = directory.resolve("engine.sock");
+    UnixListener.listen(vertx, engine, engine()::handle).await();
+    Router router = Router.router(vertx);
+    EngineAddress address = EngineAddress.parse("unix://" + engine);
+    ClusterLogs logs =
+        new ClusterLogs(
+            vertx,
+            node ->
+                node.equals(InMemoryManager.SELF)
+                    ? CompletableFuture.completedStage(address.toVertx())
+                    : CompletableFuture.failedStage(
+                        new IllegalStateException("node is unreachable")),
+            InstantSource.system());
+    new DockerApi(vertx, manager, Optional.of(address), logs).addTo(router);
+    Path path = directory.resolve("skep.sock");
+    UnixListener.listen(vertx, path, router::handle).await();
+    this.socket = address(path);
+  }
+
+  private static SocketAddress address(Path socket) {
+    return SocketAddress.domainSocketAddress(socket.toString());
+  }
+
+  private Router engine() {
+    Router engine = Router.router(vertx);
+    engine
+        .get("/_ping")
+        .handler(context ->
+            context.response().putHeader("Api-Version", "1.41").putHeader("Ostype", "linux").end());
+    engine
+        .getWithRegex(".*/info")
+        .handler(context ->
+            context.response().end("{\"NCPU\":2,\"Swarm\":{\"LocalNodeState\":\"inactive\"}}"));
+    engine
+        .getWithRegex(".*/version")
+        .handler(context -> context.response().end("{\"ApiVersion\":\"1.41\"}"));
+    containers.addTo(engine);
+    engine
+        .postWithRegex(".*/(create|connect)")
+        .handler(BodyHandler.create(false))
+        .handler(context ->
+            context
+                .response()
+                .setStatusCode(201)
+                .end(
+                    JsonWriter.compact(
+                        new JsonObjectBuilder()
+                            .put("Asked", Tree.of(context.request().uri()))
+                            .put("Sent", Tree.of(context.body().asString()))
+                            .build())));
+    engine
+        .getWithRegex(".*/networks")
+        .handler(context -> {
+          networkListCount.incrementAndGet();
+          context.response().end(networks);
+        });
+    engine
+        .getWithRegex(".*/events")
+        .handler(context ->
+            context
+                .response()
+                .end(
+                    "{\"Type\":\"node\",\"Action\":\"update\",\"scope\":\"swarm\"}\n"
+                        + "{\"Type\":\"container\",\"Action\":\"start\"}\n"));
+    return engine;
+  }
+
+  void setEngineNetworks(String json) {
+    networks = json;
+  }
+
+  /** Returns how many times the engine's networks have been listed. */
+  int networkListCount() {
+    return networkListCount.get();
+  }
+
+  /** Returns the fake engine that serves the container logs of this node. */
+  FakeLogsEngine containers() {
+    return containers;
+  }
+
+  /** Returns the address of the API as a {@code DOCKER_HOST} value, for use by other clients. */
+  String host() {
+    return "unix://" + socket.path();
+  }
+
+  InMemoryManager manager() {
+    return manager;
+  }
+
+  /** Sends a POST request with registry credentials in the {@code X-Registry-Auth} header. */
+  Response post(String path, String login, String body) {
+    return send(HttpMethod.POST, path, login, body);
+  }
+
+  Response get(String path) {
+    return send(HttpMethod.GET, path, "", "");
+  }
+
+  Response post(String path, String body) {
+    return send(HttpMethod.POST, path, "", body);
+  }
+
+  Response delete(String path) {
+    return send(HttpMethod.DELETE, path, "", "");
+  }
+
+  private Response send(HttpMethod method, String path, String login, String body) {
+    RequestOptions options = options(method, path);
+    if (!login.isEmpty()) {
+      options.putHeader("X-Registry-Auth", login);
+    }
+    BufferedResponse response =
+        BufferedResponse.send(vertx, client, options, Buffer.buffer(body)).await();
+    return new Response(response.status(), response.headers(), body(response));
+  }
+
+  /** Sends a GET request and returns the response without parsing its body. */
+  BufferedResponse raw(String path) {
+    return BufferedResponse.send(vertx, client, options(HttpMethod.GET, path), Buffer.buffer())
+        .await();
+  }
+
+  /**
+   * Sends a GET request and passes the streaming response to the handler. The response is streamed
+   * until the receiver closes it.
+   */
+  void follow(String path, Handler<HttpClientResponse> reader) {
+    client
+        .request(options(HttpMethod.GET, path))
+        .compose(HttpClientRequest::send)
+        .onSuccess(reader)
+        .await();
+  }
+
+  private RequestOptions options(HttpMethod method, String path) {
+    return new RequestOptions()
+        .setServer(socket)
+        .setHost("docker")
+        .setMethod(method)
+        .setURI(path)
+        .putHeader("Content-Type", "application/json");
+  }
+
+  private static Tree body(BufferedResponse response) {
+    String text = response.body().toString();
+    if (text.lines().count() > 1) {
+      return Tree.of(text.lines().map(JsonReader::read).toList());
+    }
+    return "application/json".equals(response.headers().get("Content-Type"))
+        ? JsonReader.read(text)
+        : Tree.of(text);
+  }
+
+  @Override
+  public void close() {
+    manager.close();
+    vertx.close().await();
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.server.dockerapi;
+
+import org.jspecify.annotations.NullMarked;

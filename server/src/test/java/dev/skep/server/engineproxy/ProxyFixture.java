@@ -1,0 +1,62 @@
+package dev.skep.server.engineproxy;
+
+import dev.skep.server.rest.UnixListener;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** A test fixture that runs a proxy on its own socket in front of a {@link FakeEngine}. */
+final class ProxyFixture implements AutoCloseable {
+  final Path socket;
+  final FakeEngine engine;
+  private final EngineProxy proxy;
+  private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
+
+  ProxyFixture(Path files) throws IOException {
+    this(files, EngineProxy.Limits.DEFAULT);
+  }
+
+  ProxyFixture(Path files, EngineProxy.Limits limits) throws IOException {
+    socket = files.resolve("skep.sock");
+    Path engineSocket = files.resolve("docker.sock");
+    engine = new FakeEngine(engineSocket);
+    proxy = new EngineProxy(Optional.of(EngineAddress.parse("unix://" + engineSocket)), limits);
+    UnixListener.listen(vertx, socket, proxy::forward).await();
+  }
+
+  /** Also serves the proxy on a loopback TCP port. */
+  Port listen(HttpServerOptions options) {
+    return new Port(
+        vertx
+            .createHttpServer(options)
+            .requestHandler(proxy::forward)
+            .listen(0, "127.0.0.1")
+            .await());
+  }
+
+  record Port(HttpServer server) implements AutoCloseable {
+    int number() {
+      return server.actualPort();
+    }
+
+    @Override
+    public void close() {
+      server.close().await();
+    }
+  }
+
+  RawConnection client() throws IOException {
+    return RawConnection.connect(socket);
+  }
+
+  @Override
+  public void close() throws IOException {
+    proxy.close();
+    vertx.close().await();
+    engine.close();
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.server.engineproxy;
+
+import org.jspecify.annotations.NullMarked;

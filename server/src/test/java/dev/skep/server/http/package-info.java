@@ -1,5 +1,0 @@
-/** Tests for the native HTTP API and the CLI commands that use it. */
-@NullMarked
-package dev.skep.server.http;
-
-import org.jspecify.annotations.NullMarked;

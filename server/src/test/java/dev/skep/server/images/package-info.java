@@ -1,5 +1,0 @@
-/** Tests for resolving image tags to digests. */
-@NullMarked
-package dev.skep.server.images;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.skep.server.keys;
-
-import org.jspecify.annotations.NullMarked;

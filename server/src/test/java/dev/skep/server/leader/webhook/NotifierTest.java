@@ -1,0 +1,256 @@
+package dev.skep.server.leader.webhook;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import dev.skep.api.Bytes;
+import dev.skep.api.Id;
+import dev.skep.api.model.Event;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Notification;
+import dev.skep.api.model.Secret;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.Transaction;
+import dev.skep.api.store.InMemoryStore;
+import dev.skep.api.store.Store;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.PayloadVersion;
+import dev.skep.server.cluster.pki.ClusterKey;
+import dev.skep.server.cluster.pki.EnvelopeCipher;
+import dev.skep.server.cluster.store.StoreAccess;
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests webhook delivery with two managers of one cluster, one of which is the leader. */
+class NotifierTest {
+  private static final String KEY = "0123456789abcdef";
+
+  private record Received(String event, String signature, String timestamp, String body) {}
+
+  private final SecureRandom random = new SecureRandom();
+  private final Store store =
+      new InMemoryStore(Samples.id("n"), InstantSource.system(), Runnable::run);
+  private final StoreAccess access =
+      new StoreAccess(
+          store,
+          new EnvelopeCipher(ClusterKey.generate(random), random),
+          InstantSource.system(),
+          random);
+  private final Vertx vertx = Vertx.vertx();
+  private final WebhookClient client = new WebhookClient(vertx);
+  private final BlockingQueue<Received> received = new LinkedBlockingQueue<>();
+
+  /** The number of upcoming requests that the webhook receiver responds to with an error. */
+  private final AtomicInteger failuresRemaining = new AtomicInteger();
+
+  /**
+   * The fake clock advances by an hour on every read, so the tests never wait for a retry delay.
+   */
+  private final AtomicLong hours = new AtomicLong();
+
+  private volatile int leader = 1;
+  private final List<Notifier> managers = List.of(manager(1), manager(2));
+  private final HttpServer receiver;
+
+  NotifierTest() throws IOException {
+    receiver = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    receiver.createContext("/hook", this::receive);
+  }
+
+  private Notifier manager(int number) {
+    InstantSource clock = () -> Instant.EPOCH.plus(Duration.ofHours(hours.incrementAndGet()));
+    return new Notifier(access, () -> leader == number, client, clock);
+  }
+
+  private void receive(HttpExchange request) throws IOException {
+    try (request) {
+      String body = new String(request.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
+      boolean unreadable = body.contains("unreadable");
+      boolean accepted =
+          !unreadable && failuresRemaining.getAndUpdate(left -> Math.max(0, left - 1)) == 0;
+      if (accepted) {
+        received.add(
+            new Received(
+                request.getRequestHeaders().getFirst("Skep-Event"),
+                request.getRequestHeaders().getFirst("Skep-Signature"),
+                request.getRequestHeaders().getFirst("Skep-Timestamp"),
+                body));
+      }
+      request.sendResponseHeaders(accepted ? 204 : unreadable ? 400 : 500, -1);
+    }
+  }
+
+  @BeforeEach
+  void start() {
+    receiver.start();
+    managers.forEach(Notifier::start);
+  }
+
+  @AfterEach
+  void stop() {
+    managers.forEach(Notifier::close);
+    client.close();
+    vertx.close().toCompletionStage().toCompletableFuture().join();
+    receiver.stop(0);
+    store.close();
+  }
+
+  private void commit(Mutation... mutations) {
+    store
+        .commit(Transaction.of(Id.random(random), List.of(mutations)))
+        .toCompletableFuture()
+        .join();
+  }
+
+  private void emitEvent(String message) {
+    commit(
+        new Mutation.EmitEvent(
+            Event.of("test", Kind.SERVICE, Samples.id("web"), "web", "Tested", message)));
+  }
+
+  private void createNotification(String name, String url, String key) {
+    Notification.Spec spec = DeliveryStateTest.spec(url).withSigningKey(key);
+    Metadata meta = Metadata.of(Samples.id(name), name, Map.of());
+    commit(new Mutation.Put(new Notification(meta, spec, 0, "")));
+  }
+
+  private String hookUrl() {
+    return "http://127.0.0.1:" + receiver.getAddress().getPort() + "/hook";
+  }
+
+  private Received next() throws InterruptedException {
+    Received next = received.poll(60, TimeUnit.SECONDS);
+    assertThat(next).as("a message within a minute").isNotNull();
+    return next;
+  }
+
+  @Test
+  void deliversSignedEventsInOrderAndRetriesAfterError() throws Exception {
+    PayloadVersion key =
+        access
+            .stage("test", Bytes.utf8(KEY + "\n"))
+            .toCompletableFuture()
+            .get(60, TimeUnit.SECONDS);
+    commit(
+        new Mutation.Put(
+            new Secret(Metadata.of(Samples.id("key"), "key", Map.of()), List.of(key), "")));
+    failuresRemaining.set(1);
+    createNotification("chat", hookUrl(), "key");
+    emitEvent("one");
+    emitEvent("two");
+    emitEvent("three");
+    for (String message : List.of("one", "two", "three")) {
+      Received next = next();
+      assertThat(next.body()).isEqualTo("{\"text\":\"" + message + "\"}");
+      Notification.Spec same =
+          DeliveryStateTest.spec(hookUrl()).withBody(next.body()).withSigningKey("key");
+      assertThat(next.signature())
+          .isEqualTo(
+              WebhookMessage.of(
+                      same,
+                      store.state().events().findFirst().orElseThrow(),
+                      _ -> Bytes.utf8(KEY),
+                      Instant.ofEpochSecond(Long.parseLong(next.timestamp())))
+                  .headers()
+                  .get("Skep-Signature"));
+    }
+  }
+
+  @Test
+  void skipsAndReportsPermanentlyRejectedEvent() throws Exception {
+    createNotification("chat", hookUrl(), "");
+    emitEvent("unreadable");
+    emitEvent("two");
+    assertThat(next().body()).contains("two");
+    assertThat(next().body()).contains("responded with status 400; skipped event 1");
+  }
+
+  @Test
+  void newLeaderResumesWithoutLosingEvents() throws Exception {
+    createNotification("chat", hookUrl(), "");
+    emitEvent("one");
+    assertThat(next().event()).isEqualTo("1");
+    leader = 0;
+    emitEvent("two");
+    emitEvent("three");
+    leader = 2;
+    Received next = next();
+    while (next.event().equals("1")) {
+      next = next();
+    }
+    assertThat(next.event()).isEqualTo("2");
+    assertThat(next().event()).isEqualTo("3");
+  }
+
+  private String problem(String name) {
+    return store
+        .state()
+        .idByName(Kind.NOTIFICATION, name)
+        .flatMap(id -> store.state().resource(Kind.NOTIFICATION, id))
+        .map(found -> ((Notification) found).problem())
+        .orElseThrow();
+  }
+
+  private void awaitProblem(String expected) {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(() -> assertThat(problem("chat")).contains(expected));
+  }
+
+  @Test
+  void deliversAllEventsAfterOutageAndHostnameMismatch() throws Exception {
+    int port;
+    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      port = free.getLocalPort();
+    }
+    Notification.Spec spec =
+        DeliveryStateTest.spec("https://127.0.0.1:" + port + "/hook").withCa(TlsReceiver.ca());
+    commit(
+        new Mutation.Put(
+            new Notification(Metadata.of(Samples.id("chat"), "chat", Map.of()), spec, 0, "")));
+    emitEvent("one");
+    emitEvent("two");
+    awaitProblem("https://127.0.0.1:" + port + " is unreachable");
+    try (TlsReceiver other = TlsReceiver.named(port, "hooks.example.com", this::receive)) {
+      awaitProblem(other.address() + " " + TlsFailure.HOSTNAME_MISMATCH.description());
+      assertThat(received).isEmpty();
+    }
+    try (TlsReceiver recovered = TlsReceiver.named(port, "127.0.0.1", this::receive)) {
+      assertThat(next().body()).as("at %s", recovered.address()).contains("one");
+      assertThat(next().body()).contains("two");
+      await().atMost(Duration.ofMinutes(1)).until(() -> problem("chat").isEmpty());
+    }
+  }
+
+  @Test
+  void unresponsiveReceiverDoesNotBlockOthers() throws Exception {
+    try (ServerSocket unresponsive = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      createNotification("silent", "http://127.0.0.1:" + unresponsive.getLocalPort() + "/", "");
+      emitEvent("one");
+      unresponsive.accept().getInputStream().read();
+      createNotification("chat", hookUrl(), "");
+      assertThat(next().event()).isEqualTo("1");
+    }
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.server.leader.webhook;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.skep.server.logs;
-
-import org.jspecify.annotations.NullMarked;

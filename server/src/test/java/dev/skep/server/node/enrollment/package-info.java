@@ -1,4 +1,0 @@
-@NullMarked
-package dev.skep.server.node.enrollment;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.skep.server.notification;
-
-import org.jspecify.annotations.NullMarked;

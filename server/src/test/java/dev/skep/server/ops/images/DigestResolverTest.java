@@ -1,0 +1,123 @@
+package dev.skep.server.ops.images;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.agent.runtime.ImageResolver;
+import dev.skep.api.Bytes;
+import dev.skep.controllers.images.ResolveImageMode;
+import dev.skep.controllers.images.ResolvedImage;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class DigestResolverTest {
+  private static final String APP = "registry.example/app:1";
+
+  private final FakeImageResolver host = new FakeImageResolver();
+  private volatile Instant now = Instant.EPOCH;
+  private final DigestResolver resolver = new DigestResolver(host, () -> now);
+
+  @AfterEach
+  void stop() {
+    resolver.close();
+  }
+
+  private static Map<String, ResolvedImage> find(ImageLookup resolver, String... images) {
+    return resolver
+        .find(Set.of(images), ResolveImageMode.ALWAYS, _ -> Optional.empty())
+        .toCompletableFuture()
+        .join()
+        .resolved();
+  }
+
+  @Test
+  void resolvesKnownImageAndReportsUnknownImage() {
+    host.push(APP, "sha256:1", "linux/amd64", "linux/arm64");
+
+    assertThat(find(resolver, APP, "registry.example/other:1"))
+        .containsEntry(
+            APP, ResolvedImage.inRegistry("sha256:1", List.of("linux/amd64", "linux/arm64")))
+        .containsEntry(
+            "registry.example/other:1",
+            ResolvedImage.unknown("registry.example: manifest unknown"));
+  }
+
+  @Test
+  void skipsUnreachableRegistryUntilTtlExpires() {
+    host.setUnreachable(true);
+    ResolvedImage unreachable = ResolvedImage.unknown("registry.example: no route to host");
+
+    assertThat(find(resolver, APP)).containsEntry(APP, unreachable);
+    assertThat(find(resolver, APP)).containsEntry(APP, unreachable);
+    assertThat(host.requestCount()).isEqualTo(1);
+
+    host.setUnreachable(false);
+    host.push(APP, "sha256:1");
+    now = now.plus(UnreachableRegistryCache.TTL);
+    assertThat(find(resolver, APP))
+        .containsEntry(APP, ResolvedImage.inRegistry("sha256:1", List.of()));
+  }
+
+  @Test
+  void doesNotQueryDockerHubForLocallyBuiltImage() {
+    host.load("team/app:1", "linux/amd64", true);
+    host.push("team/app:1", "sha256:unrelated");
+
+    assertThat(find(resolver, "team/app:1"))
+        .containsEntry("team/app:1", ResolvedImage.builtLocally("linux/amd64"));
+    assertThat(host.requestCount()).isZero();
+  }
+
+  @Test
+  void usesPlatformOfLocallyBuiltImageWhenRegistryIsUnreachable() {
+    host.setUnreachable(true);
+    host.load(APP, "linux/amd64", true);
+    host.load("registry.example/pulled:1", "linux/amd64", false);
+
+    Map<String, ResolvedImage> found = find(resolver, APP, "registry.example/pulled:1");
+
+    assertThat(found.get(APP)).extracting("platforms").isEqualTo(List.of("linux/amd64"));
+    assertThat(found.get("registry.example/pulled:1"))
+        .as("other nodes may have the image for other platforms")
+        .extracting("platforms")
+        .isEqualTo(List.of());
+  }
+
+  @Test
+  void lookupTimesOut() {
+    CountDownLatch never = new CountDownLatch(1);
+    ImageResolver hanging =
+        new ImageResolver() {
+          @Override
+          public RemoteImage resolveRemote(String image, Optional<Bytes> login) {
+            try {
+              never.await();
+            } catch (InterruptedException e) {
+              // The resolver was closed.
+            }
+            return new RemoteImage("", List.of());
+          }
+
+          @Override
+          public Optional<LocalImage> findLocal(String image) {
+            return Optional.empty();
+          }
+
+          @Override
+          public void close() {}
+        };
+    try (DigestResolver withTimeout =
+        new DigestResolver(hanging, () -> now, Duration.ofMillis(50))) {
+      assertThat(find(withTimeout, "app:1"))
+          .containsEntry("app:1", ResolvedImage.unknown("Docker Hub: request timed out"));
+    }
+  }
+}

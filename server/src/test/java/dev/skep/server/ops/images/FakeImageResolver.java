@@ -1,0 +1,59 @@
+package dev.skep.server.ops.images;
+
+import dev.skep.agent.runtime.ImageResolver;
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.Bytes;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** A fake engine and registry that store only image names, digests and platforms. */
+public final class FakeImageResolver implements ImageResolver {
+  private final Map<String, RemoteImage> registry = new ConcurrentHashMap<>();
+  private final Map<String, LocalImage> localImages = new ConcurrentHashMap<>();
+  private final AtomicInteger requestCount = new AtomicInteger();
+  private volatile boolean unreachable;
+
+  /** Points a tag in the registry to the given digest, replacing any previous one. */
+  public void push(String image, String digest, String... platforms) {
+    registry.put(image, new RemoteImage(digest, List.of(platforms)));
+  }
+
+  /** Adds an image to the local engine. */
+  void load(String image, String platform, boolean builtLocally) {
+    localImages.put(image, new LocalImage(platform, builtLocally));
+  }
+
+  /** Sets whether the registry is unreachable. */
+  public void setUnreachable(boolean unreachable) {
+    this.unreachable = unreachable;
+  }
+
+  /** Returns the number of requests sent to the registry. */
+  int requestCount() {
+    return requestCount.get();
+  }
+
+  @Override
+  public RemoteImage resolveRemote(String image, Optional<Bytes> login) throws RuntimeFailure {
+    requestCount.incrementAndGet();
+    if (unreachable) {
+      throw new RuntimeFailure.Unavailable("no route to host");
+    }
+    RemoteImage found = registry.get(image);
+    if (found == null) {
+      throw new RuntimeFailure.Rejected("manifest unknown");
+    }
+    return found;
+  }
+
+  @Override
+  public Optional<LocalImage> findLocal(String image) {
+    return Optional.ofNullable(localImages.get(image));
+  }
+
+  @Override
+  public void close() {}
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.server.ops.logs;
+
+import org.jspecify.annotations.NullMarked;

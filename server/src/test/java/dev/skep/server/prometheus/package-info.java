@@ -1,0 +1,5 @@
+/** Tests for {@link dev.skep.server.prometheus}. */
+@NullMarked
+package dev.skep.server.prometheus;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,118 @@
+package dev.skep.server.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.Id;
+import dev.skep.server.InProcessCli;
+import dev.skep.server.cluster.membership.InitRequest;
+import dev.skep.server.cluster.tunnel.UnreachableException;
+import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.ops.images.ImageLookup;
+import dev.skep.server.ops.logs.ClusterLogs;
+import dev.skep.server.ops.logs.FakeLogsEngine;
+import dev.skep.server.ops.usage.UsageApi;
+import dev.skep.testbed.process.ExecResult;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.net.SocketAddress;
+import io.vertx.ext.web.Router;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Runs the CLI in a given working directory against an in-memory manager behind a real socket. */
+final class CliFixture implements AutoCloseable {
+  private final Path directory;
+  private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
+  private final InMemoryManager manager = new InMemoryManager();
+  private final FakeLogsEngine containers = new FakeLogsEngine();
+
+  /**
+   * The exit code and output of a command.
+   *
+   * @param out the standard output
+   * @param err the standard error
+   */
+  record CliResult(int code, String out, String err) {}
+
+  CliFixture(Path directory) {
+    this(directory, ImageLookup.none());
+  }
+
+  CliFixture(Path directory, ImageLookup images) {
+    this.directory = directory;
+    Router engine = Router.router(vertx);
+    containers.addTo(engine);
+    Path address = directory.resolve("engine.sock");
+    UnixListener.listen(vertx, address, engine::handle).await();
+    ClusterLogs logs =
+        new ClusterLogs(
+            vertx,
+            _ ->
+                CompletableFuture.completedStage(
+                    SocketAddress.domainSocketAddress(address.toString())),
+            InstantSource.system());
+    Router router = new NativeApi(vertx, manager, images, logs).router();
+    new UsageApi(vertx, manager, this::daemon, InstantSource.system()).addTo(router);
+    UnixListener.listen(vertx, socket(), router::handle).await();
+    manager.init(InitRequest.defaults()).toCompletableFuture().join();
+  }
+
+  /** Returns the address of a node's daemon. Only the manager's own node is reachable. */
+  private CompletionStage<EngineAddress> daemon(Id node) {
+    return node.equals(InMemoryManager.SELF)
+        ? CompletableFuture.completedStage(EngineAddress.parse("unix://" + socket()))
+        : CompletableFuture.failedStage(new UnreachableException("node node-2 is unreachable"));
+  }
+
+  /** Returns the fake engine that serves the container logs of all nodes. */
+  FakeLogsEngine containers() {
+    return containers;
+  }
+
+  InMemoryManager manager() {
+    return manager;
+  }
+
+  private Path socket() {
+    return directory.resolve("skep.sock");
+  }
+
+  void write(String file, String text) throws IOException {
+    Files.writeString(directory.resolve(file), text);
+  }
+
+  CliResult skep(String... arguments) {
+    Map<String, String> environment =
+        Map.of(
+            "SKEP_SOCKET",
+            socket().toString(),
+            "HERE",
+            "here",
+            "DOCKER_CONFIG",
+            directory.toString());
+    ExecResult result = new InProcessCli(directory, environment).run(arguments);
+    return new CliResult(result.exitCode(), result.stdout(), result.stderr());
+  }
+
+  /** Runs a command, asserts that it succeeds, and returns its standard output. */
+  String runOk(String... arguments) {
+    CliResult result = skep(arguments);
+    assertThat(result.code()).as(result.err()).isZero();
+    return result.out();
+  }
+
+  long revision() {
+    return manager.store().state().revision().value();
+  }
+
+  @Override
+  public void close() {
+    vertx.close().await();
+    manager.close();
+  }
+}

@@ -1,0 +1,112 @@
+package dev.skep.server.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Task;
+import dev.skep.api.value.TaskState;
+import dev.skep.server.rest.CliFixture.CliResult;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests {@code skep logs} and {@code skep service logs}. */
+class CliLogsTest {
+  private CliFixture cli;
+
+  @BeforeEach
+  void start(@TempDir Path directory) throws IOException {
+    cli = new CliFixture(directory);
+    cli.write(
+        "s.yml",
+        """
+        services:
+          web: {image: 'web:1', deploy: {replicas: 2}}
+          db: {image: 'db:1'}
+        """);
+    cli.runOk("apply", "-f", "s.yml", "-s", "shop", "--wait");
+    write("shop_web", 1, 1, 1, "GET /");
+    write("shop_web", 2, 2, 3, "oops");
+    write("shop_db", 1, 1, 2, "ready");
+  }
+
+  @AfterEach
+  void stop() {
+    cli.close();
+  }
+
+  private List<Task> tasks(String service) {
+    var state = cli.manager().store().state();
+    Id id = state.serviceByName(service).orElseThrow().id();
+    return state
+        .tasksOfService(id)
+        .filter(task -> task.state() == TaskState.RUNNING)
+        .sorted(Comparator.comparing(Task::slot))
+        .toList();
+  }
+
+  private void write(String service, int slot, int stream, int second, String text) {
+    String container = tasks(service).get(slot - 1).id().toString();
+    cli.containers().write(container, stream, second, text);
+  }
+
+  private String host(String service, int slot) {
+    Id node = Objects.requireNonNull(tasks(service).get(slot - 1).node());
+    return cli.manager().store().state().node(node).orElseThrow().meta().name();
+  }
+
+  @Test
+  void mergesLogsOfAllStackTasksInOrder() {
+    String first = "shop_web.1@" + host("shop_web", 1);
+    assertThat(cli.runOk("logs", "shop").lines())
+        .containsExactly(
+            first + " | GET /",
+            "shop_db.1@" + host("shop_db", 1) + "  | ready",
+            "shop_web.2@" + host("shop_web", 2) + " | oops");
+    assertThat(cli.runOk("logs", "--raw", "shop_web", "shop_db")).isEqualTo("GET /\nready\noops\n");
+    assertThat(cli.runOk("logs", "--no-prefix", "-t", "--grep", "^re", "shop"))
+        .isEqualTo("2026-01-01T00:00:02.000000000Z ready\n");
+  }
+
+  @Test
+  void serviceLogsKeepStdoutAndStderrSeparate() {
+    CliResult result = cli.skep("service", "logs", "--raw", "--since=10m", "--tail=3", "shop_web");
+    assertThat(result.code()).isZero();
+    assertThat(result.out()).isEqualTo("GET /\n");
+    assertThat(result.err()).isEqualTo("oops\n");
+    assertThat(cli.containers().requests)
+        .allMatch(path -> path.matches(".*&since=\\d+\\.\\d+&tail=3"));
+    String task = tasks("shop_db").getFirst().id().toString();
+    assertThat(cli.runOk("service", "logs", "--no-prefix", task)).isEqualTo("ready\n");
+  }
+
+  @Test
+  void followStopsAtUntilTime() {
+    assertThat(cli.runOk("logs", "-f", "--until=1s", "--raw", "shop_db")).isEqualTo("ready\n");
+    String soon = Instant.now().plusSeconds(1).toString();
+    assertThat(cli.runOk("logs", "-f", "--until", soon, "--raw", "shop_db")).isEqualTo("ready\n");
+  }
+
+  @Test
+  void reportsUnknownTargetsInvalidFlagsAndUnscheduledTasks() {
+    assertThat(cli.skep("logs", "nope").err()).isEqualTo("Error: no such stack or service: nope\n");
+    assertThat(cli.skep("service", "logs", "nope").err())
+        .isEqualTo("Error: no such service or task: nope\n");
+    assertThat(cli.skep("logs", "--since=soon", "shop").code()).isEqualTo(2);
+    assertThat(cli.skep("logs", "--tail=few", "shop").code()).isEqualTo(2);
+    assertThat(cli.skep("logs", "--grep=(", "shop").code()).isEqualTo(2);
+    write("shop_db", 1, 1, 4, "more");
+    cli.runOk("service", "create", "-d", "--name=stuck", "--constraint=node.labels.a==b", "web:1");
+    Polling.until(() -> cli.runOk("service", "ps", "-q", "stuck").length() > 1);
+    CliResult waiting = cli.skep("logs", "stuck");
+    assertThat(waiting.code()).isZero();
+    assertThat(waiting.err()).isEqualTo("warning: stuck.1 has not been scheduled yet\n");
+  }
+}

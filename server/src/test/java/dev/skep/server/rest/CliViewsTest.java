@@ -1,0 +1,116 @@
+package dev.skep.server.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.admission.Admission;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.PublishedPort;
+import dev.skep.api.state.Samples;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.Protocol;
+import dev.skep.server.rest.CliFixture.CliResult;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the CLI output for objects that are managed by real controllers. */
+class CliViewsTest {
+  @TempDir private Path directory;
+  private CliFixture cli;
+
+  @BeforeEach
+  void start() {
+    cli = new CliFixture(directory);
+  }
+
+  @AfterEach
+  void stop() {
+    cli.close();
+  }
+
+  @Test
+  void describeShowsEventsForNetworksApplySetsAndCluster() throws IOException {
+    cli.runOk("network", "create", "shared");
+    Polling.until(() -> cli.runOk("describe", "network", "shared").contains("10.0.1.0/24"));
+    assertThat(cli.runOk("describe", "networks", "shared"))
+        .contains("Name:\t\tshared\n", "NetworkCreated");
+
+    cli.write(
+        "set.yml",
+        "apiVersion: skep.dev/v1\nkind: Cluster\nmetadata: {name: default}\n"
+            + "spec: {heartbeatPeriod: 2s}\n");
+    cli.runOk("apply", "-f", "set.yml", "--set", "prod");
+    assertThat(cli.runOk("describe", "set", "prod"))
+        .startsWith("Name:\t\tprod\n")
+        .contains("cluster   default   heartbeatPeriod\n", "\nEvents:\nTIME ");
+    assertThat(cli.runOk("describe", "cluster"))
+        .contains(
+            "Heartbeat:\tevery 2s (node is down after ", "ClusterInitialized", "ClusterUpdated");
+    assertThat(cli.skep("describe", "cluster", "other").err())
+        .isEqualTo("Error: cluster other not found\n");
+  }
+
+  @Test
+  void waitsForAllStacksAndReportsEveryFailure() throws IOException {
+    String broken =
+        "services: {web: {image: 'broken:1', deploy: {restart_policy: {condition: none}}}}\n";
+    for (String stack : List.of("a", "c")) {
+      Files.createDirectories(directory.resolve("all/" + stack));
+      cli.write("all/" + stack + "/stack.yml", broken);
+    }
+    Files.createDirectories(directory.resolve("all/b"));
+    cli.write("all/b/stack.yml", "services: {web: {image: 'web:1'}}\n");
+    CliResult result = cli.skep("apply", "-R", "-f", "all", "--wait");
+    assertThat(result.code()).isEqualTo(3);
+    assertThat(result.out()).contains("b_web: overall progress: 1 out of 1 tasks\n");
+    assertThat(result.err())
+        .contains("service a_web cannot converge", "service c_web cannot converge")
+        .doesNotContain("b_web")
+        .endsWith(
+            "The changes to 3 stacks were committed and continue in the background; check the"
+                + " progress with 'skep stack ps STACK'.\n");
+  }
+
+  /**
+   * Creates a service directly through admission, bypassing the CLI's checks for unsupported
+   * features.
+   */
+  private void create(ServiceSpec spec) {
+    cli.manager()
+        .cluster()
+        .submit("test", (state, request) -> Admission.createService(state, request, spec))
+        .toCompletableFuture()
+        .join();
+  }
+
+  @Test
+  void inspectShowsAllocatedPortsAndVirtualIps() {
+    PublishedPort open = new PublishedPort(Protocol.TCP, 80, 0, PublishedPort.PublishMode.INGRESS);
+    create(Samples.spec("web", 1, open));
+    Polling.until(() -> cli.runOk("service", "inspect", "web").contains("VirtualIPs"));
+    String ingress =
+        cli.manager()
+            .store()
+            .state()
+            .idByName(Kind.NETWORK, Network.INGRESS)
+            .orElseThrow()
+            .toString();
+    assertThat(cli.runOk("service", "inspect", "web").replaceAll("\\s+", ""))
+        .containsPattern(
+            "\"Endpoint\":\\{\"Spec\":\\{\"Mode\":\"vip\",\"Ports\":\\[\\{\"Protocol\":\"tcp\","
+                + "\"TargetPort\":80,\"PublishMode\":\"ingress\"}]},"
+                + "\"Ports\":\\[\\{\"Protocol\":\"tcp\",\"TargetPort\":80,\"PublishedPort\":30000,"
+                + "\"PublishMode\":\"ingress\"}],\"VirtualIPs\":\\[\\{\"NetworkID\":\""
+                + ingress
+                + "\",\"Addr\":\"10\\.0\\.1\\.\\d+/24\"}]}");
+    assertThat(cli.runOk("service", "inspect", "--pretty", "web"))
+        .containsPattern("Virtual IPs:\n ingress:\t10\\.0\\.1\\.\\d+/24\n")
+        .contains(" PublishedPort = 30000\n");
+  }
+}

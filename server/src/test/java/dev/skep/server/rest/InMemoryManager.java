@@ -1,0 +1,414 @@
+package dev.skep.server.rest;
+
+import dev.skep.admission.Admission;
+import dev.skep.admission.node.NewNode;
+import dev.skep.agent.usage.UsageMeter;
+import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Transaction;
+import dev.skep.api.store.CommitResult;
+import dev.skep.api.store.InMemoryStore;
+import dev.skep.api.store.Store;
+import dev.skep.api.value.SealedValue;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
+import dev.skep.controllers.Observations;
+import dev.skep.controllers.driver.ControllerDriver;
+import dev.skep.controllers.driver.DriverSettings;
+import dev.skep.controllers.driver.StandardControllers;
+import dev.skep.server.cluster.membership.InitRequest;
+import dev.skep.server.cluster.membership.JoinRequest;
+import dev.skep.server.cluster.membership.LifecycleException;
+import dev.skep.server.cluster.membership.NodeInfo;
+import dev.skep.server.cluster.membership.NodeLifecycle;
+import dev.skep.server.cluster.pki.ClusterKey;
+import dev.skep.server.cluster.pki.EnvelopeCipher;
+import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.cluster.store.StoreAccess;
+import dev.skep.server.cluster.tunnel.NodeTunnels;
+import dev.skep.server.ops.logs.ClusterLogs;
+import io.vertx.core.Vertx;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An in-memory manager with real admission and real controllers. Its simulated nodes start every
+ * container immediately, except those with the {@link #BROKEN_IMAGE} image. All work runs on a
+ * single thread.
+ */
+public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
+  /** An image whose containers fail immediately. */
+  static final String BROKEN_IMAGE = "broken:1";
+
+  public static final Id SELF = new Id(7, 1);
+  public static final Id OTHER = new Id(7, 2);
+
+  private static final RandomGenerator RANDOM = RandomGenerator.of("L64X128MixRandom");
+
+  private final InstantSource clock = InstantSource.system();
+  private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1);
+  private final Store store = new InMemoryStore(SELF, clock, thread);
+  private final EnvelopeCipher envelope =
+      new EnvelopeCipher(ClusterKey.generate(RandomGenerator.getDefault()), RANDOM);
+  private final ClusterAccess access = new StoreAccess(store, envelope, clock, RANDOM);
+  private final ControllerDriver driver;
+  private final NodeTunnels tunnels;
+  private final String selfHostname;
+  private final String otherHostname;
+
+  /**
+   * The time of the latest resource usage sample. It advances only when a sample is requested, so
+   * that computed rates are exact.
+   */
+  private volatile Instant sampleTime = clock.instant();
+
+  private final UsageMeter usage =
+      new UsageMeter(new ConstantRateUsageSource(() -> sampleTime), this::tasks, () -> sampleTime);
+  private final Map<Id, Observations.NodeObservation> observations = new ConcurrentHashMap<>();
+  private volatile @Nullable LifecycleException unavailableReason =
+      LifecycleException.notInCluster();
+
+  public InMemoryManager() {
+    this(new NodeTunnels(desired -> false, RANDOM));
+  }
+
+  /**
+   * Creates a manager that uses the given tunnels to reach the second node, which is simulated by
+   * the test.
+   */
+  public InMemoryManager(NodeTunnels tunnels) {
+    this(tunnels, "node-1", "node-2");
+  }
+
+  /** Creates a manager with custom hostnames for itself and for the initial worker. */
+  public InMemoryManager(String selfHostname, String otherHostname) {
+    this(new NodeTunnels(desired -> false, RANDOM), selfHostname, otherHostname);
+  }
+
+  private InMemoryManager(NodeTunnels tunnels, String selfHostname, String otherHostname) {
+    this.tunnels = tunnels;
+    this.selfHostname = selfHostname;
+    this.otherHostname = otherHostname;
+    thread.setRemoveOnCancelPolicy(true);
+    driver =
+        new ControllerDriver(
+            store,
+            StandardControllers.all(),
+            DriverSettings.defaults(),
+            (where, cause) -> cause.printStackTrace(),
+            this::scheduleReconcile);
+  }
+
+  /** Returns a log source that fails on any attempt to reach an engine. */
+  public static ClusterLogs noLogs(Vertx vertx) {
+    return new ClusterLogs(
+        vertx, _ -> CompletableFuture.failedStage(new AssertionError()), InstantSource.system());
+  }
+
+  public Store store() {
+    return store;
+  }
+
+  /**
+   * Makes cluster requests fail with the given reason, as on a worker or a node outside a cluster.
+   */
+  void rejectWith(LifecycleException reason) {
+    unavailableReason = reason;
+  }
+
+  private void scheduleReconcile() {
+    if (!thread.isShutdown()) {
+      thread.execute(this::reconcile);
+    }
+  }
+
+  private void reconcile() {
+    driver
+        .run(clock.instant())
+        .map(next -> Duration.between(clock.instant(), next).toMillis())
+        .ifPresent(
+            wait -> thread.schedule(this::reconcile, Math.max(1, wait), TimeUnit.MILLISECONDS));
+  }
+
+  private static Node.Description host(String name) {
+    return new Node.Description(
+        name,
+        "linux",
+        "x86_64",
+        4_000_000_000L,
+        8L << 30,
+        Map.of(),
+        "20.10.24",
+        Map.of(),
+        List.of("Volume/local"),
+        "simulated",
+        "0.1.0",
+        "",
+        List.of());
+  }
+
+  @Override
+  public CompletionStage<Id> init(InitRequest request) {
+    if (unavailableReason == null) {
+      return CompletableFuture.failedStage(LifecycleException.alreadyMember());
+    }
+    if (request.advertiseAddress().equals("nowhere")) {
+      return CompletableFuture.failedStage(
+          new LifecycleException(
+              LifecycleException.Reason.BAD_ADDRESS,
+              "advertise address must be a non-zero IP address or network interface"));
+    }
+    SealedValue key = envelope.encrypt("key");
+    Cluster.Trust trust = new Cluster.Trust("PEM", key, key, key);
+    NewNode first = node(SELF, selfHostname, Node.Role.MANAGER, request.availability());
+    return access
+        .submit(
+            "test",
+            (state, context) -> Admission.initialize(state, context, request.spec(), trust, first))
+        .thenCompose(result ->
+            access.submit(
+                "test",
+                (state, context) ->
+                    Admission.admitNode(
+                        state,
+                        context,
+                        node(OTHER, otherHostname, Node.Role.WORKER, Node.Availability.ACTIVE))))
+        .thenApply(result -> {
+          unavailableReason = null;
+          startControllers();
+          return SELF;
+        });
+  }
+
+  private static NewNode node(Id id, String name, Node.Role role, Node.Availability availability) {
+    Optional<Node.Manager> manager =
+        role == Node.Role.MANAGER
+            ? Optional.of(new Node.Manager("10.0.0.1:2377", "10.0.0.1:2378"))
+            : Optional.empty();
+    return new NewNode(id, role, availability, host(name), manager);
+  }
+
+  /** Marks the nodes as ready and starts the simulated agents and the controllers. */
+  private void startControllers() {
+    Node.Status ready = new Node.Status(Node.State.READY, "", "10.0.0.1");
+    commit(new Mutation.ReportNode(SELF, ready), new Mutation.ReportNode(OTHER, ready));
+    store.watch(
+        store.state().revision(),
+        committed -> {
+          committed(committed);
+          scheduleReconcile();
+        });
+    observations.put(SELF, alive(selfHostname));
+    observations.put(OTHER, alive(otherHostname));
+    thread.execute(() -> {
+      driver.onLeadershipChange(store.leadership().view());
+      driver.onObservations(Observations.of(observations));
+      reconcile();
+    });
+  }
+
+  /** Adds another worker to the cluster and returns its ID. */
+  public Id join(String name) {
+    return admit(node(Id.random(RANDOM), name, Node.Role.WORKER, Node.Availability.ACTIVE));
+  }
+
+  /** Adds a node with the manager role. It runs tasks, but does not take part in Raft. */
+  public Id joinManager(String name, String address) {
+    Node.Manager addresses = new Node.Manager(address + ":2377", address + ":2378", true);
+    return admit(
+        new NewNode(
+            Id.random(RANDOM),
+            Node.Role.MANAGER,
+            Node.Availability.ACTIVE,
+            host(name),
+            Optional.of(addresses)));
+  }
+
+  private Id admit(NewNode newNode) {
+    Id id = newNode.id();
+    access
+        .submit("test", (state, context) -> Admission.admitNode(state, context, newNode))
+        .toCompletableFuture()
+        .join();
+    commit(new Mutation.ReportNode(id, new Node.Status(Node.State.READY, "", "10.0.0.3")));
+    observe(id, alive(newNode.description().hostname()));
+    return id;
+  }
+
+  /** Simulates a power failure: the node's lease expires and it sends no more reports. */
+  public void failNode(Id node) {
+    observe(node, Objects.requireNonNull(observations.get(node)).withLeaseExpiry(clock.instant()));
+  }
+
+  private void observe(Id node, Observations.NodeObservation observation) {
+    observations.put(node, observation);
+    thread.execute(() -> {
+      driver.onObservations(Observations.of(observations));
+      reconcile();
+    });
+  }
+
+  private boolean isAlive(Task task) {
+    Observations.NodeObservation node = observations.get(Objects.requireNonNull(task.node()));
+    return node == null || node.leaseExpiry().isAfter(clock.instant());
+  }
+
+  private Observations.NodeObservation alive(String name) {
+    Instant forever = clock.instant().plus(Duration.ofDays(1));
+    return new Observations.NodeObservation(forever, true, "10.0.0.1", host(name), 0);
+  }
+
+  private void committed(CommitResult committed) {
+    driver.onCommit(committed);
+    List<Mutation> reports =
+        committed.changes().stream()
+            .flatMap(change -> change.resource() instanceof Task task ? Stream.of(task) : null)
+            .filter(task -> task.node() != null && !task.state().isTerminal() && isAlive(task))
+            .flatMap(task -> simulateAgent(task).stream())
+            .toList();
+    if (!reports.isEmpty()) {
+      store.commit(Transaction.of(Id.random(RANDOM), reports));
+    }
+  }
+
+  private Optional<Mutation> simulateAgent(Task task) {
+    if (task.desired().isAfter(TaskState.RUNNING)) {
+      return Optional.of(report(task, TaskState.SHUTDOWN, "shutdown", ""));
+    } else if (task.desired() != TaskState.RUNNING || task.state() == TaskState.RUNNING) {
+      return Optional.empty();
+    }
+    boolean broken =
+        store
+            .state()
+            .serviceRevision(task.revision())
+            .filter(r -> r.spec().task().container().image().equals(BROKEN_IMAGE))
+            .isPresent();
+    return Optional.of(
+        broken
+            ? report(task, TaskState.FAILED, "started", "task: non-zero exit (1)")
+            : report(task, TaskState.RUNNING, "started", ""));
+  }
+
+  private static Mutation report(Task task, TaskState state, String message, String error) {
+    return new Mutation.ReportTask(
+        task.id(),
+        task.node(),
+        new Task.Status(
+            state, Instant.EPOCH, message, error, container(task), List.of(), null, false));
+  }
+
+  /** Returns a container status that uses the task ID as the container ID. */
+  private static Task.ContainerStatus container(Task task) {
+    return new Task.ContainerStatus(task.id().toString(), 1, 0);
+  }
+
+  void commit(Mutation... mutations) {
+    store.commit(Transaction.of(Id.random(RANDOM), List.of(mutations)));
+  }
+
+  @Override
+  public NodeInfo info() {
+    boolean member = unavailableReason == null;
+    return new NodeInfo(
+        member ? NodeInfo.State.ACTIVE : NodeInfo.State.INACTIVE,
+        Optional.of(SELF).filter(self -> member),
+        store.state().cluster().map(Cluster::id),
+        Optional.of(Node.Role.MANAGER).filter(role -> member),
+        member ? "10.0.0.1" : "",
+        member,
+        member,
+        "",
+        "",
+        member ? List.of(new ManagerAddress(SELF, "10.0.0.1:2377")) : List.of(),
+        host(selfHostname),
+        "",
+        "",
+        List.of());
+  }
+
+  @Override
+  public CompletionStage<Node.Role> join(JoinRequest request) {
+    return CompletableFuture.failedStage(
+        unavailableReason == null
+            ? LifecycleException.alreadyMember()
+            : new LifecycleException(LifecycleException.Reason.BAD_TOKEN, "invalid join token"));
+  }
+
+  @Override
+  public CompletionStage<Void> leave(boolean force) {
+    if (!force) {
+      return CompletableFuture.failedStage(
+          new LifecycleException(
+              LifecycleException.Reason.LEAVE_REJECTED,
+              "Removing the last manager erases all current state of the swarm."));
+    }
+    unavailableReason = LifecycleException.notInCluster();
+    return CompletableFuture.completedStage(null);
+  }
+
+  @Override
+  public CompletionStage<String> joinToken(Node.Role role, boolean rotate) {
+    LifecycleException reason = unavailableReason;
+    return reason == null
+        ? CompletableFuture.completedStage("SWMTKN-1-root-" + (rotate ? "new" : "old"))
+        : CompletableFuture.failedStage(reason);
+  }
+
+  @Override
+  public ClusterAccess cluster() {
+    LifecycleException reason = unavailableReason;
+    if (reason != null) {
+      throw reason;
+    }
+    return access;
+  }
+
+  @Override
+  public UsageMeter usage() {
+    cluster();
+    sampleUsage();
+    sampleUsage();
+    return usage;
+  }
+
+  /** Takes one resource usage sample. Computing a rate requires two samples. */
+  private void sampleUsage() {
+    sampleTime = sampleTime.plus(UsageMeter.SAMPLE_INTERVAL);
+    usage.tick();
+  }
+
+  private Map<Id, Task.Status> tasks() {
+    return store
+        .state()
+        .tasksOnNode(SELF)
+        .collect(Collectors.toMap(Task::id, task -> task.status()));
+  }
+
+  @Override
+  public NodeTunnels tunnels() {
+    return tunnels;
+  }
+
+  @Override
+  public void close() {
+    thread.shutdownNow();
+    store.close();
+  }
+}

@@ -1,0 +1,322 @@
+package dev.skep.server.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.Task;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.ApplyRequest;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.client.DaemonException;
+import dev.skep.cli.client.EventStream;
+import dev.skep.server.cluster.membership.InitRequest;
+import dev.skep.server.http.BufferedResponse;
+import dev.skep.server.ops.images.ImageLookup;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClientAgent;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.RequestOptions;
+import io.vertx.core.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.assertj.core.api.Assertions;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class NativeApiTest {
+  private static final String WEB =
+      "version: \"3.8\"\nservices: {web: {image: web:1, secrets: [key]}}\n"
+          + "secrets: {key: {file: /etc/key}}\n";
+
+  @TempDir private Path files;
+  private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
+  private final InMemoryManager manager = new InMemoryManager();
+  private DaemonClient daemon = new DaemonClient(Path.of("/"));
+
+  @BeforeEach
+  void start() {
+    Path socket = files.resolve("skep.sock");
+    UnixListener.listen(
+            vertx,
+            socket,
+            new NativeApi(vertx, manager, ImageLookup.none(), InMemoryManager.noLogs(vertx))
+                    .router()
+                ::handle)
+        .await();
+    daemon = new DaemonClient(socket);
+  }
+
+  @AfterEach
+  void stop() {
+    vertx.close().await();
+    manager.close();
+  }
+
+  private record Response(int status, String revision, Tree body) {}
+
+  private Response send(HttpMethod method, String path, String body) {
+    HttpClientAgent client = vertx.createHttpClient();
+    RequestOptions options =
+        new RequestOptions()
+            .setServer(SocketAddress.domainSocketAddress(daemon.socket().toString()))
+            .setHost("skepd")
+            .setMethod(method)
+            .setURI(path);
+    return BufferedResponse.send(vertx, client, options, Buffer.buffer(body))
+        .map(reply ->
+            new Response(
+                reply.status(),
+                String.valueOf(reply.headers().get(NativeApi.REVISION_HEADER)),
+                JsonReader.read(reply.body().toString())))
+        .await();
+  }
+
+  private void init() {
+    manager.init(InitRequest.defaults()).toCompletableFuture().join();
+  }
+
+  private ChangeReport apply(String name, boolean dryRun, String secret) {
+    String content = Base64.getEncoder().encodeToString(secret.getBytes(StandardCharsets.UTF_8));
+    return daemon.post(
+        "/stacks/" + name,
+        new ApplyRequest(
+            List.of(new ApplyRequest.File("stack.yml", WEB, "", true)),
+            "/",
+            "",
+            Map.of(),
+            List.of(new ApplyRequest.ReferencedFile("/etc/key", content)),
+            dryRun,
+            false,
+            false,
+            false,
+            List.of(),
+            "",
+            List.of()),
+        ChangeReport.class);
+  }
+
+  private DaemonException catchError(Runnable request) {
+    return Assertions.catchThrowableOfType(DaemonException.class, request::run);
+  }
+
+  @Test
+  void responseIncludesRevisionHeader() {
+    init();
+    Response response = send(HttpMethod.GET, "/skep/v1/nodes?fresh=true", "");
+    assertThat(response.status()).isEqualTo(200);
+    assertThat(response.revision()).isEqualTo(manager.store().state().revision().toString());
+    assertThat(response.body().items()).hasSize(2);
+  }
+
+  @Test
+  void returns404ForUnknownRoute() {
+    Response response = send(HttpMethod.PUT, "/skep/v1/nodes", "");
+    assertThat(response.status()).isEqualTo(404);
+    assertThat(response.body().at("code").text()).isEqualTo(ErrorResponse.NO_SUCH_ROUTE);
+    assertThat(response.body().at("message").text()).isEqualTo("no such route: PUT /skep/v1/nodes");
+  }
+
+  @Test
+  void returns400ForMalformedBody() {
+    init();
+    Response response =
+        send(HttpMethod.POST, "/skep/v1/services/x/scale", "{\"replicas\":\"many\"}");
+    assertThat(response.status()).isEqualTo(400);
+    assertThat(response.body().at("code").text()).isEqualTo(ErrorResponse.INVALID);
+    assertThat(send(HttpMethod.POST, "/skep/v1/stacks/x", "[]").status()).isEqualTo(400);
+    assertThat(send(HttpMethod.POST, "/skep/v1/stacks/x", "{}").status()).isEqualTo(400);
+  }
+
+  @Test
+  void emptyBodyNeverCausesInternalError() {
+    init();
+    for (ApiRoute route : NativeApi.routes()) {
+      if (!route.method().equals(HttpMethod.GET)) {
+        String path = NativeApi.PREFIX + route.path().replaceAll("\\{\\w+}", "x");
+        for (String body : List.of("{}", "null")) {
+          assertThat(send(route.method(), path, body).body().at("code").text())
+              .as("%s %s %s", route.method(), path, body)
+              .isNotEqualTo(ErrorResponse.INTERNAL);
+        }
+      }
+    }
+  }
+
+  @Test
+  void returns413ForOversizedBody() {
+    init();
+    String large = "{\"x\":\"" + "y".repeat((int) NativeApi.MAX_BODY_BYTES) + "\"}";
+    Response response = send(HttpMethod.POST, "/skep/v1/services/x/scale", large);
+    assertThat(response.status()).isEqualTo(413);
+    assertThat(response.body().at("code").text()).isEqualTo(ErrorResponse.TOO_LARGE);
+    assertThat(send(HttpMethod.POST, "/skep/v1/stacks/x", large).status())
+        .as("stack requests have a higher size limit")
+        .isEqualTo(400);
+  }
+
+  @Test
+  void rejectsInvalidManifestWithSourcePositions() {
+    init();
+    DaemonException error =
+        catchError(() ->
+            daemon.post(
+                "/stacks/x",
+                new ApplyRequest(
+                    List.of(new ApplyRequest.File("a.yml", "services:\n  web: 3\n", "", true)),
+                    "/",
+                    "",
+                    Map.of(),
+                    List.of(),
+                    false,
+                    false,
+                    false,
+                    false,
+                    List.of(),
+                    "",
+                    List.of())));
+    assertThat(error.hasCode(ErrorResponse.INVALID_MANIFEST)).isTrue();
+    assertThat(error.error().problems())
+        .anySatisfy(problem -> {
+          assertThat(problem.file()).isEqualTo("a.yml");
+          assertThat(problem.line()).isEqualTo(2);
+          assertThat(problem.severity()).isEqualTo("error");
+        });
+  }
+
+  @Test
+  void secretIsStagedOnceAndNeverReturned() {
+    init();
+    assertThat(apply("app", true, "hunter2").changes())
+        .extracting(ChangeReport.ObjectChange::name)
+        .contains("app_key", "app_web");
+    assertThat(manager.store().state().count(Kind.BLOB)).as("a dry run stages nothing").isZero();
+    apply("app", false, "hunter2");
+    assertThat(manager.store().state().count(Kind.BLOB)).isEqualTo(1);
+    assertThat(apply("app", false, "hunter2").changes())
+        .extracting(ChangeReport.ObjectChange::action)
+        .containsOnly("unchanged");
+    assertThat(manager.store().state().count(Kind.BLOB)).isEqualTo(1);
+    assertThat(apply("app", true, "other").changes())
+        .filteredOn(change -> change.action().equals("updated"))
+        .extracting(ChangeReport.ObjectChange::name)
+        .contains("app_key");
+    for (String path : List.of("/stacks/app", "/services/app_web", "/services/app_web/tasks")) {
+      assertThat(daemon.get(path).toString()).doesNotContain("hunter2");
+    }
+  }
+
+  @Test
+  void scaleRejectsUnknownServiceAndNegativeCount() {
+    init();
+    apply("app", false, "a");
+    DaemonException missing =
+        catchError(() -> daemon.post("/services/no/scale", new ServiceView.ScaleRequest(1)));
+    assertThat(missing.hasCode(ErrorResponse.NOT_FOUND)).isTrue();
+    DaemonException negative =
+        catchError(() -> daemon.post("/services/app_web/scale", new ServiceView.ScaleRequest(-1)));
+    assertThat(negative.hasCode(ErrorResponse.INVALID)).isTrue();
+  }
+
+  @Test
+  void eventFilterRequiresBothKindAndRef() {
+    init();
+    apply("app", false, "a");
+    assertThat(daemon.get("/events?kind=service&ref=app_web").items()).isNotEmpty();
+    DaemonException noKind = catchError(() -> daemon.get("/events?ref=app_web"));
+    assertThat(noKind.hasCode(ErrorResponse.INVALID)).isTrue();
+    assertThat(noKind).hasMessageStartingWith("kind is required: specify the kind of app_web");
+    DaemonException noRef = catchError(() -> daemon.get("/events?kind=service"));
+    assertThat(noRef.hasCode(ErrorResponse.INVALID)).isTrue();
+    assertThat(noRef).hasMessageStartingWith("ref is required: specify the service");
+  }
+
+  @Test
+  void watchResumesAfterGivenRevision() {
+    init();
+    long before = manager.store().state().revision().value();
+    apply("app", false, "a");
+    long last;
+    try (EventStream watch = daemon.events("/watch?after=" + before)) {
+      EventStream.Event event = watch.next().orElseThrow();
+      while (event.id().isEmpty()) {
+        event = watch.next().orElseThrow();
+      }
+      last = Long.parseLong(event.id());
+      assertThat(event.data().at("revision").number()).isEqualTo(last).isGreaterThan(before);
+    }
+    try (EventStream watch = daemon.events("/watch?after=" + last)) {
+      assertThat(watch.next().orElseThrow().data().at("revision").number()).isEqualTo(last + 1);
+    }
+  }
+
+  @Test
+  void objectWatchSendsOnlyChangedFields() {
+    init();
+    long before = manager.store().state().revision().value();
+    apply("app", false, "a");
+    try (EventStream watch = daemon.events("/watch?objects=true&after=" + before)) {
+      List<Tree> changes =
+          changes(watch, change -> change.at("fields").at("state").text().equals("running"));
+      assertThat(changes.stream().map(change -> change.at("op").text() + change.at("kind").text()))
+          .contains("createdstack", "createdservice", "createdtask");
+
+      Task task = manager.store().state().tasks().findFirst().orElseThrow();
+      Task.Status again =
+          new Task.Status(
+              TaskState.RUNNING,
+              Instant.EPOCH,
+              "again",
+              "",
+              task.status().container(),
+              List.of(),
+              null,
+              false);
+      manager.commit(new Mutation.ReportTask(task.id(), task.node(), again));
+      Tree update =
+          changes(watch, change -> change.at("fields").at("message").text().equals("again"))
+              .getLast();
+      assertThat(update.at("op").text()).isEqualTo("updated");
+      assertThat(update.at("fields").fields()).containsOnlyKeys("message");
+    }
+  }
+
+  /** Reads object changes from the watch until a task change matches the predicate. */
+  private static List<Tree> changes(EventStream watch, Predicate<Tree> last) {
+    List<Tree> changes = new ArrayList<>();
+    Predicate<Tree> isTask = change -> change.at("kind").text().equals("task");
+    while (changes.stream().noneMatch(isTask.and(last))) {
+      EventStream.Event event = watch.next().orElseThrow();
+      changes.addAll(event.event().equals("objects") ? event.data().items() : List.of());
+    }
+    return changes;
+  }
+
+  @Test
+  void watchFromUnknownRevisionFailsWithCompactedError() {
+    init();
+    try (EventStream watch = daemon.events("/watch?after=1000000")) {
+      EventStream.Event event = watch.next().orElseThrow();
+      assertThat(event.event()).isEqualTo(ErrorResponse.COMPACTED);
+      assertThat(event.data().at("oldest").text()).isEqualTo("0");
+      assertThat(watch.next()).isEmpty();
+    }
+    assertThat(catchError(() -> daemon.events("/watch?after=soon")).hasCode(ErrorResponse.INVALID))
+        .isTrue();
+  }
+}

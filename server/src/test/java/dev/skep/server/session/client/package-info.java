@@ -1,4 +1,0 @@
-@NullMarked
-package dev.skep.server.session.client;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.skep.server.session;
-
-import org.jspecify.annotations.NullMarked;

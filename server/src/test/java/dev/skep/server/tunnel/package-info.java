@@ -1,4 +1,0 @@
-@NullMarked
-package dev.skep.server.tunnel;
-
-import org.jspecify.annotations.NullMarked;
