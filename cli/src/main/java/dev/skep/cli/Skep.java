@@ -20,6 +20,8 @@ public final class Skep {
 
   /** Runs the command that the arguments specify and exits with its exit code. */
   public static void main(String[] arguments) {
+    // Some libraries use SLF4J, which would print a warning because the CLI has no logging backend.
+    System.setProperty("slf4j.internal.verbosity", "ERROR");
     System.exit(RootCommand.run(invocation(), arguments));
   }
 

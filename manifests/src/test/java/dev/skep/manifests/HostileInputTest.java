@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.intent.Problem;
+import dev.skep.manifests.kinds.ApplySetReader;
+import dev.skep.manifests.kinds.ManifestFile;
 import dev.skep.manifests.support.Feature;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -366,6 +368,43 @@ class HostileInputTest {
     System.out.printf("read %,d characters with 10,000 services in %d ms%n", text.length(), millis);
     assertThat(TestManifests.stack(result).services()).hasSize(10_000);
     assertThat(millis).isLessThan(MAX_CPU_TIME.toMillis());
+  }
+
+  @Test
+  @Timeout(TIMEOUT_SECONDS)
+  void rejectsHugeValuesInNativeDocumentsWithinTimeLimit() {
+    List<String> sameHashCode = List.of("");
+    for (int i = 0; i < 16; i++) {
+      sameHashCode = sameHashCode.stream().flatMap(s -> Stream.of(s + "Aa", s + "BB")).toList();
+    }
+    assertRejectsSpec("Notification", "{url: 'http://a', names: " + sameHashCode + "}");
+    assertRejectsSpec("Notification", "{url: 'http://" + "a".repeat(1_000_000) + " '}");
+    assertRejectsSpec("Node", "{" + repeatNumbered("k%d: 1, ") + "}");
+    assertRejectsSpec("Node", "{" + repeatNumbered("k%d: 1, ", 120_000) + "}");
+    assertRejectsSpec("Cluster", "{heartbeatPeriod: " + "1s".repeat(100_000) + "}");
+    assertRejectsSpec("Cluster", "{heartbeatPeriod: '" + "1".repeat(300_000) + "'}");
+    for (String number : List.of(".inf", "-.inf", ".nan", "1e99", "9223372036854775808")) {
+      assertRejectsSpec("Cluster", "{missedHeartbeats: " + number + "}");
+      assertRejectsSpec("Notification", "{url: 'http://a', kinds: [%1$s, %1$s]}".formatted(number));
+    }
+  }
+
+  private static void assertRejectsSpec(String kind, String spec) {
+    String text =
+        "apiVersion: skep.dev/v1\nkind: %s\nmetadata: {name: default}\nspec: %s"
+            .formatted(kind, spec);
+    long start = cpuNanos();
+    ReadResult result =
+        ApplySetReader.read(
+            List.of(new ManifestFile("f.yml", text, "/w/f.yml", true)),
+            Inputs.none(),
+            Inputs.none(),
+            new ReadOptions("", "", Feature.ALL));
+    assertThat(Duration.ofNanos(cpuNanos() - start)).isLessThan(MAX_CPU_TIME);
+    assertThat(result).isInstanceOf(ReadResult.Rejected.class);
+    assertThat(result.problems())
+        .hasSizeLessThan(200)
+        .allMatch(problem -> problem.line() > 0 && problem.message().length() < 300);
   }
 
   private static String repeatNumbered(String item) {

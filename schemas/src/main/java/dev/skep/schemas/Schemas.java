@@ -8,33 +8,12 @@ import java.util.Locale;
 
 /** Provides the bundled JSON Schemas as strings. */
 public final class Schemas {
-  private static final String STACK_FILE = "stack-file.schema.json";
+  /** The {@code apiVersion} of all skep documents. */
+  public static final String API_VERSION = "skep.dev/v1";
 
   private Schemas() {}
 
-  /**
-   * Returns the stack file schema for editors. It covers everything that skep accepts, including
-   * variables.
-   */
-  public static String stackFile() {
-    return resource(STACK_FILE);
-  }
-
-  /**
-   * Returns the schema for one of skep's own kinds.
-   *
-   * @param kind the kind as written in a manifest, for example {@code Node}
-   */
-  public static String ofKind(String kind) {
-    return resource(fileNameOf(kind));
-  }
-
-  /** Returns the schema that accepts any document in a manifest directory. */
-  public static String manifest() {
-    return resource("manifest.schema.json");
-  }
-
-  /** Returns the file name of the schema that {@link #ofKind} returns. */
+  /** Returns the name of the schema file for a kind such as {@code Node}. */
   public static String fileNameOf(String kind) {
     return kind.toLowerCase(Locale.ROOT) + ".schema.json";
   }
@@ -45,10 +24,15 @@ public final class Schemas {
    * @param minorVersion the minor version, from 0 to 13
    */
   public static String compose(int minorVersion) {
-    return resource("compose-3." + minorVersion + ".schema.json");
+    return read("compose-3." + minorVersion + ".schema.json");
   }
 
-  private static String resource(String name) {
+  /**
+   * Returns the content of a schema file.
+   *
+   * @throws IllegalStateException if there is no such file
+   */
+  public static String read(String name) {
     try (InputStream in = Schemas.class.getResourceAsStream(name)) {
       if (in == null) {
         throw new IllegalStateException("schema " + name + " is missing from the jar");

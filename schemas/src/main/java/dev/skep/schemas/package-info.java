@@ -1,17 +1,14 @@
 /**
- * JSON Schemas for manifests and stack files, for completion and validation in editors.
+ * JSON Schemas for skep documents and Compose files. The release includes them for editors.
  *
- * <p>All schemas are generated from the definitions that the manifest parser validates against, and
- * a parser test keeps them in sync. The stack file schema is designed for editors. It accepts every
- * file that skep accepts and may accept more, because a JSON Schema cannot account for variables,
- * versions or cross-references. The schemas for individual Compose versions apply to a file after
- * interpolation and give the same results as the official schemas.
+ * <p>The schema of a {@code skep.dev/v1} kind, such as {@code node.schema.json}, is maintained by
+ * hand, and skep validates documents against it. {@code common.schema.json} has shared definitions,
+ * and {@code manifest.schema.json} lets editors select a schema by kind.
  *
- * <p>There is one schema for stack files and one for each of skep's own kinds. {@code
- * manifest.schema.json} selects among them based on the kind that a document declares.
- *
- * <p>Editors that use the YAML language server select a schema from a first line such as {@code #
- * yaml-language-server: $schema=stack-file.schema.json}.
+ * <p>The Compose schemas are generated from the definitions in {@code dev.skep.manifests.validate}.
+ * {@code stack-file.schema.json} is for editors and accepts at least every file that skep accepts.
+ * The schemas of individual Compose versions apply to a file after interpolation and give the same
+ * results as the official schemas.
  */
 @NullMarked
 package dev.skep.schemas;

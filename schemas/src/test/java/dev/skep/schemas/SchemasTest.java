@@ -6,7 +6,10 @@ import org.junit.jupiter.api.Test;
 
 class SchemasTest {
   @Test
-  void loadsStackFileSchema() {
-    assertThat(Schemas.stackFile()).startsWith("{").contains("\"services\"").endsWith("}\n");
+  void loadsSchemaByKindName() {
+    assertThat(Schemas.read(Schemas.fileNameOf("Node")))
+        .startsWith("{")
+        .contains("\"availability\"")
+        .endsWith("}\n");
   }
 }

@@ -71,11 +71,14 @@ class LayeringTest {
   }
 
   @Test
-  void manifestsDependOnlyOnApiAndYamlLibraries() {
+  void manifestsDependOnlyOnApiYamlAndJsonSchemaLibraries() {
     assertDependsOnlyOn(
         "dev.skep.manifests",
         "dev.skep.api..",
         "dev.skep.schemas..",
+        "com.networknt..",
+        "tools.jackson.databind",
+        "tools.jackson.databind.node",
         "org.snakeyaml..",
         "tools.jackson.core..",
         "tools.jackson.dataformat.yaml..");

@@ -20,9 +20,10 @@ import dev.skep.manifests.Source;
 import dev.skep.manifests.normalize.FileContext;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.tree.Problems;
-import dev.skep.manifests.validate.NativeKind;
-import dev.skep.manifests.validate.Validator;
+import dev.skep.manifests.validate.KindValidator;
+import dev.skep.manifests.validate.Suggestion;
 import dev.skep.manifests.yaml.YamlReader;
+import dev.skep.schemas.Schemas;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -30,6 +31,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +56,10 @@ public final class ApplySetReader {
   private final Problems problems = new Problems();
   private final InputRecorder recorder;
   private final StackCollector stacks;
-  private final ObjectDocuments objects;
+
+  /** The conversion for each kind. It receives documents that match the schema of the kind. */
+  private final Map<String, Consumer<Document>> conversions = new HashMap<>();
+
   private final Map<String, Position> definitions = new HashMap<>();
 
   private @Nullable DesiredCluster cluster;
@@ -68,7 +75,16 @@ public final class ApplySetReader {
     this.files = files;
     this.recorder = recorder;
     stacks = new StackCollector(options, scope, recorder, problems, this::register);
-    objects = new ObjectDocuments(scope);
+    ObjectDocuments objects = new ObjectDocuments(scope);
+    conversions.put("Cluster", document -> cluster = ClusterDocument.read(document));
+    conversions.put("Node", document -> nodes.add(objects.node(document)));
+    conversions.put("Network", document -> networks.add(objects.network(document)));
+    conversions.put("Secret", document -> secrets.add(objects.payload(document)));
+    conversions.put("Config", document -> configs.add(objects.payload(document)));
+    conversions.put("Policy", document -> policies.add(PolicyDocument.read(document)));
+    conversions.put(
+        "Notification", document -> notifications.add(NotificationDocument.read(document)));
+    conversions.put(StackCollector.KIND, stacks::read);
   }
 
   /**
@@ -177,13 +193,13 @@ public final class ApplySetReader {
     Optional<Tree> version = document.get("apiVersion");
     if (version.isEmpty()) {
       stacks.addCompose(file, document, onlyDocument);
-    } else if (!isText(version.get(), NativeKind.API_VERSION)) {
+    } else if (!isText(version.get(), Schemas.API_VERSION)) {
       stacks.addUnrecognized(
           file,
           version.get().position(),
-          "skep documents must have apiVersion: " + NativeKind.API_VERSION);
+          "skep documents must have apiVersion: " + Schemas.API_VERSION);
     } else {
-      kindOf(document).ifPresent(kind -> read(file, kind, document));
+      readNative(file, document);
     }
   }
 
@@ -191,62 +207,57 @@ public final class ApplySetReader {
     return tree instanceof Scalar scalar && scalar.text().equals(text);
   }
 
-  private Optional<NativeKind> kindOf(Mapping document) {
-    Optional<Tree> kindValue = document.get("kind");
-    if (kindValue.isEmpty() || !(kindValue.get() instanceof Scalar scalar)) {
-      problems.error(
-          document.position(), "the document is missing 'kind', for example 'kind: Stack'");
-      return Optional.empty();
-    }
-    Optional<NativeKind> kind = NativeKind.of(scalar.text());
-    if (kind.isEmpty()) {
-      problems.error(
-          scalar.position(),
-          "unknown kind '" + scalar.text() + "'" + NativeKind.suggestion(scalar.text()));
-    }
-    return kind;
-  }
-
-  private void read(ManifestFile file, NativeKind kind, Mapping tree) {
-    Problems schemaProblems = new Problems();
-    Validator.validate(tree, kind, schemaProblems);
-    problems.addAll(schemaProblems.inSourceOrder(List.of(file.name())));
-    if (schemaProblems.hasErrors()) {
+  private void readNative(ManifestFile file, Mapping tree) {
+    if (!(tree.at("kind") instanceof Scalar kindValue) || kindValue.isNull()) {
+      problems.error(tree.position(), "the document is missing 'kind', for example 'kind: Stack'");
       return;
     }
-    Document document =
-        new Document(
-            kind,
-            new Fields(tree, problems),
-            new FileContext(file.directory(), recorder::lookup, recorder::read));
-    register(kind, document.name(), document.namePosition());
-    switch (kind) {
-      case CLUSTER -> cluster = ClusterDocument.read(document);
-      case NODE -> nodes.add(objects.node(document));
-      case NETWORK -> networks.add(objects.network(document));
-      case SECRET -> secrets.add(objects.payload(document));
-      case CONFIG -> configs.add(objects.payload(document));
-      case POLICY -> policies.add(PolicyDocument.read(document));
-      case NOTIFICATION -> notifications.add(NotificationDocument.read(document));
-      case STACK -> stacks.read(file, document);
+    String kind = kindValue.text();
+    Consumer<Document> conversion = conversions.get(kind);
+    if (conversion == null) {
+      problems.error(kindValue.position(), "unknown kind '" + kind + "'" + unknownKindHint(kind));
+      return;
     }
+    Problems schemaProblems = new Problems();
+    KindValidator.BUNDLED.validate(
+        kind,
+        kind.equals(StackCollector.KIND) ? StackCollector.envelope(tree) : tree,
+        schemaProblems);
+    problems.addAll(schemaProblems.inSourceOrder(List.of(file.name())));
+    if (!schemaProblems.hasErrors()) {
+      FileContext context = new FileContext(file.directory(), recorder::lookup, recorder::read);
+      Document document = new Document(kind, file, new Fields(tree, problems), context);
+      register(kind, document.name(), document.namePosition());
+      conversion.accept(document);
+    }
+  }
+
+  private String unknownKindHint(String kind) {
+    return switch (kind) {
+      case "Deployment", "DaemonSet", "StatefulSet", "Service", "Pod", "Job", "CronJob" ->
+          "; define services in a Stack";
+      case "ConfigMap" -> "; use kind Config";
+      case "Namespace" -> "; use a Stack to group related resources";
+      default -> {
+        Set<String> kinds = new TreeSet<>(conversions.keySet());
+        String hint = Suggestion.forName(kind, kinds);
+        yield hint.isEmpty() ? "; valid kinds are " + String.join(", ", kinds) : hint;
+      }
+    };
   }
 
   /**
    * Registers a resource and returns whether it is new. A duplicate is an error because it is
    * unclear which definition should apply.
    */
-  private boolean register(NativeKind kind, String name, Position at) {
+  private boolean register(String kind, String name, Position at) {
     Position previous = definitions.putIfAbsent(kind + "/" + name, at);
     if (previous != null) {
       problems.error(
           at,
           "%s '%s' is already defined in %s%s"
               .formatted(
-                  kind.kindName(),
-                  name,
-                  previous.file(),
-                  previous.line() > 0 ? ":" + previous.line() : ""));
+                  kind, name, previous.file(), previous.line() > 0 ? ":" + previous.line() : ""));
     }
     return previous == null;
   }

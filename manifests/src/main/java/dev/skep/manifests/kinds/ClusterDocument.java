@@ -27,25 +27,18 @@ final class ClusterDocument {
   /** Maximum certificate lifetime. Swarm's root CA is itself valid for 20 years. */
   private static final Duration MAX_EXPIRY = Duration.ofDays(20 * 365);
 
-  private static final int MAX_MISSED_HEARTBEATS = 1_000;
-  private static final int MAX_HISTORY = 1_000;
-
   private ClusterDocument() {}
 
   static DesiredCluster read(Document document) {
     Fields spec = document.spec();
-    if (!document.name().equals(Cluster.NAME)) {
-      document.reject(
-          "the cluster must be named '" + Cluster.NAME + "', not '" + document.name() + "'");
-    }
     String pool = spec.text("addressPool");
-    Integer subnetSize = number(spec, "subnetSize", 1, Integer.SIZE);
+    Integer subnetSize = number(spec, "subnetSize");
     checkPool(spec, pool, subnetSize);
     return new DesiredCluster(
         document.labels(),
         duration(spec, "heartbeatPeriod", MIN_HEARTBEAT, MAX_HEARTBEAT),
-        number(spec, "missedHeartbeats", 1, MAX_MISSED_HEARTBEATS),
-        number(spec, "taskHistoryLimit", -1, MAX_HISTORY),
+        number(spec, "missedHeartbeats"),
+        number(spec, "taskHistoryLimit"),
         pool.isEmpty() ? null : pool,
         subnetSize,
         duration(spec, "certificateExpiry", MIN_EXPIRY, MAX_EXPIRY));
@@ -63,21 +56,8 @@ final class ClusterDocument {
     return duration.toString().substring("PT".length()).toLowerCase(java.util.Locale.ROOT);
   }
 
-  private static @Nullable Integer number(Fields spec, String key, int min, int max) {
-    if (spec.text(key).isEmpty()) {
-      return null;
-    }
-    try {
-      int number = Integer.parseInt(spec.text(key));
-      if (number >= min && number <= max) {
-        return number;
-      }
-    } catch (NumberFormatException e) {
-      // The integer does not fit in 32 bits. The error is reported below.
-    }
-    spec.reject(
-        key, "'" + key + "' must be between " + min + " and " + max + ", not " + spec.text(key));
-    return null;
+  private static @Nullable Integer number(Fields spec, String key) {
+    return spec.mapping().get(key).map(value -> (int) value.number()).orElse(null);
   }
 
   /**

@@ -5,17 +5,17 @@ import dev.skep.api.wire.json.Position;
 import dev.skep.manifests.normalize.FileContext;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.tree.Problems;
-import dev.skep.manifests.validate.NativeKind;
 import java.util.Map;
 
 /**
- * A validated native skep document.
+ * A native skep document that matches the schema of its kind.
  *
- * @param kind the kind of the document
+ * @param kind the kind of the document, such as {@code Node}
+ * @param file the file that contains the document
  * @param fields the content of the document
  * @param context the variables and files that the document can reference
  */
-record Document(NativeKind kind, Fields fields, FileContext context) {
+record Document(String kind, ManifestFile file, Fields fields, FileContext context) {
   String name() {
     return metadata().text("name");
   }

@@ -1,8 +1,8 @@
 package dev.skep.manifests.kinds;
 
 import dev.skep.api.wire.json.Tree;
-import dev.skep.manifests.validate.NativeKind;
 import dev.skep.manifests.yaml.YamlWriter;
+import dev.skep.schemas.Schemas;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -16,10 +16,11 @@ public final class DocumentWriter {
   /**
    * Returns the YAML text of a document.
    *
+   * @param kind the kind of the document, such as {@code Node}
    * @param labels the labels; omitted from the output if there are none
    * @param spec the fields of the spec; omitted from the output if empty
    */
-  public static String write(NativeKind kind, Tree name, Tree labels, Map<String, Tree> spec) {
+  public static String write(String kind, Tree name, Tree labels, Map<String, Tree> spec) {
     Map<String, Tree> metadata = new LinkedHashMap<>();
     metadata.put("name", name);
     if (labels.isPresent()) {
@@ -31,9 +32,9 @@ public final class DocumentWriter {
       document.put("spec", Tree.of(spec));
     }
     return "apiVersion: "
-        + NativeKind.API_VERSION
+        + Schemas.API_VERSION
         + "\nkind: "
-        + kind.kindName()
+        + kind
         + "\n"
         + YamlWriter.write(Tree.of(document));
   }

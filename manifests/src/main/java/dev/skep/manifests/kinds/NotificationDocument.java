@@ -41,14 +41,6 @@ final class NotificationDocument {
   private static final int MAX_BODY_LENGTH = 16 * 1024;
 
   /**
-   * Maximum length of the CA bundle in characters. This is enough for an organization's own CAs.
-   * For comparison, a bundle of all public CAs has about 200,000 characters.
-   */
-  private static final int MAX_CA_LENGTH = 64 * 1024;
-
-  private static final Pattern URL = Pattern.compile("(https?://[^\\s/]|\\{\\{secret:)\\S*");
-
-  /**
    * Matches a valid HTTP header: the name is a token and the value is a single line (RFC 9110,
    * sections 5.1 and 5.5).
    */
@@ -73,10 +65,7 @@ final class NotificationDocument {
 
   private Notification.Spec read() {
     String url = spec.text("url");
-    if (!URL.matcher(url).matches()) {
-      spec.reject(
-          "url", "'url' must start with https:// or http://, or be a {{secret:NAME}} reference");
-    } else if (WebhookTemplate.placeholders(url).findAny().isEmpty()
+    if (WebhookTemplate.placeholders(url).findAny().isEmpty()
         && !WebhookUrl.validate(url).isEmpty()) {
       spec.reject("url", "'url' " + WebhookUrl.validate(url));
     }
@@ -119,9 +108,7 @@ final class NotificationDocument {
    * if it is valid.
    */
   private static String validateCertificates(String text) {
-    if (text.length() > MAX_CA_LENGTH) {
-      return "is longer than " + MAX_CA_LENGTH + " characters";
-    } else if (text.contains("PRIVATE KEY-----")) {
+    if (text.contains("PRIVATE KEY-----")) {
       return "contains a private key; remove the key and provide only the certificate";
     } else if (!text.contains("-----BEGIN CERTIFICATE-----")) {
       return "does not contain a certificate; provide PEM text that starts with -----BEGIN"

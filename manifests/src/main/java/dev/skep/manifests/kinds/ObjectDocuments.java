@@ -13,23 +13,15 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
 import dev.skep.manifests.support.SourceLocator;
 import dev.skep.manifests.tree.Fields;
-import dev.skep.manifests.validate.NativeKind;
 import dev.skep.manifests.values.InvalidValueException;
 import java.util.Base64;
-import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Reads Node, Network, Secret and Config documents. */
 record ObjectDocuments(ReadScope scope) {
-  private static final List<String> CONTENT_KEYS =
-      List.of("file", "content", "base64", "environment");
-
   DesiredNode node(Document document) {
-    if (document.name().isBlank()) {
-      document.reject("a node name is required; use the node's hostname or ID");
-    }
     return new DesiredNode(
         document.name(),
         document.labels(),
@@ -70,24 +62,12 @@ record ObjectDocuments(ReadScope scope) {
       return new DesiredPayload(document.name(), document.labels(), true, Bytes.EMPTY);
     }
     Fields spec = document.spec();
-    List<String> contentKeys =
-        CONTENT_KEYS.stream()
-            .filter(contentKey -> spec.mapping().get(contentKey).isPresent())
-            .toList();
-    if (contentKeys.size() > 1) {
-      document
-          .problems()
-          .error(
-              spec.mapping().entry(contentKeys.getLast()).orElseThrow().key(),
-              "'"
-                  + contentKeys.getFirst()
-                  + "' already specifies the content; use only one content source");
-      return new DesiredPayload(document.name(), document.labels(), true, Bytes.EMPTY);
-    }
-    Bytes content = contentKeys.isEmpty() ? null : content(document, contentKeys.getFirst());
+    // The schema allows at most one key, which selects the content source.
+    String source = spec.mapping().names().stream().findFirst().orElse("");
+    Bytes content = source.isEmpty() ? null : content(document, source);
     if (content != null) {
       PayloadRules.checkInManifest(kind(document), content.length())
-          .forEach(violation -> spec.reject(contentKeys.getFirst(), violation.manifestMessage()));
+          .forEach(violation -> spec.reject(source, violation.manifestMessage()));
     }
     return new DesiredPayload(
         document.name(),
@@ -101,7 +81,7 @@ record ObjectDocuments(ReadScope scope) {
   }
 
   private static String kindName(Document document) {
-    return document.kind().kindName().toLowerCase(Locale.ROOT);
+    return document.kind().toLowerCase(Locale.ROOT);
   }
 
   private static @Nullable Bytes content(Document document, String contentKey) {
@@ -137,7 +117,7 @@ record ObjectDocuments(ReadScope scope) {
   }
 
   private static boolean isSecret(Document document) {
-    return document.kind() == NativeKind.SECRET;
+    return document.kind().equals("Secret");
   }
 
   private static @Nullable Bytes file(Document document, String declaredPath) {

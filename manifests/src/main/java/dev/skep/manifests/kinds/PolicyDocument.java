@@ -19,25 +19,11 @@ final class PolicyDocument {
    */
   private static final int MAX_SCHEMA_LENGTH = 64 * 1024;
 
-  /**
-   * Maximum length of a policy's message in characters, which amounts to a few lines of terminal
-   * output.
-   */
-  private static final int MAX_MESSAGE_LENGTH = 1_000;
-
   private PolicyDocument() {}
 
   static DesiredPolicy read(Document document) {
     ObjectDocuments.checkName(document, NameRules.validateObjectName(document.name()));
     Fields spec = document.spec();
-    String message = spec.text("message").strip();
-    if (message.isEmpty() || message.length() > MAX_MESSAGE_LENGTH) {
-      spec.reject(
-          "message",
-          "'message' must explain the rule and how to comply with it, in 1 to "
-              + MAX_MESSAGE_LENGTH
-              + " characters");
-    }
     if (JsonWriter.compact(spec.mapping().at("schema")).length() > MAX_SCHEMA_LENGTH) {
       spec.reject(
           "schema",
@@ -50,7 +36,7 @@ final class PolicyDocument {
         document.name(),
         document.labels(),
         spec.mapping().at("schema"),
-        message,
+        spec.text("message").strip(),
         spec.text("enforce").isEmpty()
             ? Enforcement.REFUSE
             : Enforcement.valueOf(spec.text("enforce").toUpperCase(Locale.ROOT)),

@@ -16,7 +16,6 @@ import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.Source;
 import dev.skep.manifests.normalize.FileContext.FileAccess;
 import dev.skep.manifests.tree.Problems;
-import dev.skep.manifests.validate.NativeKind;
 import dev.skep.manifests.values.InvalidValueException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -34,6 +33,8 @@ import java.util.Set;
  * manifest itself.
  */
 final class StackCollector {
+  static final String KIND = "Stack";
+
   /** Maximum size of a referenced Compose file in bytes. Real files are far smaller. */
   private static final int MAX_BYTES = 4 * 1024 * 1024;
 
@@ -58,7 +59,7 @@ final class StackCollector {
    */
   @FunctionalInterface
   interface DefinitionRegistry {
-    boolean register(NativeKind kind, String name, Position at);
+    boolean register(String kind, String name, Position at);
   }
 
   private record ComposeDocument(ManifestFile file, Mapping document, boolean onlyDocument) {
@@ -122,35 +123,32 @@ final class StackCollector {
     return stacks.stream().sorted(Comparator.comparing(DesiredStack::name)).toList();
   }
 
+  /** Returns a Stack document without its Compose content, which the manifest reader validates. */
+  static Mapping envelope(Mapping document) {
+    return document.mapValue(
+        "spec", spec -> spec instanceof Mapping ? Mapping.empty(spec.position()) : spec);
+  }
+
   /** Reads a document of kind Stack. */
-  void read(ManifestFile file, Document document) {
+  void read(Document document) {
     Optional<String> nameError = NameRules.validateObjectName(document.name());
     if (nameError.isPresent()) {
       document.reject("invalid stack: " + nameError.get());
       return;
     }
-    Optional<Tree> spec = document.tree().get("spec");
     Optional<Tree> files = document.tree().get("file");
-    if (spec.isPresent() == files.isPresent()) {
-      document.reject(
-          "a Stack must have exactly one of 'spec' (inline Compose content) and 'file' (the path of"
-              + " a Compose file)");
-    } else if (scope == ReadScope.NAMES) {
+    if (scope == ReadScope.NAMES) {
       files.ifPresent(declared -> names(declared).forEach(name -> include(document, name)));
       stacks.add(emptyStack(document.name()));
     } else if (files.isPresent()) {
-      readFiles(file, document, files.get());
-    } else if (spec.get() instanceof Mapping inline) {
+      readFiles(document, files.get());
+    } else {
       accept(
           ManifestReader.readDocuments(
-              List.of(inline),
+              List.of(document.spec().mapping()),
               recorder::lookup,
               recorder::read,
-              options.forStack(document.name(), file.directory())));
-    } else {
-      problems.error(
-          spec.get().position(),
-          "'spec' must be a mapping with 'services', not " + spec.get().kindName());
+              options.forStack(document.name(), document.file().directory())));
     }
   }
 
@@ -172,7 +170,8 @@ final class StackCollector {
     return new DesiredStack(name, "", List.of(), List.of(), List.of(), List.of());
   }
 
-  private void readFiles(ManifestFile file, Document document, Tree declared) {
+  private void readFiles(Document document, Tree declared) {
+    ManifestFile file = document.file();
     List<Tree> names = names(declared);
     List<Source> sources = new ArrayList<>();
     String directory = file.directory();
@@ -185,7 +184,7 @@ final class StackCollector {
       load(document.context().files(), path, displayName(file.name(), text, path), name.position())
           .ifPresent(sources::add);
     }
-    if (sources.size() == names.size() && !sources.isEmpty()) {
+    if (sources.size() == names.size()) {
       included.addAll(sources);
       accept(
           ManifestReader.read(
@@ -193,8 +192,6 @@ final class StackCollector {
               recorder::lookup,
               recorder::read,
               options.forStack(document.name(), directory)));
-    } else if (names.isEmpty()) {
-      problems.error(declared.position(), "'file' must list at least one file");
     }
   }
 
@@ -288,7 +285,7 @@ final class StackCollector {
 
   private void readCompose(String name, List<ComposeDocument> files) {
     Position at = files.getFirst().document().position();
-    if (!registry.register(NativeKind.STACK, name, at)) {
+    if (!registry.register(KIND, name, at)) {
       return;
     }
     if (scope == ReadScope.NAMES) {

@@ -5,7 +5,6 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.kinds.DocumentWriter;
-import dev.skep.manifests.validate.NativeKind;
 import dev.skep.manifests.yaml.YamlWriter;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -128,7 +127,7 @@ public final class ImportDirectory {
         SwarmNetwork settings = SwarmNetwork.of(network, swarm.cluster(), report);
         documents.add(
             DocumentWriter.write(
-                NativeKind.NETWORK,
+                "Network",
                 network.at("Name"),
                 SwarmSnapshot.sortedMapping(settings.labels()),
                 settings.toDocumentSpec()));
@@ -154,7 +153,7 @@ public final class ImportDirectory {
       } else {
         documents.add(
             DocumentWriter.write(
-                NativeKind.CONFIG,
+                "Config",
                 config.at("Name"),
                 SwarmSnapshot.sortedMapping(SwarmSnapshot.labels(config)),
                 Map.of("file", Tree.of("./" + path))));
@@ -184,7 +183,7 @@ public final class ImportDirectory {
       }
       documents.add(
           DocumentWriter.write(
-              NativeKind.NODE,
+              "Node",
               Tree.of(SwarmSnapshot.hostname(node)),
               SwarmSnapshot.sortedMapping(SwarmSnapshot.labels(spec)),
               active ? Map.of() : Map.of("availability", availability)));

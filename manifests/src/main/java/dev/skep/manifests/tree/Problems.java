@@ -85,6 +85,11 @@ public final class Problems {
     return collected.size() >= MAX_PROBLEMS;
   }
 
+  /** Returns whether a problem was dropped because the maximum number was reached. */
+  public boolean hasOverflowed() {
+    return overflowed;
+  }
+
   /** Returns whether any error has been reported. */
   public boolean hasErrors() {
     return !errorPositions.isEmpty();

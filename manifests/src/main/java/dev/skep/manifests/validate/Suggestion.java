@@ -38,6 +38,15 @@ public final class Suggestion {
         .orElse("");
   }
 
+  /** Returns a hint if the key starts with a space character that YAML does not treat as one. */
+  static Optional<String> forLeadingSpace(String key) {
+    return !key.isEmpty() && key.charAt(0) > '~' && Character.isSpaceChar(key.charAt(0))
+        ? Optional.of(
+            "; the key starts with a non-ASCII space, possibly copied from a web page; replace it"
+                + " with a regular space")
+        : Optional.empty();
+  }
+
   /**
    * Returns a "did you mean" hint for an unknown name, or an empty string if no known name is
    * similar.

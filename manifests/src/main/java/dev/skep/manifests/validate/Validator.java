@@ -17,11 +17,13 @@ import dev.skep.manifests.validate.ValueSchema.ObjectSchema;
 import dev.skep.manifests.validate.ValueSchema.OneOf;
 import dev.skep.manifests.validate.ValueSchema.ScalarSchema;
 import dev.skep.manifests.validate.ValueSchema.Since;
+import dev.skep.schemas.Schemas;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Validates a file against its schema and reports every violation. */
+/** Validates a Compose file against its schema and reports every violation. */
 public final class Validator {
   private final int version;
   private final Problems problems;
@@ -38,12 +40,6 @@ public final class Validator {
    */
   public static void validate(Mapping file, int version, Problems problems) {
     new Validator(version, problems).check(file, ComposeSchema.FILE, "the file");
-  }
-
-  /** Validates a native skep document. */
-  public static void validate(Mapping document, NativeKind kind, Problems problems) {
-    new Validator(ComposeVersion.LATEST_MINOR, problems)
-        .check(document, KindSchemas.of(kind), "the document");
   }
 
   private void check(Tree tree, ValueSchema declared, String subject) {
@@ -163,7 +159,7 @@ public final class Validator {
     return tree.kindName();
   }
 
-  private static String abbreviate(String text) {
+  static String abbreviate(String text) {
     int limit = 60; // This is long enough to recognize a value and short enough to fit on one line.
     return text.length() <= limit ? text : text.substring(0, limit) + "…";
   }
@@ -243,12 +239,12 @@ public final class Validator {
   }
 
   private String unknownKeyHint(String name, ObjectSchema keyed) {
-    if (!name.isEmpty() && name.charAt(0) > '~' && Character.isSpaceChar(name.charAt(0))) {
-      return "; the key starts with a non-ASCII space, possibly copied from a web page; replace it"
-          + " with a regular space";
+    Optional<String> leadingSpace = Suggestion.forLeadingSpace(name);
+    if (leadingSpace.isPresent()) {
+      return leadingSpace.get();
     }
     if (name.equals("kind") && keyed.keys().containsKey("services")) {
-      return "; if this is a skep document, add 'apiVersion: " + NativeKind.API_VERSION + "'";
+      return "; if this is a skep document, add 'apiVersion: " + Schemas.API_VERSION + "'";
     }
     String suggestion = Suggestion.forKey(name, keyed.keyNames(version));
     if (suggestion.isEmpty() && version >= ValueSchema.COMPOSE_SPEC) {

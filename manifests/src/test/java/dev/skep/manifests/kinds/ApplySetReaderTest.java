@@ -11,14 +11,18 @@ import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.Problem;
 import dev.skep.api.model.Node;
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.Inputs;
 import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.support.Feature;
+import dev.skep.schemas.Schemas;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class ApplySetReaderTest {
@@ -321,7 +325,7 @@ class ApplySetReaderTest {
     assertThat(problems(HEADER + "Node\nmetadata: {name: x}\nspec: {availability: drained}\n"))
         .containsExactly(
             "all.yml:4:22: 'availability' must be active or pause or drain, not the string"
-                + " 'drained'");
+                + " 'drained'; did you mean 'drain'?");
     assertThat(problems(HEADER + "Node\nspec: {}\n"))
         .containsExactly("all.yml:1:1: the document is missing the required key 'metadata'");
     assertThat(
@@ -334,12 +338,17 @@ class ApplySetReaderTest {
                 assertThat(subnet).contains("invalid subnet 10.0.0.0/33: use IPv4 CIDR notation"));
     assertThat(problems(HEADER + "Cluster\nmetadata: {name: prod}\nspec: {subnetSize: 31}\n"))
         .satisfiesExactly(
-            name -> assertThat(name).contains("the cluster must be named 'default', not 'prod'"),
-            size -> assertThat(size).contains("must be between 8 and 29, not 31"));
+            name -> assertThat(name).contains("'name' must be default, not the string 'prod'"),
+            size -> assertThat(size).contains("must be between 1 and 29, not 31"));
     assertThat(
             problems(HEADER + "Secret\nmetadata: {name: s}\nspec: {file: no, environment: NO}\n"))
         .containsExactly(
-            "all.yml:4:18: 'file' already specifies the content; use only one content source");
+            "all.yml:4:18: 'spec' must have only one content source: 'file', 'environment',"
+                + " 'content' or 'base64'");
+    assertThat(problems(HEADER + "Cluster\nmetadata: {name: default}\nspec: {subnetSize: 4}\n"))
+        .singleElement()
+        .asString()
+        .contains("must be between 8 and 29, not 4");
     assertThat(problems(HEADER + "Secret\nmetadata: {name: s}\nspec: {file: no}\n"))
         .containsExactly("all.yml:4:14: the file /git/no does not exist");
     assertThat(problems(HEADER + "Secret\nmetadata: {name: s}\nspec: {environment: NO}\n"))
@@ -347,7 +356,25 @@ class ApplySetReaderTest {
     assertThat(problems(HEADER + "Stack\nmetadata: {name: s}\n"))
         .singleElement()
         .asString()
-        .startsWith("all.yml:3:18: a Stack must have exactly one of 'spec'");
+        .startsWith("all.yml:1:1: the document must have exactly one of 'spec'");
+  }
+
+  @Test
+  void supportsEveryKindThatTheEditorSchemaLists() {
+    Tree manifest = JsonReader.read(Schemas.read("manifest.schema.json")).at("then");
+    List<String> kinds = manifest.at("properties").at("kind").at("enum").strings();
+
+    assertThat(problems(HEADER + "Unheard\n"))
+        .singleElement()
+        .asString()
+        .endsWith("valid kinds are " + String.join(", ", new TreeSet<>(kinds)));
+    assertThat(manifest.at("allOf").items())
+        .map(rule -> rule.at("then").at("$ref").text())
+        .isEqualTo(kinds.stream().map(Schemas::fileNameOf).toList());
+    assertThat(kinds)
+        .allSatisfy(kind ->
+            assertThat(problems(HEADER + kind + "\nmetadata: 5\n"))
+                .contains("all.yml:3:11: 'metadata' must be a mapping, not 5"));
   }
 
   @Test

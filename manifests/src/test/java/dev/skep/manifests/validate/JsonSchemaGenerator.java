@@ -11,7 +11,6 @@ import dev.skep.manifests.validate.ValueSchema.ObjectSchema;
 import dev.skep.manifests.validate.ValueSchema.OneOf;
 import dev.skep.manifests.validate.ValueSchema.ScalarSchema;
 import dev.skep.manifests.validate.ValueSchema.Since;
-import dev.skep.schemas.Schemas;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,7 +18,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Generates JSON Schemas, as maps and lists, from the schemas that the manifest reader uses.
+ * Generates the Compose JSON Schemas, as maps and lists, from the schemas that the manifest reader
+ * uses.
  *
  * <p>The schema for editors covers all Compose versions. Where a number, a boolean or a formatted
  * value is expected, it also accepts a string with a variable, because the variable's value is not
@@ -73,49 +73,6 @@ final class JsonSchemaGenerator {
     schema.put("title", "skep stack file");
     schema.put("description", "A Compose file for skep, version 3.0 to 3.13.");
     schema.putAll(new JsonSchemaGenerator(true, ValueSchema.COMPOSE_SPEC).of(ComposeSchema.FILE));
-    return schema;
-  }
-
-  /** Returns the schema of one of skep's native document kinds. */
-  static Map<String, Object> document(NativeKind kind) {
-    Map<String, Object> schema = new LinkedHashMap<>();
-    schema.put("$schema", "https://json-schema.org/draft/2020-12/schema");
-    schema.put("title", "skep " + kind.kindName());
-    schema.put("description", "A skep document with apiVersion " + NativeKind.API_VERSION + ".");
-    schema.putAll(
-        new JsonSchemaGenerator(false, ComposeVersion.LATEST_MINOR).of(KindSchemas.of(kind)));
-    if (kind == NativeKind.STACK) {
-      Map<String, Object> properties = new TreeMap<>();
-      ((Map<?, ?>) schema.getOrDefault("properties", Map.of()))
-          .forEach((key, value) -> properties.put(key.toString(), value));
-      properties.put("spec", Map.of("$ref", "stack-file.schema.json"));
-      schema.put("properties", properties);
-    }
-    return schema;
-  }
-
-  /** Returns the schema of any document in a manifest directory. */
-  static Map<String, Object> anyDocument() {
-    Map<String, Object> schema = new LinkedHashMap<>();
-    schema.put("$schema", "https://json-schema.org/draft/2020-12/schema");
-    schema.put("title", "skep manifest");
-    schema.put("description", "A skep document or a Compose file.");
-    List<Map<String, Object>> cases = new ArrayList<>();
-    for (NativeKind kind : NativeKind.values()) {
-      Map<String, Object> when = new LinkedHashMap<>();
-      when.put("properties", Map.of("kind", Map.of("const", kind.kindName())));
-      when.put("required", List.of("apiVersion", "kind"));
-      Map<String, Object> rule = new LinkedHashMap<>();
-      rule.put("if", when);
-      rule.put("then", Map.of("$ref", Schemas.fileNameOf(kind.kindName())));
-      cases.add(rule);
-    }
-    Map<String, Object> compose = new LinkedHashMap<>();
-    compose.put("if", Map.of("not", Map.of("required", List.of("apiVersion"))));
-    compose.put("then", Map.of("$ref", "stack-file.schema.json"));
-    cases.add(compose);
-    schema.put("type", "object");
-    schema.put("allOf", cases);
     return schema;
   }
 

@@ -18,8 +18,9 @@ import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /**
- * Checks that the JSON Schema files match the schemas that the reader validates against. After
- * changing a schema, run this test with {@code -Dskep.schema.write=true} to regenerate the files.
+ * Checks that the Compose JSON Schema files match the schemas that the reader validates against.
+ * After changing a schema, run this test with {@code -Dskep.schema.write=true} to regenerate the
+ * files.
  */
 class SchemaFilesTest {
   private static final Path SCHEMA_DIRECTORY =
@@ -32,10 +33,6 @@ class SchemaFilesTest {
     for (int version = 0; version <= ComposeVersion.LATEST_MINOR; version++) {
       schemas.put("compose-3." + version + ".schema.json", JsonSchemaGenerator.version(version));
     }
-    for (NativeKind kind : NativeKind.values()) {
-      schemas.put(Schemas.fileNameOf(kind.kindName()), JsonSchemaGenerator.document(kind));
-    }
-    schemas.put("manifest.schema.json", JsonSchemaGenerator.anyDocument());
     return schemas;
   }
 
@@ -61,7 +58,7 @@ class SchemaFilesTest {
 
   @Test
   void jarContainsAllComposeSchemas() {
-    assertThat(Schemas.stackFile()).isNotBlank();
+    assertThat(Schemas.read("stack-file.schema.json")).isNotBlank();
     for (int version = 0; version <= ComposeVersion.LATEST_MINOR; version++) {
       assertThat(Schemas.compose(version)).contains("version 3." + version);
     }

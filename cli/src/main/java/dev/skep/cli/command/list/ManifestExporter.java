@@ -3,7 +3,6 @@ package dev.skep.cli.command.list;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.kinds.DocumentWriter;
-import dev.skep.manifests.validate.NativeKind;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -94,26 +93,26 @@ public final class ManifestExporter {
   private static String document(
       Listing<?> listing, Tree object, Tree detail, Set<String> ambiguous) {
     return switch (listing.kind()) {
-      case "cluster" -> text(NativeKind.CLUSTER, object.at("name"), object, clusterSpec(object));
+      case "cluster" -> text("Cluster", object.at("name"), object, clusterSpec(object));
       case "node" -> {
         String hostname = object.at("hostname").text();
         Tree name = ambiguous.contains(hostname) ? object.at("id") : object.at("hostname");
-        yield text(NativeKind.NODE, name, object, pick(object, "availability", "role"));
+        yield text("Node", name, object, pick(object, "availability", "role"));
       }
-      case "network" -> text(NativeKind.NETWORK, object.at("name"), object, networkSpec(object));
-      case "secret" -> text(NativeKind.SECRET, object.at("name"), object, Map.of());
+      case "network" -> text("Network", object.at("name"), object, networkSpec(object));
+      case "secret" -> text("Secret", object.at("name"), object, Map.of());
       case "config" ->
-          text(NativeKind.CONFIG, object.at("name"), object, content(detail.at("content").text()));
-      case "policy" -> text(NativeKind.POLICY, object.at("name"), object, policySpec(object));
+          text("Config", object.at("name"), object, content(detail.at("content").text()));
+      case "policy" -> text("Policy", object.at("name"), object, policySpec(object));
       case "notification" ->
-          text(NativeKind.NOTIFICATION, object.at("name"), object, notificationSpec(object));
+          text("Notification", object.at("name"), object, notificationSpec(object));
       case "stack" -> stack(object.at("name"), detail.at("manifest").text());
       default ->
           throw new IllegalArgumentException("cannot export a manifest for kind " + listing.kind());
     };
   }
 
-  private static String text(NativeKind kind, Tree name, Tree object, Map<String, Tree> spec) {
+  private static String text(String kind, Tree name, Tree object, Map<String, Tree> spec) {
     return DocumentWriter.write(kind, name, object.at("labels"), spec);
   }
 
@@ -203,8 +202,7 @@ public final class ManifestExporter {
 
   private static String stack(Tree name, String manifest) {
     StringBuilder out =
-        new StringBuilder(text(NativeKind.STACK, name, Scalar.NULL_VALUE, Map.of()))
-            .append("spec:\n");
+        new StringBuilder(text("Stack", name, Scalar.NULL_VALUE, Map.of())).append("spec:\n");
     manifest.lines().forEach(line -> out.append(line.isEmpty() ? "" : INDENT + line).append('\n'));
     return out.toString();
   }
