@@ -17,7 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Unpacks, copies and runs the release tarball. The tarball is assembled from the current build
- * unless {@code -Dskep.tarball} specifies one.
+ * unless {@code -Dskep.tarball} specifies one. Every program runs in a mount namespace that hides
+ * the directory in which the tarball was built, so the test requires root.
  */
 class DistributionIT {
   /**
@@ -27,10 +28,16 @@ class DistributionIT {
   private static final int TIMEOUT_SECONDS = 1200;
 
   private static final double MIN_CACHE_HIT_RATIO = 0.9;
+
+  /** Matches a warning or error that the JVM prints, as opposed to a line of the daemon log. */
+  private static final String JVM_MESSAGE =
+      "\\[(warning|error) *]|\\[(aot|cds)|VM warning|WARNING: |SLF4J";
+
   private static final String API_JAR = "skep-api-0.1.0-SNAPSHOT.jar";
 
   @TempDir private static Path files;
   private static Path unpacked;
+  private static Path buildDirectory;
 
   @BeforeAll
   static void unpack() throws Exception {
@@ -40,16 +47,12 @@ class DistributionIT {
       run(List.of("src/dist/assemble", assembled.toString()));
       tarball = assembled.resolve("skep.tar.gz").toString();
     }
-    run(List.of("tar", "-xzf", tarball, "-C", files.toString()));
-    unpacked = files.resolve("skep");
+    buildDirectory = Path.of(tarball).toRealPath().resolveSibling("skep");
+    Path parent = Files.createDirectory(files.resolve("install path"));
+    run(List.of("tar", "-xzf", tarball, "-C", parent.toString()));
+    unpacked = Files.createSymbolicLink(files.resolve("current"), parent.resolve("skep"));
     // One test runs the CLI as an unprivileged user.
     Files.setPosixFilePermissions(files, PosixFilePermissions.fromString("rwxr-xr-x"));
-  }
-
-  @Test
-  void cliAndDaemonLoadClassesFromCache() throws Exception {
-    assertThat(cliCacheHitRatio(unpacked)).isGreaterThan(MIN_CACHE_HIT_RATIO);
-    assertThat(daemonCacheHitRatio(unpacked)).isGreaterThan(MIN_CACHE_HIT_RATIO);
   }
 
   @Test
@@ -65,45 +68,84 @@ class DistributionIT {
       worker.join(manager, "worker");
       manager.apply("all", "services: {web: {image: web, deploy: {mode: global}}}");
       await().atMost(TIMEOUT_SECONDS, TimeUnit.SECONDS).until(() -> manager.runningTasks() == 2);
+      assertThat(List.of(manager.log(), worker.log()))
+          .allSatisfy(log -> assertThat(log).doesNotContainPattern(JVM_MESSAGE));
+
+      // Other tests run the CLI in-process, so check the real process and its exit code here.
+      String socket = "--socket=" + manager.api.socket();
+      Path cliClassLog = cliClassLog(unpacked, "service", "ls", socket);
+      assertThat(cacheHitRatio(cliClassLog)).isGreaterThan(MIN_CACHE_HIT_RATIO);
+      assertThat(loaded(cliClassLog, "com.networknt.")).isEmpty();
+      assertThat(run(skep(unpacked, "swarm", "init", socket), 1))
+          .contains("already part of a swarm");
     }
     assertThat(loaded(workerClassLog, "io.atomix.")).isEmpty();
     assertThat(loaded(workerClassLog, "dev.skep.controllers.driver.")).isEmpty();
     assertThat(loaded(managerClassLog, "com.fasterxml.jackson.core."))
         .as("classes of a second JSON library")
         .isEmpty();
+    assertThat(loaded(managerClassLog, "io.atomix.protocols.raft.impl.RaftContext "))
+        .as("a class from manager.jsa")
+        .singleElement()
+        .asString()
+        .endsWith("shared objects file (top)");
     assertThat(cacheHitRatio(workerClassLog)).isGreaterThan(MIN_CACHE_HIT_RATIO);
     assertThat(cacheHitRatio(managerClassLog)).isGreaterThan(MIN_CACHE_HIT_RATIO);
   }
 
   @Test
   void picocliIsCachedDespiteJava5Bytecode() throws Exception {
-    assertThat(loaded(cliClassLog(unpacked), "picocli.CommandLine "))
+    assertThat(loaded(cliClassLog(unpacked, "--help"), "picocli.CommandLine "))
         .singleElement()
         .asString()
         .contains("shared objects file");
   }
 
   @Test
-  void usesClassCacheWhenCopiedWithoutTimestamps() throws Exception {
-    Path copy = copyWithoutTimestamps("copy");
+  void cliLoadsSchemaLibraryOnlyForSkepDocuments() throws Exception {
+    Path compose = Files.writeString(files.resolve("stack.yml"), "services: {web: {image: web}}");
+    String document = unpacked.resolve("examples/cluster/nodes.yml").toString();
 
-    assertThat(daemonCacheHitRatio(copy)).isGreaterThan(MIN_CACHE_HIT_RATIO);
-    assertThat(cliCacheHitRatio(copy)).isGreaterThan(MIN_CACHE_HIT_RATIO);
+    assertThat(loaded(cliClassLog(unpacked, "validate", "-f", compose.toString()), "com.networknt."))
+        .isEmpty();
+    assertThat(loaded(cliClassLog(unpacked, "validate", "-f", document), "com.networknt."))
+        .isNotEmpty();
   }
 
   @Test
-  void userWithoutWriteAccessGetsHintAboutTimestamps() throws Exception {
-    Path copy = copyWithoutTimestamps("foreign");
-    List<String> asNobody = List.of("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups");
+  void includesSchemasForEditors() {
+    assertThat(unpacked.resolve("schemas/manifest.schema.json")).isNotEmptyFile();
+  }
 
-    String output = run(Stream.concat(asNobody.stream(), version(copy).stream()).toList());
+  @Test
+  void launcherWorksThroughLinksToFileAndDirectory() throws Exception {
+    Path home = Files.createDirectory(files.resolve("links"));
+    Files.createSymbolicLink(home.resolve("bin"), unpacked.resolve("bin"));
+    Path link = Files.createSymbolicLink(home.resolve("skep"), unpacked.resolve("bin/skep"));
 
-    assertThat(output)
+    assertThat(cliCacheHitRatio(home)).isGreaterThan(MIN_CACHE_HIT_RATIO);
+    assertThat(run(isolated(link.toString(), "--help"))).contains("Usage");
+  }
+
+  @Test
+  void copyWithoutTimestampsUsesCacheAfterUserWithWriteAccessRunsIt() throws Exception {
+    Path copy = copyWithoutTimestamps("copy");
+    List<String> asNobody =
+        isolated(
+            "setpriv",
+            "--reuid=65534",
+            "--regid=65534",
+            "--clear-groups",
+            copy.resolve("bin/skep").toString(),
+            "version",
+            "--socket=/nonexistent");
+
+    assertThat(run(asNobody))
         .contains("Startup is slow")
         .contains("preserve timestamps when copying (cp -a)");
-    assertThat(run(version(copy))).doesNotContain("Startup is slow");
-    assertThat(run(Stream.concat(asNobody.stream(), version(copy).stream()).toList()))
-        .doesNotContain("Startup is slow");
+    assertThat(daemonCacheHitRatio(copy)).isGreaterThan(MIN_CACHE_HIT_RATIO);
+    assertThat(cliCacheHitRatio(copy)).isGreaterThan(MIN_CACHE_HIT_RATIO);
+    assertThat(run(asNobody)).doesNotContain("Startup is slow");
   }
 
   @Test
@@ -115,51 +157,48 @@ class DistributionIT {
     content[10] ^= 2;
     Files.write(jar, content);
 
-    assertThat(run(version(copy))).contains("Startup is slow").contains("reinstall skep");
+    assertThat(run(skep(copy, "version", "--socket=/nonexistent"))).contains("Startup is slow").contains("reinstall skep");
     assertThat(cliCacheHitRatio(copy)).isZero();
     assertThat(daemonCacheHitRatio(copy)).isZero();
   }
 
-  /** Runs the CLI as a separate process. Other tests run it in-process. */
-  @Test
-  void cliConnectsToDaemonAndReportsResultInExitCode() throws Exception {
-    List<String> program = List.of(unpacked.resolve("bin/skepd").toString());
-    Path data = Files.createTempDirectory(files, "data");
-    try (SkepdProcess daemon = SkepdProcess.launch(program, data)) {
-      await().atMost(TIMEOUT_SECONDS, TimeUnit.SECONDS).until(daemon::isReady);
-      String skep = "SKEP_SOCKET=" + daemon.api.socket() + " " + unpacked.resolve("bin/skep");
-      String script =
-          "%1$s swarm init --advertise-addr 127.0.0.1 > first && ! %1$s swarm init 2> second"
-              .formatted(skep);
-
-      run(List.of("sh", "-c", "cd " + data + " && " + script));
-
-      assertThat(data.resolve("first")).content().contains("is now a manager");
-      assertThat(data.resolve("second")).content().contains("already part of a swarm");
-    }
-  }
-
   private static Path copyWithoutTimestamps(String name) throws Exception {
     Path copy = files.resolve(name);
-    run(List.of("cp", "-r", unpacked.toString(), copy.toString()));
+    run(List.of("cp", "-r", unpacked.toRealPath().toString(), copy.toString()));
     return copy;
   }
 
-  private static List<String> version(Path home) {
-    return List.of(home.resolve("bin/skep").toString(), "version", "--socket", "/nonexistent");
+  /** Wraps a command so that the build directory is empty and the unpacked release is read-only. */
+  private static List<String> isolated(String... command) {
+    String script =
+        """
+        if [ -d "$1" ]; then mount -t tmpfs hidden "$1"; fi
+        mount --bind -o ro "$2" "$2"
+        shift 2
+        exec "$@"
+        """;
+    Stream<String> wrapper =
+        Stream.of("unshare", "--mount", "sh", "-ec", script, "sh", buildDirectory, unpacked)
+            .map(Object::toString);
+    return Stream.concat(wrapper, Stream.of(command)).toList();
+  }
+
+  private static List<String> skep(Path home, String... arguments) {
+    return Stream.concat(isolated(home.resolve("bin/skep").toString()).stream(), Stream.of(arguments))
+        .toList();
   }
 
   /** Returns the fraction of classes that {@code skep version} loads from the class cache. */
   private static double cliCacheHitRatio(Path home) throws Exception {
-    return cacheHitRatio(cliClassLog(home));
+    return cacheHitRatio(cliClassLog(home, "version", "--socket=/nonexistent"));
   }
 
-  private static Path cliClassLog(Path home) throws Exception {
+  private static Path cliClassLog(Path home, String... arguments) throws Exception {
     Path log = Files.createTempFile(files, "command", ".classes");
     List<String> command =
         new ArrayList<>(List.of("env", "JAVA_TOOL_OPTIONS=" + classLoggingOption(log)));
-    command.addAll(version(home));
-    run(command);
+    command.addAll(skep(home, arguments));
+    assertThat(run(command)).doesNotContainPattern(JVM_MESSAGE);
     return log;
   }
 
@@ -168,7 +207,7 @@ class DistributionIT {
     Path log = Files.createTempFile(files, "daemon", ".classes");
     try (SkepdProcess daemon = launch(home, log)) {
       await().atMost(TIMEOUT_SECONDS, TimeUnit.SECONDS).until(daemon::isReady);
-      assertThat(daemon.log()).doesNotContain("ERROR").doesNotContain("[aot", "[cds");
+      assertThat(daemon.log()).doesNotContain("ERROR").doesNotContainPattern(JVM_MESSAGE);
     }
     return cacheHitRatio(log);
   }
@@ -176,7 +215,7 @@ class DistributionIT {
   /** Starts a daemon that logs the classes it loads. */
   private static SkepdProcess launch(Path home, Path log) throws IOException {
     List<String> program =
-        List.of(
+        isolated(
             "env",
             "SKEPD_JAVA_OPTS=" + classLoggingOption(log),
             home.resolve("bin/skepd").toString());
@@ -200,6 +239,10 @@ class DistributionIT {
 
   /** Runs a command, asserts that it succeeds, and returns its output. */
   private static String run(List<String> command) throws Exception {
+    return run(command, 0);
+  }
+
+  private static String run(List<String> command, int exitCode) throws Exception {
     Path output = Files.createTempFile(files, "output", ".log");
     ProcessBuilder builder =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
@@ -208,7 +251,7 @@ class DistributionIT {
     Process process = builder.start();
     try {
       assertThat(process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
-      assertThat(process.exitValue()).as("%s: %s", command, Files.readString(output)).isZero();
+      assertThat(process.exitValue()).as("%s: %s", command, Files.readString(output)).isEqualTo(exitCode);
       return Files.readString(output);
     } finally {
       process.descendants().forEach(ProcessHandle::destroy);
