@@ -1,6 +1,6 @@
 package dev.skep.manifests.validate;
 
-import static dev.skep.manifests.validate.ComposeSchema.PAIRS;
+import static dev.skep.manifests.validate.SharedSchemas.PAIRS;
 import static dev.skep.manifests.validate.ValueSchema.listOf;
 import static dev.skep.manifests.validate.ValueSchema.objectSchema;
 import static dev.skep.manifests.validate.ValueSchema.text;

@@ -1,7 +1,7 @@
 package dev.skep.manifests.validate;
 
-import static dev.skep.manifests.validate.ComposeSchema.OPTIONS;
-import static dev.skep.manifests.validate.ComposeSchema.PAIRS;
+import static dev.skep.manifests.validate.SharedSchemas.OPTIONS;
+import static dev.skep.manifests.validate.SharedSchemas.PAIRS;
 import static dev.skep.manifests.validate.ValueSchema.composeSpec;
 import static dev.skep.manifests.validate.ValueSchema.integer;
 import static dev.skep.manifests.validate.ValueSchema.listOf;

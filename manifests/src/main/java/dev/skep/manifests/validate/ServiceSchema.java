@@ -1,10 +1,10 @@
 package dev.skep.manifests.validate;
 
-import static dev.skep.manifests.validate.ComposeSchema.COMMAND;
-import static dev.skep.manifests.validate.ComposeSchema.NAME;
-import static dev.skep.manifests.validate.ComposeSchema.OPTIONS;
-import static dev.skep.manifests.validate.ComposeSchema.PAIRS;
-import static dev.skep.manifests.validate.ComposeSchema.STRING_OR_LIST;
+import static dev.skep.manifests.validate.SharedSchemas.COMMAND;
+import static dev.skep.manifests.validate.SharedSchemas.NAME;
+import static dev.skep.manifests.validate.SharedSchemas.OPTIONS;
+import static dev.skep.manifests.validate.SharedSchemas.PAIRS;
+import static dev.skep.manifests.validate.SharedSchemas.STRING_OR_LIST;
 import static dev.skep.manifests.validate.ValueSchema.composeSpec;
 import static dev.skep.manifests.validate.ValueSchema.flag;
 import static dev.skep.manifests.validate.ValueSchema.integer;

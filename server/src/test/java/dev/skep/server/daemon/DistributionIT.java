@@ -106,7 +106,8 @@ class DistributionIT {
     Path compose = Files.writeString(files.resolve("stack.yml"), "services: {web: {image: web}}");
     String document = unpacked.resolve("examples/cluster/nodes.yml").toString();
 
-    assertThat(loaded(cliClassLog(unpacked, "validate", "-f", compose.toString()), "com.networknt."))
+    assertThat(
+            loaded(cliClassLog(unpacked, "validate", "-f", compose.toString()), "com.networknt."))
         .isEmpty();
     assertThat(loaded(cliClassLog(unpacked, "validate", "-f", document), "com.networknt."))
         .isNotEmpty();
@@ -157,7 +158,9 @@ class DistributionIT {
     content[10] ^= 2;
     Files.write(jar, content);
 
-    assertThat(run(skep(copy, "version", "--socket=/nonexistent"))).contains("Startup is slow").contains("reinstall skep");
+    assertThat(run(skep(copy, "version", "--socket=/nonexistent")))
+        .contains("Startup is slow")
+        .contains("reinstall skep");
     assertThat(cliCacheHitRatio(copy)).isZero();
     assertThat(daemonCacheHitRatio(copy)).isZero();
   }
@@ -184,7 +187,8 @@ class DistributionIT {
   }
 
   private static List<String> skep(Path home, String... arguments) {
-    return Stream.concat(isolated(home.resolve("bin/skep").toString()).stream(), Stream.of(arguments))
+    return Stream.concat(
+            isolated(home.resolve("bin/skep").toString()).stream(), Stream.of(arguments))
         .toList();
   }
 
@@ -251,7 +255,9 @@ class DistributionIT {
     Process process = builder.start();
     try {
       assertThat(process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
-      assertThat(process.exitValue()).as("%s: %s", command, Files.readString(output)).isEqualTo(exitCode);
+      assertThat(process.exitValue())
+          .as("%s: %s", command, Files.readString(output))
+          .isEqualTo(exitCode);
       return Files.readString(output);
     } finally {
       process.descendants().forEach(ProcessHandle::destroy);
