@@ -84,7 +84,7 @@ public final class DockerImageResolver implements ImageResolver {
 
   private static LocalImage parseLocal(String image, Tree found) {
     // An image can have several names and may have been pulled under a different one.
-    String repositoryPrefix = ImageName.of(image).repository() + "@";
+    String repositoryPrefix = ImageName.of(image).familiar().repository() + "@";
     List<String> digests = found.at("RepoDigests").strings();
     return new LocalImage(
         platform(found.at("Os").text(), found.at("Architecture").text()),

@@ -14,8 +14,7 @@ import java.util.TreeMap;
  *
  * @param method the HTTP method
  * @param target the URL-encoded path and query
- * @param registryAuth the registry credentials, encoded by {@link RegistryCredentials}, or an empty
- *     string for none
+ * @param registryAuth the registry credentials, as a header value, or an empty string for none
  * @param body the JSON body, or an empty string for none
  */
 record EngineRequest(String method, String target, String registryAuth, String body) {

@@ -2,11 +2,8 @@ package dev.skep.agent.docker;
 
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.RegistryName;
-import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.docker.DockerConfigFile;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,20 +17,12 @@ import org.slf4j.LoggerFactory;
 record HostRegistryCredentials(Path file) {
   private static final Logger LOG = LoggerFactory.getLogger(HostRegistryCredentials.class);
 
-  /** Maximum number of bytes read from the file, enough for a thousand entries with long tokens. */
-  private static final int MAX_BYTES = 4 * 1024 * 1024;
-
   /**
    * Returns the credentials in {@code DOCKER_CONFIG} if it is set, or else those of the user who
    * runs this process.
    */
   static HostRegistryCredentials forCurrentUser() {
-    String configured = System.getenv().getOrDefault("DOCKER_CONFIG", "");
-    Path directory =
-        configured.isBlank()
-            ? Path.of(System.getProperty("user.home"), ".docker")
-            : Path.of(configured);
-    return new HostRegistryCredentials(directory.resolve("config.json"));
+    return new HostRegistryCredentials(DockerConfigFile.locate(System.getenv()));
   }
 
   /**
@@ -41,19 +30,18 @@ record HostRegistryCredentials(Path file) {
    * the file is unreadable.
    */
   String authHeaderFor(ImageName image) {
-    if (!Files.isRegularFile(file)) {
-      return "";
-    }
-    try (InputStream in = Files.newInputStream(file)) {
-      String json = new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8);
-      return RegistryCredentials.fromDockerConfig(JsonReader.read(json), image);
-    } catch (IOException | IllegalArgumentException e) {
-      // Do not log the cause, because its message may quote credentials from the file.
+    RegistryName registry = image.registry();
+    try {
+      return DockerConfigFile.read(file)
+          .credentials(registry)
+          .map(auth -> auth.toHeader(registry))
+          .orElse("");
+    } catch (IOException e) {
       LOG.warn(
           "cannot read {}, so {} is accessed without credentials; fix the file or run docker login"
               + " again",
           file,
-          RegistryName.of(image));
+          registry);
       return "";
     }
   }

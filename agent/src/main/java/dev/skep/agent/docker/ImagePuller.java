@@ -3,7 +3,9 @@ package dev.skep.agent.docker;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.value.ImageName;
+import dev.skep.api.wire.docker.RegistryAuth;
 import dev.skep.api.wire.json.Tree;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -40,7 +42,7 @@ record ImagePuller(
       return;
     }
     try {
-      attemptPull(image, RegistryCredentials.fromClientHeader(credentials.get(), name));
+      attemptPull(image, authHeader(credentials.get(), name));
     } catch (RuntimeFailure.Rejected rejection) {
       // The host may have valid credentials, or the image may be public.
       try {
@@ -49,6 +51,16 @@ record ImagePuller(
         rejection.addSuppressed(retryFailure);
         throw rejection;
       }
+    }
+  }
+
+  /** Returns the cluster's credentials with the server address of the image's registry. */
+  static String authHeader(Bytes credentials, ImageName image) throws RuntimeFailure.Rejected {
+    try {
+      return RegistryAuth.fromHeader(new String(credentials.toArray(), StandardCharsets.UTF_8))
+          .toHeader(image.registry());
+    } catch (IllegalArgumentException e) {
+      throw new RuntimeFailure.Rejected("invalid registry credentials; provide them again");
     }
   }
 

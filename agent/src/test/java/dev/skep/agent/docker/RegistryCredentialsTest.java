@@ -32,15 +32,14 @@ class RegistryCredentialsTest {
       throws RuntimeFailure {
     byte[] json = "{\"username\":\"ann\",\"password\":\"p\"}".getBytes(StandardCharsets.UTF_8);
     Bytes header = Bytes.utf8(Base64.getUrlEncoder().encodeToString(json));
-    assertThat(fields(RegistryCredentials.fromClientHeader(header, ImageName.of(image))))
+    assertThat(fields(ImagePuller.authHeader(header, ImageName.of(image))))
         .isEqualTo(Map.of("username", "ann", "password", "p", "serveraddress", address));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"hunter2!", "aHVudGVyMg==", "bnVsbA=="})
   void errorDoesNotLeakMalformedCredentials(String header) {
-    assertThatThrownBy(
-            () -> RegistryCredentials.fromClientHeader(Bytes.utf8(header), ImageName.of("app")))
+    assertThatThrownBy(() -> ImagePuller.authHeader(Bytes.utf8(header), ImageName.of("app")))
         .hasMessage("invalid registry credentials; provide them again")
         .hasNoCause();
   }
@@ -83,6 +82,12 @@ class RegistryCredentialsTest {
       })
   void returnsNoCredentialsForMalformedConfigOrOtherRegistry(String config) throws IOException {
     assertThat(hostAuthHeader(config, "reg:1/app")).isEmpty();
+  }
+
+  @Test
+  void dockerHubCredentialsAreNotUsedForRegistryWithUppercaseName() throws IOException {
+    assertThat(hostAuthHeader("{'auths':{'docker.io':{'auth':'YW5uOnA='}}}", "MyReg/app"))
+        .isEmpty();
   }
 
   private String hostAuthHeader(String config, String image) throws IOException {

@@ -38,8 +38,7 @@ public record RegistryLogin(String scope, PayloadVersion credentials, Instant st
    * repository of the service's image.
    */
   public static String scope(ImageName image) {
-    String repository = image.repository();
-    return image.registry().isEmpty() ? RegistryName.DOCKER_HUB + "/" + repository : repository;
+    return image.registry() + "/" + image.familiar().path();
   }
 
   /**
@@ -58,7 +57,7 @@ public record RegistryLogin(String scope, PayloadVersion credentials, Instant st
     }
     ImageName name = ImageName.of(image);
     String repository = scope(name);
-    RegistryName registry = RegistryName.of(name);
+    RegistryName registry = name.registry();
     Optional<RegistryLogin> exact =
         serviceLogins.stream()
             .filter(login -> login.scope().equals(repository))

@@ -26,9 +26,9 @@ public record RegistryName(String host) {
     return DOCKER_HUB_HOSTS.contains(host) ? DOCKER_HUB : new RegistryName(host);
   }
 
-  /** Returns the registry of an image. */
-  public static RegistryName of(ImageName image) {
-    return of(image.registry());
+  /** Returns the address by which the Docker Engine and the Docker CLI identify the registry. */
+  public String serverAddress() {
+    return equals(DOCKER_HUB) ? "https://index.docker.io/v1/" : host;
   }
 
   @Override

@@ -49,6 +49,15 @@ class RegistryLoginTest {
   }
 
   @Test
+  void neverSelectsDockerHubLoginForRegistryWithUppercaseName() {
+    List<RegistryLogin> hub = List.of(login("docker.io", 1));
+    assertThat(RegistryLogin.select("myreg/app:1", List.of(), hub)).isPresent();
+    assertThat(RegistryLogin.select("MyReg/app:1", List.of(), hub)).isEmpty();
+    assertThat(RegistryLogin.select("MyReg/app:1", List.of(login("docker.io/app", 1)), List.of()))
+        .isEmpty();
+  }
+
+  @Test
   void prefersNewerOfClusterAndServiceLogins() {
     String image = "reg:5000/team/app@sha256:1";
     assertThat(RegistryLogin.select(image, List.of(APP), List.of(ALL))).contains(ALL);

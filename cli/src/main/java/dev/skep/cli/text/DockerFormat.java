@@ -1,5 +1,6 @@
 package dev.skep.cli.text;
 
+import dev.skep.api.value.ImageName;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.List;
@@ -32,8 +33,7 @@ public final class DockerFormat {
    * Returns an image reference without its digest, or the full reference if truncation is disabled.
    */
   public static String image(String image, boolean noTrunc) {
-    int digest = image.indexOf('@');
-    return noTrunc || digest < 0 ? image : image.substring(0, digest);
+    return noTrunc ? image : ImageName.of(image).tagged();
   }
 
   /** Formats a byte count with at most four significant digits, for example {@code 23.54GiB}. */

@@ -121,7 +121,7 @@ public record StagedLogins(Map<RegistryName, PayloadVersion> credentials) {
     Optional<String> current =
         RegistryLogin.select(image, service.logins(), shared)
             .map(login -> login.credentials().digest());
-    return Optional.ofNullable(credentials.get(RegistryName.of(name)))
+    return Optional.ofNullable(credentials.get(name.registry()))
         .filter(login -> !current.equals(Optional.of(login.digest())))
         .map(login -> new RegistryLogin(RegistryLogin.scope(name), login))
         .map(login -> service.withLogins(RegistryLogin.with(service.logins(), login)));

@@ -8,7 +8,6 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.RegistryLogin;
-import dev.skep.api.value.RegistryName;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -62,7 +61,7 @@ record RestoredLogins(List<RegistryLogin> logins) {
     ImageName name = ImageName.of(image);
     Optional<RegistryLogin> newest =
         logins.stream()
-            .filter(login -> login.registry().equals(RegistryName.of(name)))
+            .filter(login -> login.registry().equals(name.registry()))
             .reduce((older, newer) -> newer);
     // Keep the original timestamp, so that newer cluster-wide credentials for the registry take
     // precedence.

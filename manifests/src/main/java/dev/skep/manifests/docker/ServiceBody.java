@@ -1,18 +1,17 @@
 package dev.skep.manifests.docker;
 
+import dev.skep.api.value.ImageName;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.tree.Fields;
-import dev.skep.manifests.values.ImageReference;
 import dev.skep.manifests.values.InvalidValueException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 
 /** Builds the body of a service create request from a service in a Compose file. */
 record ServiceBody(
@@ -23,8 +22,6 @@ record ServiceBody(
     PayloadBodies configs,
     boolean composeSpec) {
   /** Matches an image ID, which is sent without normalization. */
-  private static final Pattern IMAGE_ID = Pattern.compile("[a-f0-9]{64}");
-
   Mapping build(String name, Fields service) {
     Position at = service.position();
     DeployBody deploy = new DeployBody(service, composeSpec);
@@ -103,9 +100,9 @@ record ServiceBody(
                         + " in 'image'"
                     : "; specify one in 'image'"));
       }
-      return IMAGE_ID.matcher(image).matches() ? image : ImageReference.normalize(image);
-    } catch (InvalidValueException e) {
-      service.reject("image", e.problem());
+      return ImageName.parse(image);
+    } catch (InvalidValueException | IllegalArgumentException e) {
+      service.reject("image", String.valueOf(e.getMessage()));
       return image;
     }
   }

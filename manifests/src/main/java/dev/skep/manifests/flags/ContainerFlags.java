@@ -7,9 +7,9 @@ import dev.skep.api.model.ContainerSpec.LogDriver;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ContainerSpec.Ulimit;
 import dev.skep.api.model.ContainerSpecBuilder;
+import dev.skep.api.value.ImageName;
 import dev.skep.manifests.docker.Capabilities;
 import dev.skep.manifests.values.CommandLine;
-import dev.skep.manifests.values.ImageReference;
 import dev.skep.manifests.values.InvalidValueException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -57,8 +57,8 @@ record ContainerFlags(FlagValues flags) {
   /** Normalizes an image reference to the form in which it is stored. */
   static String image(String text) throws InvalidFlagException {
     try {
-      return ImageReference.normalize(text);
-    } catch (InvalidValueException e) {
+      return ImageName.parse(text);
+    } catch (IllegalArgumentException e) {
       throw InvalidFlagException.invalid(
           "ContainerSpec: \"" + text + "\" is not a valid repository/tag");
     }

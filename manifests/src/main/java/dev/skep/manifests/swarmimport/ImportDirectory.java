@@ -3,6 +3,7 @@ package dev.skep.manifests.swarmimport;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.value.ImageName;
+import dev.skep.api.value.RegistryName;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.kinds.DocumentWriter;
 import dev.skep.manifests.yaml.YamlWriter;
@@ -109,8 +110,8 @@ public final class ImportDirectory {
    * credentials.
    */
   private void registry(ServiceSpec spec) {
-    String registry = ImageName.of(spec.task().container().image()).registry();
-    if (!registry.isEmpty()) {
+    RegistryName registry = ImageName.of(spec.task().container().image()).registry();
+    if (!registry.equals(RegistryName.DOCKER_HUB)) {
       report.manualStep(
           "Registries that may require a login on each node", "`docker login " + registry + "`");
     }

@@ -8,8 +8,6 @@ import dev.skep.api.wire.docker.ServiceCodec;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.docker.Namespace;
-import dev.skep.manifests.values.ImageReference;
-import dev.skep.manifests.values.InvalidValueException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -105,8 +103,8 @@ record ServiceReader(SwarmSnapshot swarm, ImportReport report) {
    */
   private static boolean refersTo(String labeledImage, String image) {
     try {
-      return !labeledImage.isEmpty() && ImageReference.normalize(labeledImage).equals(image);
-    } catch (InvalidValueException e) {
+      return !labeledImage.isEmpty() && ImageName.parse(labeledImage).equals(image);
+    } catch (IllegalArgumentException e) {
       return false;
     }
   }

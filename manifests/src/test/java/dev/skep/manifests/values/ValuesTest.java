@@ -237,48 +237,4 @@ class ValuesTest {
   void rejectsInvalidMounts(String text) {
     assertThatThrownBy(() -> VolumeSpec.parse(text)).isInstanceOf(InvalidValueException.class);
   }
-
-  @ParameterizedTest
-  @CsvSource({
-    "nginx,nginx:latest",
-    "nginx:1.27,nginx:1.27",
-    "library/nginx,nginx:latest",
-    "docker.io/library/nginx:1,nginx:1",
-    "docker.io/a/b,a/b:latest",
-    "index.docker.io/a/b,a/b:latest",
-    "reg.local:5000/a/b:c,reg.local:5000/a/b:c",
-    "localhost/a,localhost/a:latest",
-    "skep-test/web:1,skep-test/web:1",
-    "a/b@sha256:0123456789012345678901234567890123456789012345678901234567890123,"
-        + "a/b@sha256:0123456789012345678901234567890123456789012345678901234567890123",
-    "a__b/c-_d,"
-  })
-  void normalizesImageReferences(String text, String expected) throws InvalidValueException {
-    if (expected == null) {
-      assertThatThrownBy(() -> ImageReference.normalize(text))
-          .isInstanceOf(InvalidValueException.class);
-    } else {
-      assertThat(ImageReference.normalize(text)).isEqualTo(expected);
-    }
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "Nginx",
-        "a b",
-        "a:",
-        "a@",
-        "/a",
-        "a//b",
-        "a:b:c",
-        "-a",
-        "",
-        "a@sha256:1",
-        "http://x/y"
-      })
-  void rejectsInvalidImageReferences(String text) {
-    assertThatThrownBy(() -> ImageReference.normalize(text))
-        .isInstanceOf(InvalidValueException.class);
-  }
 }

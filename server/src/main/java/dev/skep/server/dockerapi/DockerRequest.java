@@ -118,7 +118,7 @@ final class DockerRequest {
    * @param image the service's image
    */
   CompletionStage<SubmitResult> submit(String image, AdmissionFunction admission) {
-    return parseRegistryAuth(RegistryName.of(ImageName.of(image)))
+    return parseRegistryAuth(ImageName.of(image).registry())
         .stage(cluster(), callerName())
         .thenCompose(logins ->
             submit((state, request) ->

@@ -6,6 +6,7 @@ import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.docker.InvalidFieldListener;
 import dev.skep.api.wire.docker.ReferenceResolver;
@@ -16,8 +17,6 @@ import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ServiceView;
-import dev.skep.manifests.values.ImageReference;
-import dev.skep.manifests.values.InvalidValueException;
 import dev.skep.server.ops.view.ServiceViews;
 import java.util.List;
 import java.util.Optional;
@@ -260,9 +259,9 @@ final class ServiceHandlers {
   private static void checkImage(String image) {
     try {
       if (!image.isEmpty()) {
-        ImageReference.normalize(image);
+        ImageName.parse(image);
       }
-    } catch (InvalidValueException e) {
+    } catch (IllegalArgumentException e) {
       throw DockerException.invalid(
           DockerErrors.rpc(
               "InvalidArgument", "ContainerSpec: \"" + image + "\" is not a valid repository/tag"));

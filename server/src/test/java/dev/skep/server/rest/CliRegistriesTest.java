@@ -64,6 +64,16 @@ class CliRegistriesTest {
   }
 
   @Test
+  void dockerHubCredentialsAreNotAttachedToImageOnRegistryWithUppercaseName() throws IOException {
+    cli.write("config.json", "{\"auths\": {\"docker.io\": {\"auth\": \"YW5uOmh1bnRlcjI=\"}}}");
+    assertThat(
+            cli.skep("service", "create", "-d", "--name=a", "--with-registry-auth", "MyReg/app:1")
+                .err())
+        .contains("config.json has no credentials for MyReg");
+    assertThat(cli.runOk("registry", "ls", "-q")).isEmpty();
+  }
+
+  @Test
   void serviceCredentialsAreNotShownByInspect() {
     cli.runOk("service", "create", "-d", "--name=web", "--with-registry-auth", "reg:5000/app:1");
     cli.runOk("service", "update", "-d", "--with-registry-auth", "--env-add=A=1", "web");

@@ -2,19 +2,16 @@ package dev.skep.cli.command.registry;
 
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.RegistryName;
-import dev.skep.api.wire.json.JsonObjectBuilder;
+import dev.skep.api.wire.docker.DockerConfigFile;
+import dev.skep.api.wire.docker.RegistryAuth;
 import dev.skep.api.wire.json.JsonReader;
-import dev.skep.api.wire.json.JsonWriter;
-import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.RegistryView.Login;
 import dev.skep.cli.command.base.CliException;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,14 +23,8 @@ import java.util.stream.Stream;
  * Docker's configuration file or in a credential helper.
  */
 public final class DockerCredentialStore {
-  /** The key under which the Docker CLI stores the Docker Hub credentials. */
-  private static final String DOCKER_HUB = "https://index.docker.io/v1/";
-
-  /** The username that marks the secret as an identity token rather than a password. */
-  private static final String TOKEN = "<token>";
-
   private final Path file;
-  private final Tree config;
+  private final DockerConfigFile config;
 
   /**
    * Reads Docker's configuration file, if it exists.
@@ -42,17 +33,11 @@ public final class DockerCredentialStore {
    *     file
    */
   public DockerCredentialStore(Map<String, String> environment) {
-    String home = environment.getOrDefault("HOME", "/root");
-    this.file =
-        Path.of(environment.getOrDefault("DOCKER_CONFIG", home + "/.docker"), "config.json");
+    this.file = DockerConfigFile.locate(environment);
     try {
-      this.config =
-          Files.exists(file)
-              ? JsonReader.read(Files.readString(file))
-              : new JsonObjectBuilder().build();
-    } catch (IOException | IllegalArgumentException e) {
-      // Drop the cause, because it may quote a password from the file.
-      throw CliException.failed("cannot read " + file + ": check that it is valid JSON");
+      this.config = DockerConfigFile.read(file);
+    } catch (IOException e) {
+      throw CliException.failed(String.valueOf(e.getMessage()));
     }
   }
 
@@ -63,7 +48,7 @@ public final class DockerCredentialStore {
    */
   public List<Login> forImages(Stream<String> images, PrintStream err) {
     List<RegistryName> registries =
-        images.map(image -> RegistryName.of(ImageName.of(image))).distinct().toList();
+        images.map(image -> ImageName.of(image).registry()).distinct().toList();
     List<Login> found = registries.stream().flatMap(registry -> find(registry).stream()).toList();
     if (found.isEmpty() && !registries.isEmpty()) {
       err.println(
@@ -78,46 +63,17 @@ public final class DockerCredentialStore {
 
   /** Returns the credentials for a registry. */
   public Optional<Login> find(RegistryName registry) {
-    String server = registry.equals(RegistryName.DOCKER_HUB) ? DOCKER_HUB : registry.host();
-    Optional<Map.Entry<String, Tree>> stored = entry("auths", registry);
-    String helper =
-        entry("credHelpers", registry)
-            .map(entry -> entry.getValue().text())
-            .orElse(config.at("credsStore").text());
-    return helper.isEmpty()
-        ? stored.flatMap(entry -> decodeEntry(server, entry.getValue()))
-        : queryHelper(helper, stored.map(Map.Entry::getKey).orElse(server));
-  }
-
-  /**
-   * Finds the entry for a registry. Keys are normalized first, because they are stored as the user
-   * typed them.
-   */
-  private Optional<Map.Entry<String, Tree>> entry(String section, RegistryName registry) {
-    return config.at(section).fields().entrySet().stream()
-        .filter(entry -> RegistryName.of(entry.getKey()).equals(registry))
-        .findFirst();
-  }
-
-  private static Optional<Login> decodeEntry(String server, Tree entry) {
-    String token = entry.at("identitytoken").text();
-    if (!token.isEmpty()) {
-      return Optional.of(encodeLogin(server, TOKEN, token));
-    }
-    String userAndPassword =
-        new String(Base64.getMimeDecoder().decode(entry.at("auth").text()), StandardCharsets.UTF_8);
-    int colon = userAndPassword.indexOf(':');
-    return colon < 0
-        ? Optional.empty()
-        : Optional.of(
-            encodeLogin(
-                server, userAndPassword.substring(0, colon), userAndPassword.substring(colon + 1)));
+    return config
+        .credentialHelper(registry)
+        .map(helper -> queryHelper(helper, config.serverAddress(registry)))
+        .orElseGet(() -> config.credentials(registry))
+        .map(auth -> new Login(registry.host(), auth.toHeader(registry)));
   }
 
   /**
    * Queries a Docker credential helper, which reads the server from standard input and prints JSON.
    */
-  private static Optional<Login> queryHelper(String helper, String server) {
+  private static Optional<RegistryAuth> queryHelper(String helper, String server) {
     String name = "docker-credential-" + helper;
     try {
       Process process =
@@ -131,8 +87,7 @@ public final class DockerCredentialStore {
         return Optional.empty();
       }
       Tree found = JsonReader.read(output);
-      return Optional.of(
-          encodeLogin(server, found.at("Username").text(), found.at("Secret").text()));
+      return Optional.of(RegistryAuth.of(found.at("Username").text(), found.at("Secret").text()));
     } catch (IOException | IllegalArgumentException e) {
       throw CliException.failed(
           name
@@ -145,24 +100,5 @@ public final class DockerCredentialStore {
       Thread.currentThread().interrupt();
       throw CliException.failed("interrupted while waiting for " + name);
     }
-  }
-
-  /**
-   * Encodes registry credentials in the format that the API expects.
-   *
-   * @param user the username, or {@code <token>} if the secret is an identity token
-   */
-  static Login encodeLogin(String server, String user, String secret) {
-    JsonObjectBuilder fields = new JsonObjectBuilder();
-    if (user.equals(TOKEN)) {
-      fields.put("identitytoken", Tree.of(secret));
-    } else {
-      fields.put("username", Tree.of(user)).put("password", Tree.of(secret));
-    }
-    Mapping json = fields.put("serveraddress", Tree.of(server)).build();
-    return new Login(
-        server,
-        Base64.getUrlEncoder()
-            .encodeToString(JsonWriter.compact(json).getBytes(StandardCharsets.UTF_8)));
   }
 }

@@ -1,6 +1,7 @@
 package dev.skep.cli.command.registry;
 
 import dev.skep.api.value.RegistryName;
+import dev.skep.api.wire.docker.RegistryAuth;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.RegistryView;
 import dev.skep.cli.client.DaemonClient;
@@ -61,7 +62,8 @@ public final class RegistryCommands extends CommandGroup {
       RegistryName registry = RegistryName.of(server);
       RegistryView.Login login =
           password
-              ? DockerCredentialStore.encodeLogin(registry.host(), user, password())
+              ? new RegistryView.Login(
+                  registry.host(), RegistryAuth.of(user, password()).toHeader(registry))
               : new DockerCredentialStore(invocation().environment())
                   .find(registry)
                   .orElseThrow(() ->

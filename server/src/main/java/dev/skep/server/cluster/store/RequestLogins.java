@@ -10,10 +10,8 @@ import dev.skep.api.value.ImageName;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.RegistryLogin;
 import dev.skep.api.value.RegistryName;
-import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.docker.RegistryAuth;
 import dev.skep.api.wire.rest.RegistryView;
-import java.nio.charset.StandardCharsets;
-import java.util.Base64;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -30,13 +28,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class RequestLogins {
   private static final Logger LOG = LoggerFactory.getLogger(RequestLogins.class);
-
-  /**
-   * JSON fields that hold a secret. Valid credentials have at least one; clients without
-   * credentials send an empty object.
-   */
-  private static final List<String> SECRET_FIELDS =
-      List.of("password", "identitytoken", "registrytoken", "auth");
 
   private final Map<RegistryName, Bytes> credentials = new HashMap<>();
 
@@ -62,18 +53,11 @@ public final class RequestLogins {
   public RequestLogins add(RegistryName registry, String login) {
     // Some clients use standard instead of URL-safe base64. Older Docker Engines accepted both.
     String urlSafe = login.strip().replace('+', '-').replace('/', '_');
-    if (!urlSafe.isEmpty() && containsSecret(registry, urlSafe)) {
-      credentials.put(registry, Bytes.utf8(urlSafe));
-    }
-    return this;
-  }
-
-  private static boolean containsSecret(RegistryName registry, String login) {
     try {
-      String json = new String(Base64.getUrlDecoder().decode(login), StandardCharsets.UTF_8);
-      Map<?, ?> fields = ApiCodec.decode(json, Map.class);
-      return SECRET_FIELDS.stream()
-          .anyMatch(name -> fields.get(name) instanceof String text && !text.isEmpty());
+      if (!urlSafe.isEmpty() && RegistryAuth.fromHeader(urlSafe).hasSecret()) {
+        credentials.put(registry, Bytes.utf8(urlSafe));
+      }
+      return this;
     } catch (IllegalArgumentException e) {
       throw Rejection.invalid(
           "invalid X-Registry-Auth header: the credentials for " + registry + " are malformed");
@@ -115,7 +99,7 @@ public final class RequestLogins {
             .sorted(Comparator.comparing(RegistryLogin::storedAt))
             .toList();
     return image ->
-        Optional.ofNullable(credentials.get(RegistryName.of(image)))
+        Optional.ofNullable(credentials.get(image.registry()))
             .or(() ->
                 RegistryLogin.select(image.toString(), serviceLogins, clusterLogins)
                     .flatMap(login -> tryDecrypt(cluster, login)));

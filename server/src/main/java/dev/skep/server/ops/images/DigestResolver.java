@@ -4,6 +4,7 @@ import dev.skep.agent.runtime.ImageResolver;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.value.ImageName;
+import dev.skep.api.value.RegistryName;
 import dev.skep.controllers.images.ImagePinning;
 import dev.skep.controllers.images.ResolveImageMode;
 import dev.skep.controllers.images.ResolvedImage;
@@ -109,13 +110,13 @@ public final class DigestResolver implements ImageLookup {
   }
 
   /**
-   * Resolves one image. A locally built image with no registry in its name is never looked up
-   * remotely, so that an unrelated public image with the same name cannot replace it.
+   * Resolves one image. A locally built image with a Docker Hub name is never looked up remotely,
+   * so that an unrelated public image with the same name cannot replace it.
    */
   private ResolvedImage find(ImageName image, Function<ImageName, Optional<Bytes>> logins) {
     Optional<ImageResolver.LocalImage> local =
         local(image).filter(ImageResolver.LocalImage::localOnly);
-    if (local.isPresent() && image.registry().isEmpty()) {
+    if (local.isPresent() && image.registry().equals(RegistryName.DOCKER_HUB)) {
       return ResolvedImage.builtLocally(local.get().platform());
     }
     ResolvedImage found = findInRegistry(image, logins);
@@ -135,7 +136,7 @@ public final class DigestResolver implements ImageLookup {
 
   private ResolvedImage findInRegistry(
       ImageName image, Function<ImageName, Optional<Bytes>> logins) {
-    Optional<String> cachedProblem = unreachableRegistries.problem(image.registry());
+    Optional<String> cachedProblem = unreachableRegistries.problem(image.registry().host());
     if (cachedProblem.isPresent()) {
       return ResolvedImage.unknown(cachedProblem.get());
     }
@@ -146,7 +147,7 @@ public final class DigestResolver implements ImageLookup {
     } catch (RuntimeFailure e) {
       String problem = problem(image, e.message());
       if (e instanceof RuntimeFailure.Unavailable) {
-        unreachableRegistries.put(image.registry(), problem);
+        unreachableRegistries.put(image.registry().host(), problem);
       }
       return ResolvedImage.unknown(problem);
     }
@@ -155,7 +156,9 @@ public final class DigestResolver implements ImageLookup {
   private static String problem(ImageName image, String message) {
     // Registry errors often repeat a phrase, as in "manifest unknown: manifest unknown".
     String reason = String.join(": ", new LinkedHashSet<>(List.of(message.split(": "))));
-    return (image.registry().isEmpty() ? DOCKER_HUB : image.registry()) + ": " + reason;
+    return (image.registry().equals(RegistryName.DOCKER_HUB) ? DOCKER_HUB : image.registry())
+        + ": "
+        + reason;
   }
 
   @Override
