@@ -1,5 +1,7 @@
 package dev.skep.manifests;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.skep.api.Bytes;
 import dev.skep.manifests.normalize.FileContext;
 import dev.skep.manifests.support.Feature;
@@ -18,26 +20,27 @@ import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /**
- * A corpus of stack files and the results that the Docker CLI produced for them. Requires a local
- * checkout of the corpus.
+ * A collection of stack files and the results that the Docker CLI produced for them.
+ *
+ * @param size the number of files that the collection must contain
  */
-public record ComposeOracle(Path directory) {
+public record ComposeOracle(Path directory, int size) {
+  /** The probes in this repository. Each one tests a single rule. */
+  public static final ComposeOracle PROBES =
+      new ComposeOracle(Path.of("src", "test", "data", "compose-probes"), 266);
+
   private static final String STACK = "s";
 
-  /**
-   * Locates the corpus in a parent directory or through the {@code skep.shared} system property.
-   * Returns empty if neither is available.
-   */
-  public static Optional<ComposeOracle> find() {
-    for (Path dir = Path.of("").toAbsolutePath(); dir != null; dir = dir.getParent()) {
-      Path candidate = dir.resolve("shared").resolve("compose-oracle");
-      if (Files.isDirectory(candidate)) {
-        return Optional.of(new ComposeOracle(candidate));
-      }
-    }
-    return Optional.ofNullable(System.getProperty("skep.shared"))
-        .map(shared -> Path.of(shared).resolve("compose-oracle"))
-        .map(ComposeOracle::new);
+  /** Returns the third-party stack files. Tests that use them must have the tag {@code corpus}. */
+  public static ComposeOracle thirdParty() {
+    return new ComposeOracle(corpus("real"), 278);
+  }
+
+  /** Returns a subdirectory of the optional corpus, and fails if it does not exist. */
+  public static Path corpus(String name) {
+    Path directory = Path.of(System.getProperty("skep.corpus", ""), name);
+    assertThat(directory).as("set -Dskep.corpus to the corpus directory").isDirectory();
+    return directory;
   }
 
   /**
@@ -77,24 +80,20 @@ public record ComposeOracle(Path directory) {
     ManifestReader reader() {
       return new ManifestReader(List.of(source), inputs, inputs, strictOptions());
     }
-
-    ReadOptions options() {
-      return new ReadOptions(STACK, directory, Feature.ALL, ParseMode.STRICT);
-    }
   }
 
-  /** Returns all files of a collection, which is either {@code real} or {@code probes}. */
-  public List<Case> cases(String collection) {
-    Path root = directory.resolve(collection);
+  /** Returns all files of the collection, and fails if any are missing. */
+  public List<Case> cases() {
     List<Case> cases = new ArrayList<>();
     try {
-      List<String> lines = Files.readAllLines(root.resolve("verdicts.tsv"));
+      List<String> lines = Files.readAllLines(directory.resolve("verdicts.tsv"));
       for (String line : lines.subList(1, lines.size())) {
-        cases.add(read(root, line.split("\t", -1)));
+        cases.add(read(directory, line.split("\t", -1)));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+    assertThat(cases.size()).as("cases in %s", directory).isEqualTo(size);
     return cases;
   }
 
@@ -103,6 +102,9 @@ public record ComposeOracle(Path directory) {
     String stem = name.replaceAll("\\.ya?ml$", "") + ".json";
     Map<String, Object> context = new HashMap<>();
     Path env = root.resolve("env").resolve(stem);
+    if (!Files.exists(env)) {
+      env = env.resolveSibling("default.json");
+    }
     if (Files.exists(env)) {
       context.putAll(json(env));
     }

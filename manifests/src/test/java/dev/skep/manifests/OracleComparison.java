@@ -26,13 +26,9 @@ final class OracleComparison {
     }
   }
 
-  void print(String collection) {
-    System.out.printf(
-        "compose oracle, %s, %s: %d of %d match%n",
-        collection, aspect, compared - differences.size(), compared);
-  }
-
-  void assertAllMatch() {
+  /** Asserts that the given number of files was compared and that all of them match. */
+  void assertAllMatch(int expected) {
     assertThat(differences).as(aspect).isEmpty();
+    assertThat(compared).as("files compared for %s", aspect).isEqualTo(expected);
   }
 }

@@ -1,7 +1,6 @@
 package dev.skep.manifests;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredStack;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -191,21 +191,23 @@ class RoundTripTest {
   }
 
   @Test
-  void oracleCorpusRoundTrips() {
-    ComposeOracle oracle = ComposeOracle.find().orElse(null);
-    assumeTrue(oracle != null, "compose-oracle corpus not found");
-    for (String collection : List.of("probes", "real")) {
-      List<Case> cases = oracle.cases(collection);
-      long accepted =
-          cases.stream()
-              .filter(testCase ->
-                  roundTrips(
-                      testCase.source(),
-                      testCase.inputs(),
-                      testCase.inputs(),
-                      testCase.directory()))
-              .count();
-      assertThat(accepted).isGreaterThan(cases.size() / 2);
-    }
+  void probesRoundTrip() {
+    assertRoundTrips(ComposeOracle.PROBES.cases());
+  }
+
+  @Test
+  @Tag("corpus")
+  void thirdPartyFilesRoundTrip() {
+    assertRoundTrips(ComposeOracle.thirdParty().cases());
+  }
+
+  private void assertRoundTrips(List<Case> cases) {
+    long accepted =
+        cases.stream()
+            .filter(testCase ->
+                roundTrips(
+                    testCase.source(), testCase.inputs(), testCase.inputs(), testCase.directory()))
+            .count();
+    assertThat(accepted).isGreaterThan(cases.size() / 2);
   }
 }

@@ -1,7 +1,6 @@
 package dev.skep.manifests;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.skep.api.intent.Problem;
 import dev.skep.api.wire.json.Mapping;
@@ -18,9 +17,10 @@ import dev.skep.manifests.yaml.YamlReader;
 import dev.skep.manifests.yaml.YamlWriter;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Property tests that run on the oracle corpus and on random mutations of its files. */
+/** Property tests that run on recorded stack files and on random mutations of them. */
 class StrictPropertiesTest {
   private static final long SEED = 3_013;
   private static final int TEXT_MUTATIONS = 10_000;
@@ -32,13 +32,8 @@ class StrictPropertiesTest {
    */
   private static final int REAL_FILES = 5;
 
-  private static List<Case> cases() {
-    ComposeOracle oracle = ComposeOracle.find().orElse(null);
-    assumeTrue(oracle != null, "compose-oracle corpus not found");
-    List<Case> cases = new ArrayList<>(oracle.cases("probes"));
-    cases.addAll(oracle.cases("real").subList(0, REAL_FILES));
-    cases.removeIf(testCase -> !testCase.accepted());
-    return cases;
+  private static List<Case> deployable(List<Case> cases) {
+    return cases.stream().filter(Case::accepted).toList();
   }
 
   private static Mapping normalizeAgain(Case file, Mapping normal) {
@@ -60,29 +55,43 @@ class StrictPropertiesTest {
 
   @Test
   void normalizationIsIdempotent() {
-    ComposeOracle oracle = ComposeOracle.find().orElse(null);
-    assumeTrue(oracle != null, "compose-oracle corpus not found");
-    for (String collection : List.of("real", "probes")) {
-      for (Case testCase : oracle.cases(collection)) {
-        NormalizeResult once =
-            ManifestReader.normalize(
-                List.of(testCase.source()),
-                testCase.inputs(),
-                testCase.inputs(),
-                testCase.strictOptions());
-        if (once instanceof NormalizeResult.Accepted accepted) {
-          PlainTree normal = PlainTree.of(accepted.file());
-          PlainTree twice = PlainTree.of(normalizeAgain(testCase, accepted.file()));
-          assertThat(normal.difference(twice)).as(testCase.name()).isEmpty();
-        }
+    assertIdempotent(ComposeOracle.PROBES);
+  }
+
+  @Test
+  @Tag("corpus")
+  void propertiesHoldForThirdPartyFiles() {
+    ComposeOracle oracle = ComposeOracle.thirdParty();
+    assertIdempotent(oracle);
+    List<Case> cases = new ArrayList<>(ComposeOracle.PROBES.cases());
+    cases.addAll(oracle.cases().subList(0, REAL_FILES));
+    mutateText(deployable(cases));
+    mutateTrees(deployable(cases));
+  }
+
+  private static void assertIdempotent(ComposeOracle oracle) {
+    for (Case testCase : oracle.cases()) {
+      NormalizeResult once =
+          ManifestReader.normalize(
+              List.of(testCase.source()),
+              testCase.inputs(),
+              testCase.inputs(),
+              testCase.strictOptions());
+      if (once instanceof NormalizeResult.Accepted accepted) {
+        PlainTree normal = PlainTree.of(accepted.file());
+        PlainTree twice = PlainTree.of(normalizeAgain(testCase, accepted.file()));
+        assertThat(normal.difference(twice)).as(testCase.name()).isEmpty();
       }
     }
   }
 
   @Test
   void mutatedTextIsAcceptedOrRejectedWithPosition() {
+    mutateText(deployable(ComposeOracle.PROBES.cases()));
+  }
+
+  private static void mutateText(List<Case> cases) {
     Mutator mutator = new Mutator(SEED);
-    List<Case> cases = cases();
     int accepted = 0;
     for (int i = 0; i < TEXT_MUTATIONS; i++) {
       Case testCase = cases.get(i % cases.size());
@@ -96,8 +105,11 @@ class StrictPropertiesTest {
 
   @Test
   void mutatedTreeIsConvertedOrRejectedWithPosition() {
+    mutateTrees(deployable(ComposeOracle.PROBES.cases()));
+  }
+
+  private static void mutateTrees(List<Case> cases) {
     Mutator mutator = new Mutator(SEED);
-    List<Case> cases = cases();
     int accepted = 0;
     for (int i = 0; i < TREE_MUTATIONS; i++) {
       Case testCase = cases.get(i % cases.size());

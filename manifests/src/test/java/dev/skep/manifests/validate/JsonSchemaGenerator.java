@@ -106,6 +106,9 @@ final class JsonSchemaGenerator {
         schema.put("patternProperties", Map.of("^" + map.name() + "$", of(map.value())));
         if (!map.allowsOtherKeys()) {
           schema.put("additionalProperties", false);
+        } else if (!map.name().matcher("Any_key").matches()) {
+          // The validator also checks the values of keys that do not match the pattern.
+          schema.put("additionalProperties", of(map.value()));
         }
         yield schema;
       }

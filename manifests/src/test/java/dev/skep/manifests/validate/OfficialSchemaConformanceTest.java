@@ -1,7 +1,6 @@
 package dev.skep.manifests.validate;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.networknt.schema.ExecutionContext;
 import com.networknt.schema.Schema;
@@ -32,6 +31,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -39,8 +40,9 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Checks that skep's JSON Schemas, skep's validator and the official Compose schemas agree on every
- * file of the oracle corpus and on thousands of random mutations.
+ * Checks that skep's published JSON Schemas and skep's validator agree on recorded stack files and
+ * on thousands of random mutations. With the optional corpus, both must also agree with Docker's
+ * schemas.
  */
 class OfficialSchemaConformanceTest {
   private static final long SEED = 20_251;
@@ -79,58 +81,38 @@ class OfficialSchemaConformanceTest {
                     .build()));
   }
 
-  /** Compares the official schema, skep's schema and skep's validator for one Compose version. */
-  private record VersionComparison(int version, Schema official, Schema generated) {
-    static VersionComparison of(Path directory, int version) throws IOException {
-      ObjectNode official =
-          (ObjectNode)
-              JsonMapper.shared()
-                  .readTree(
-                      Files.readString(directory.resolve("config_schema_v3." + version + ".json")));
-      return new VersionComparison(
-          version,
-          registry(Dialects.getDraft7(), "ports", "duration").getSchema(withoutIds(official)),
+  /** Compares skep's validator with the schemas of one Compose version. */
+  private record VersionComparison(int version, Map<String, Schema> schemas) {
+    static VersionComparison of(Optional<Path> officialSchemas, int version) throws IOException {
+      Map<String, Schema> schemas = new java.util.TreeMap<>();
+      schemas.put(
+          "published schema",
           registry(Dialects.getDraft202012(), "compose-ports", "go-duration")
               .getSchema(JsonMapper.shared().readTree(Schemas.compose(version))));
+      if (officialSchemas.isPresent()) {
+        Path file = officialSchemas.get().resolve("config_schema_v3." + version + ".json");
+        ObjectNode official = (ObjectNode) JsonMapper.shared().readTree(Files.readString(file));
+        schemas.put(
+            "official schema",
+            registry(Dialects.getDraft7(), "ports", "duration").getSchema(withoutIds(official)));
+      }
+      return new VersionComparison(version, schemas);
     }
 
-    /**
-     * Validates a file with the official schema, skep's schema and skep's validator, and returns
-     * any differences between the results.
-     */
+    /** Returns a description of each schema whose result differs from that of the validator. */
     List<String> differences(String name, Mapping file) {
       JsonNode json = json(file);
-      boolean officialAccepts = official.validate(json).isEmpty();
-      boolean schema = generated.validate(json).isEmpty();
       Problems problems = new Problems();
       Validator.validate(file, version, problems);
-      boolean validator = !problems.hasErrors();
       List<String> differences = new ArrayList<>();
-      if (officialAccepts != schema) {
-        differences.add(
-            name
-                + ", 3."
-                + version
-                + ": official "
-                + officialAccepts
-                + ", skep schema "
-                + schema
-                + "\n  "
-                + official.validate(json)
-                + "\n  "
-                + generated.validate(json));
-      }
-      if (officialAccepts != validator) {
-        differences.add(
-            name
-                + ", 3."
-                + version
-                + ": official "
-                + officialAccepts
-                + ", skep validator "
-                + problems.inSourceOrder(List.of())
-                + official.validate(json));
-      }
+      schemas.forEach((source, schema) -> {
+        List<?> errors = schema.validate(json);
+        if (errors.isEmpty() == problems.hasErrors()) {
+          differences.add(
+              "%s, 3.%d: %s reports %s, validator reports %s"
+                  .formatted(name, version, source, errors, problems.inSourceOrder(List.of())));
+        }
+      });
       return differences;
     }
   }
@@ -173,19 +155,30 @@ class OfficialSchemaConformanceTest {
   }
 
   @Test
+  void publishedSchemasAgreeWithValidator() throws IOException {
+    assertThat(compare(Optional.empty(), List.of(ComposeOracle.PROBES))).isEqualTo(3_224);
+  }
+
+  @Test
+  @Tag("corpus")
   void schemasAndValidatorAgreeWithOfficialSchemas() throws IOException {
-    ComposeOracle oracle = ComposeOracle.find().orElse(null);
-    assumeTrue(oracle != null, "compose-oracle corpus not found");
+    Optional<Path> official = Optional.of(ComposeOracle.corpus("official-schemas"));
+    assertThat(compare(official, List.of(ComposeOracle.thirdParty(), ComposeOracle.PROBES)))
+        .isEqualTo(6_721);
+  }
+
+  /** Asserts that all results agree, and returns the number of files and mutations compared. */
+  private static int compare(Optional<Path> officialSchemas, List<ComposeOracle> collections)
+      throws IOException {
     List<VersionComparison> comparisons = new ArrayList<>();
     for (int version = 0; version <= ComposeVersion.LATEST_MINOR; version++) {
-      comparisons.add(
-          VersionComparison.of(oracle.directory().resolve("official-schemas"), version));
+      comparisons.add(VersionComparison.of(officialSchemas, version));
     }
     Mutator mutator = new Mutator(SEED);
     List<String> differences = new ArrayList<>();
     int compared = 0;
-    for (String collection : List.of("real", "probes")) {
-      for (Map.Entry<String, Mapping> file : files(oracle, collection).entrySet()) {
+    for (ComposeOracle oracle : collections) {
+      for (Map.Entry<String, Mapping> file : files(oracle).entrySet()) {
         Mapping tree = file.getValue();
         int version = ComposeVersion.of(tree, new Problems()).orElse(ComposeVersion.LATEST_MINOR);
         differences.addAll(comparisons.get(version).differences(file.getKey(), tree));
@@ -201,16 +194,14 @@ class OfficialSchemaConformanceTest {
         }
       }
     }
-    System.out.printf(
-        "official schemas: %d of %d files and mutations match (seed %d)%n",
-        compared - differences.size(), compared, SEED);
     assertThat(differences).isEmpty();
+    return compared;
   }
 
   /** Returns the files that can be parsed, after variable interpolation. */
-  private static Map<String, Mapping> files(ComposeOracle oracle, String collection) {
+  private static Map<String, Mapping> files(ComposeOracle oracle) {
     Map<String, Mapping> files = new java.util.TreeMap<>();
-    for (ComposeOracle.Case testCase : oracle.cases(collection)) {
+    for (ComposeOracle.Case testCase : oracle.cases()) {
       Problems problems = new Problems();
       new YamlReader(problems)
           .read(testCase.name(), testCase.source().text())

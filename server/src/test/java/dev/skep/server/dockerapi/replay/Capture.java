@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -38,29 +37,13 @@ record Capture(
   /** An HTTP request that is sent directly, without the CLI. */
   record Request(String method, String path, String contentType, String body) {}
 
-  /**
-   * Returns the captures directory, which is located next to the project directory, or empty if it
-   * is not available.
-   */
-  static Optional<Path> find() {
-    Path captures = Path.of("shared", "docker-api", "captures-28");
-    for (Path ancestor = Path.of("").toAbsolutePath();
-        ancestor != null;
-        ancestor = ancestor.getParent()) {
-      if (Files.isDirectory(ancestor.resolve(captures))) {
-        return Optional.of(ancestor.resolve(captures));
-      }
-    }
-    return Optional.ofNullable(System.getProperty("skep.shared"))
-        .map(shared -> Path.of(shared, "docker-api", "captures-28"));
-  }
+  static final Path DIRECTORY = Path.of("src", "test", "data", "engine-captures");
 
-  /** Reads all captures in a directory, in the order in which they were recorded. */
-  static List<Capture> readAll(Path directory) throws IOException {
-    try (Stream<Path> files = Files.list(directory)) {
+  /** Reads all captures, in the order in which they were recorded. */
+  static List<Capture> readAll() throws IOException {
+    try (Stream<Path> files = Files.list(DIRECTORY)) {
       return files
           .filter(file -> file.toString().endsWith(".json"))
-          .filter(file -> !file.getFileName().toString().startsWith("_"))
           .map(Capture::read)
           .sorted(Comparator.comparingDouble(Capture::time))
           .toList();

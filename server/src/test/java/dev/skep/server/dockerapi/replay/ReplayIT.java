@@ -56,11 +56,9 @@ class ReplayIT {
 
   @BeforeAll
   static void start() throws IOException {
-    Optional<Path> found = Capture.find();
-    assumeTrue(found.isPresent(), "no captures found in ../shared/docker-api");
     assumeTrue(Command.find("docker").isPresent(), "the docker CLI is not installed");
     assumeTrue(Prerequisites.isRoot(), "a test bed requires root on Linux");
-    captures = Capture.readAll(found.get());
+    captures = Capture.readAll();
     bed =
         Optional.of(
             ReplayTestBed.start(directory.resolve("b"), 2 * HOSTS, SkepdCommand.commandLine()));
