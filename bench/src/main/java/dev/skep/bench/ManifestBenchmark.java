@@ -7,7 +7,7 @@ import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.Source;
 import dev.skep.manifests.support.Feature;
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.testbed.measurement.MeasurementLog;
 import java.time.Duration;
 import java.util.List;
@@ -63,7 +63,7 @@ public final class ManifestBenchmark {
     Inputs inputs = new Inputs(Map.of("TAG", "2.1"), Map.of());
     Duration parsing = MedianTimer.median(WARM_UPS, RUNS, () -> parse(text));
     report(text, "YAML parsing", parsing, parsing);
-    for (ParseMode mode : ParseMode.values()) {
+    for (Dialect mode : Dialect.values()) {
       ReadOptions options = new ReadOptions("shop", "/srv/shop", Feature.ALL, mode);
       Supplier<Object> read = () -> ManifestReader.read(sources, inputs, inputs, options);
       Supplier<Object> send = () -> ManifestReader.requests(sources, inputs, inputs, options);

@@ -9,26 +9,21 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Tree;
-import dev.skep.manifests.composespec.ComposeSpecLoader;
+import dev.skep.manifests.composespec.ComposeLoader;
+import dev.skep.manifests.composespec.ComposeLoader.InputFile;
 import dev.skep.manifests.composespec.Profiles;
 import dev.skep.manifests.composespec.StackName;
 import dev.skep.manifests.convert.StackConverter;
 import dev.skep.manifests.docker.Namespace;
 import dev.skep.manifests.docker.StackRequests;
 import dev.skep.manifests.interpolate.Interpolation;
-import dev.skep.manifests.merge.StrictMerge;
 import dev.skep.manifests.normalize.CanonicalForm;
-import dev.skep.manifests.normalize.FileContext;
 import dev.skep.manifests.normalize.InlineFiles;
-import dev.skep.manifests.normalize.Normalizer;
 import dev.skep.manifests.normalize.RequiredInputs;
 import dev.skep.manifests.support.SupportCheck;
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.ComposeVersion;
-import dev.skep.manifests.validate.Validator;
-import dev.skep.manifests.yaml.YamlReader;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -50,32 +45,11 @@ public final class ManifestReader {
   /** The Compose file version of the manifest that is stored with the stack. */
   private static final Tree STORED_VERSION = Tree.of("3.13");
 
-  /** One of the files that make up the stack. */
-  private sealed interface StackSource {
-    String file();
-
-    /** A file that is provided as unparsed text. */
-    record Unparsed(Source source) implements StackSource {
-      @Override
-      public String file() {
-        return source.name();
-      }
-    }
-
-    /** A file that has already been parsed as part of a larger document. */
-    record Parsed(Mapping tree) implements StackSource {
-      @Override
-      public String file() {
-        return tree.position().file();
-      }
-    }
-  }
-
-  private final List<StackSource> parts;
+  private final List<InputFile> parts;
   private final ReadOptions options;
   private final InputRecorder recorder;
   private final InlineFiles files;
-  private final FileContext context;
+  private final Dialect dialect;
   private final Problems problems = new Problems();
 
   ManifestReader(
@@ -84,19 +58,18 @@ public final class ManifestReader {
         environment,
         files,
         options,
-        sources.stream().<StackSource>map(StackSource.Unparsed::new).toList());
+        sources.stream()
+            .<InputFile>map(source -> new InputFile.Unparsed(source.name(), source.text()))
+            .toList());
   }
 
   private ManifestReader(
-      Environment environment,
-      ReferencedFiles files,
-      ReadOptions options,
-      List<StackSource> parts) {
+      Environment environment, ReferencedFiles files, ReadOptions options, List<InputFile> parts) {
     this.parts = parts;
     this.options = options;
     recorder = new InputRecorder(environment, files);
     this.files = new InlineFiles(recorder::read);
-    context = new FileContext(options.directory(), recorder::lookup, this.files);
+    dialect = options.dialect();
   }
 
   /**
@@ -123,7 +96,7 @@ public final class ManifestReader {
       Environment environment,
       ReferencedFiles files,
       ReadOptions options) {
-    List<StackSource> parts = documents.stream().<StackSource>map(StackSource.Parsed::new).toList();
+    List<InputFile> parts = documents.stream().<InputFile>map(InputFile.Parsed::new).toList();
     return new ManifestReader(environment, files, options, parts).read();
   }
 
@@ -136,7 +109,7 @@ public final class ManifestReader {
    * @param sources at least one file; later files override earlier ones
    * @param environment the variables to interpolate
    * @param files provides the files that the manifests reference
-   * @param options only the mode and the base directory for relative paths are used
+   * @param options only the dialect and the base directory for relative paths are used
    * @return the merged tree, or all problems that were found
    */
   public static NormalizeResult normalize(
@@ -149,7 +122,11 @@ public final class ManifestReader {
         merged()
             .map(files::restoreInlineContent)
             .map(this::toCanonicalForm)
-            .map(normal -> isStrict() ? normal : Interpolation.escaped(normal));
+            .map(normal -> dialect.hasSpecInterpolation() ? Interpolation.escaped(normal) : normal);
+    return result(file);
+  }
+
+  private NormalizeResult result(Optional<Mapping> file) {
     return file.isEmpty() || problems.hasErrors()
         ? new NormalizeResult.Rejected(sortedProblems())
         : new NormalizeResult.Accepted(file.get(), sortedProblems());
@@ -162,7 +139,7 @@ public final class ManifestReader {
    * @param sources at least one file; later files override earlier ones
    * @param environment the variables to interpolate
    * @param files provides the files that the manifests reference
-   * @param options the stack name, the base directory for relative paths, and the mode
+   * @param options the stack name, the base directory for relative paths, and the dialect
    * @return a mapping of requests, or all problems that were found
    */
   public static NormalizeResult requests(
@@ -176,11 +153,9 @@ public final class ManifestReader {
             .map(this::toCanonicalForm)
             .map(file ->
                 StackRequests.of(
-                        new Namespace(options.stack()), file, context.files(), false, problems)
+                        new Namespace(options.stack()), file, files, Dialect.DOCKER_STACK, problems)
                     .asMapping());
-    return requests.isEmpty() || problems.hasErrors()
-        ? new NormalizeResult.Rejected(sortedProblems())
-        : new NormalizeResult.Accepted(requests.get(), sortedProblems());
+    return result(requests);
   }
 
   /**
@@ -188,11 +163,9 @@ public final class ManifestReader {
    * that form.
    */
   private Mapping toCanonicalForm(Mapping merged) {
-    return isStrict() ? merged : new CanonicalForm(options.mode(), problems).of(merged, NEWEST);
-  }
-
-  private boolean isStrict() {
-    return options.mode() == ParseMode.STRICT;
+    return dialect.mergesLikeDockerCli()
+        ? merged
+        : new CanonicalForm(dialect, problems).of(merged, NEWEST);
   }
 
   private ReadResult read() {
@@ -201,7 +174,7 @@ public final class ManifestReader {
       return rejected();
     }
     DesiredStack stack = convert(file.get());
-    SupportCheck.check(file.get(), stack, options.features(), !isStrict(), problems);
+    SupportCheck.check(file.get(), stack, options.features(), dialect, problems);
     return problems.hasErrors()
         ? rejected()
         : new ReadResult.Accepted(
@@ -250,18 +223,18 @@ public final class ManifestReader {
   private List<Source> sources() {
     return parts.stream()
         .flatMap(part ->
-            part instanceof StackSource.Unparsed(Source source)
-                ? Stream.of(source)
+            part instanceof InputFile.Unparsed(String name, String text)
+                ? Stream.of(new Source(name, text))
                 : Stream.empty())
         .toList();
   }
 
   List<Problem> sortedProblems() {
-    return problems.inSourceOrder(parts.stream().map(StackSource::file).toList());
+    return problems.inSourceOrder(parts.stream().map(InputFile::name).toList());
   }
 
   private void checkOptions() {
-    Position start = Position.of(parts.getFirst().file());
+    Position start = Position.of(parts.getFirst().name());
     NameRules.validateObjectName(options.stack())
         .ifPresent(problem -> problems.error(start, "invalid stack: " + problem));
     if (parts.size() > MAX_SOURCES) {
@@ -275,80 +248,18 @@ public final class ManifestReader {
     if (problems.hasErrors()) {
       return Optional.empty();
     }
-    return isStrict() ? mergeLikeDockerCli() : mergeWithComposeSpec();
-  }
-
-  /** Merges the files according to the Compose Specification. */
-  private Optional<Mapping> mergeWithComposeSpec() {
-    List<ComposeSpecLoader.InputFile> files =
-        parts.stream()
-            .map(part ->
-                switch (part) {
-                  case StackSource.Unparsed(Source source) ->
-                      ComposeSpecLoader.InputFile.of(source.name(), source.text());
-                  case StackSource.Parsed(Mapping tree) -> ComposeSpecLoader.InputFile.of(tree);
-                })
-            .toList();
-    return new ComposeSpecLoader(
-            this.files, content -> Source.decode("", content.toArray()).text(), problems)
-        .merge(files, options.directory(), recorder::lookup)
-        .map(file -> StackName.withStackName(file, options.stack(), problems))
-        .map(file -> Profiles.apply(file, options.profiles(), problems))
-        .map(file -> RequiredInputs.check(file, this.files, problems))
+    return new ComposeLoader(
+            files, content -> Source.decode("", content.toArray()).text(), dialect, problems)
+        .merge(parts, options.directory(), recorder::lookup)
+        .map(file -> dialect.isVersioned() ? file : selectServices(file))
         .filter(_ -> !problems.hasErrors());
   }
 
-  /** Merges the files the same way as the Docker CLI. */
-  private Optional<Mapping> mergeLikeDockerCli() {
-    Interpolation interpolation = new Interpolation(recorder::lookup, options.mode(), problems);
-    YamlReader yaml = new YamlReader(problems);
-    Normalizer normalizer = new Normalizer(context, options.mode(), problems);
-    List<Mapping> valid = new ArrayList<>();
-    for (StackSource part : parts) {
-      Optional<Mapping> tree =
-          switch (part) {
-            case StackSource.Unparsed(Source source) -> yaml.read(source.name(), source.text());
-            case StackSource.Parsed(Mapping parsed) -> Optional.of(parsed);
-          };
-      tree.flatMap(file -> interpolateAndValidate(file, interpolation)).ifPresent(valid::add);
-    }
-    if (problems.hasErrors()) {
-      return Optional.empty();
-    }
-    return mergeStrictly(valid, normalizer);
-  }
-
-  /**
-   * Merges the files in strict mode. The Docker CLI requires all files of a stack to have the same
-   * version.
-   */
-  private Optional<Mapping> mergeStrictly(List<Mapping> files, Normalizer normalizer) {
-    CanonicalForm form = new CanonicalForm(options.mode(), problems);
-    List<Mapping> normal = new ArrayList<>();
-    String first = ComposeVersion.text(files.getFirst());
-    for (Mapping file : files) {
-      String version = ComposeVersion.text(file);
-      if (!version.equals(first)) {
-        problems.error(
-            file.get("version").map(Tree::position).orElse(file.position()),
-            ("this file has version %s, but the first file has version %s; all files of a stack"
-                    + " must have the same version")
-                .formatted(version, first));
-        return Optional.empty();
-      }
-      normal.add(form.of(normalizer.normalize(file), version));
-    }
-    return problems.hasErrors() ? Optional.empty() : normal.stream().reduce(StrictMerge::merge);
-  }
-
-  private Optional<Mapping> interpolateAndValidate(Mapping file, Interpolation interpolation) {
-    Optional<Integer> version = ComposeVersion.of(file, problems);
-    if (version.isEmpty()) {
-      return Optional.empty();
-    }
-    Mapping interpolated = interpolation.apply(file);
-    Validator.validate(interpolated, version.get(), problems);
-    return Optional.of(interpolated);
+  /** Applies the stack name and the profiles, and checks the inputs of the enabled services. */
+  private Mapping selectServices(Mapping file) {
+    Mapping named = StackName.withStackName(file, options.stack(), problems);
+    return RequiredInputs.check(
+        Profiles.apply(named, options.profiles(), problems), files, problems);
   }
 
   /**
@@ -357,13 +268,13 @@ public final class ManifestReader {
    */
   private DesiredStack convert(Mapping read) {
     // The Docker CLI accepts this key but ignores it.
-    Mapping file = isStrict() ? withoutServiceKey(read, "tmpfs") : read;
+    Mapping file = dialect.appliesAllKeys() ? read : withoutServiceKey(read, "tmpfs");
     return StackConverter.convert(
         options.stack(),
         file,
         options.includesManifest() ? storedManifest(file) : "",
-        context.files(),
-        !isStrict(),
+        files,
+        dialect,
         problems);
   }
 

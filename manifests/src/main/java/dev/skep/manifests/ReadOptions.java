@@ -1,7 +1,7 @@
 package dev.skep.manifests;
 
 import dev.skep.manifests.support.Feature;
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import java.util.Set;
 
 /**
@@ -14,7 +14,7 @@ import java.util.Set;
  *     apply set, paths are relative to each file's own directory.
  * @param features the features that the cluster supports; a manifest that requires others is
  *     rejected
- * @param mode the parsing rules to apply
+ * @param dialect the parsing rules to apply
  * @param profiles the active profiles, whose services run in addition to services without a
  *     profile; {@code *} activates all profiles
  * @param includesManifest whether to produce the resolved manifest that is stored with the stack.
@@ -24,7 +24,7 @@ public record ReadOptions(
     String stack,
     String directory,
     Set<Feature> features,
-    ParseMode mode,
+    Dialect dialect,
     Set<String> profiles,
     boolean includesManifest) {
   public ReadOptions {
@@ -34,18 +34,22 @@ public record ReadOptions(
 
   /** Creates options with generation of the resolved manifest enabled. */
   public ReadOptions(
-      String stack, String directory, Set<Feature> features, ParseMode mode, Set<String> profiles) {
-    this(stack, directory, features, mode, profiles, true);
+      String stack,
+      String directory,
+      Set<Feature> features,
+      Dialect dialect,
+      Set<String> profiles) {
+    this(stack, directory, features, dialect, profiles, true);
   }
 
   /** Creates options with no active profiles. */
-  public ReadOptions(String stack, String directory, Set<Feature> features, ParseMode mode) {
-    this(stack, directory, features, mode, Set.of());
+  public ReadOptions(String stack, String directory, Set<Feature> features, Dialect dialect) {
+    this(stack, directory, features, dialect, Set.of());
   }
 
-  /** Creates options that use the default parsing mode. */
+  /** Creates options that use the default dialect. */
   public ReadOptions(String stack, String directory, Set<Feature> features) {
-    this(stack, directory, features, ParseMode.DEFAULT);
+    this(stack, directory, features, Dialect.COMPOSE_SPEC);
   }
 
   /**
@@ -53,17 +57,17 @@ public record ReadOptions(
    * directory.
    */
   public ReadOptions forStack(String name, String directory) {
-    return new ReadOptions(name, directory, features, mode, profiles, includesManifest);
+    return new ReadOptions(name, directory, features, dialect, profiles, includesManifest);
   }
 
   /** Returns a copy of these options that skips producing the resolved manifest. */
   public ReadOptions withoutManifest() {
-    return new ReadOptions(stack, directory, features, mode, profiles, false);
+    return new ReadOptions(stack, directory, features, dialect, profiles, false);
   }
 
   /**
-   * Returns options that use the default parsing mode and enable all features that this version of
-   * skep supports.
+   * Returns options that use the default dialect and enable all features that this version of skep
+   * supports.
    */
   public static ReadOptions of(String stack, String directory) {
     return new ReadOptions(stack, directory, Feature.AVAILABLE);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Bytes;
 import dev.skep.manifests.normalize.FileContext;
 import dev.skep.manifests.support.Feature;
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -66,7 +66,7 @@ public record ComposeOracle(Path directory, int size) {
       Optional<String> normalized,
       Optional<Map<String, Object>> specs) {
     ReadOptions strictOptions() {
-      return new ReadOptions(STACK, directory, Feature.ALL, ParseMode.STRICT);
+      return new ReadOptions(STACK, directory, Feature.ALL, Dialect.DOCKER_STACK);
     }
 
     /**

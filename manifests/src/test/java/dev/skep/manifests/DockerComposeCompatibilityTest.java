@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.manifests.support.Feature;
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -74,7 +74,7 @@ class DockerComposeCompatibilityTest {
             List.of(new Source("f.yml", service("command: null"))),
             Inputs.none(),
             Inputs.none(),
-            new ReadOptions("s", "/w", Feature.ALL, ParseMode.STRICT));
+            new ReadOptions("s", "/w", Feature.ALL, Dialect.DOCKER_STACK));
     assertThat(result).isInstanceOf(ReadResult.Rejected.class);
   }
 

@@ -3,7 +3,7 @@ package dev.skep.manifests;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.manifests.support.Feature;
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.yaml.YamlWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +24,7 @@ class StrictModeTest {
       sources.add(new Source("f" + sources.size() + ".yml", file));
     }
     return ManifestReader.normalize(
-        sources, INPUTS, INPUTS, new ReadOptions("s", "/w", Feature.ALL, ParseMode.STRICT));
+        sources, INPUTS, INPUTS, new ReadOptions("s", "/w", Feature.ALL, Dialect.DOCKER_STACK));
   }
 
   private static PlainTree accepted(String... files) {

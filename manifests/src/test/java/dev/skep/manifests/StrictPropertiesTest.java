@@ -8,9 +8,10 @@ import dev.skep.api.wire.json.Scalar;
 import dev.skep.manifests.ComposeOracle.Case;
 import dev.skep.manifests.normalize.CanonicalForm;
 import dev.skep.manifests.normalize.FileContext;
+import dev.skep.manifests.normalize.InlineFiles;
 import dev.skep.manifests.normalize.Normalizer;
 import dev.skep.manifests.support.Feature;
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.ComposeVersion;
 import dev.skep.manifests.yaml.YamlReader;
@@ -40,9 +41,11 @@ class StrictPropertiesTest {
     Problems problems = new Problems();
     FileContext context =
         new FileContext(file.directory(), file.inputs()::lookup, file.inputs()::read);
-    Mapping expanded = new Normalizer(context, ParseMode.STRICT, problems).normalize(normal);
+    Mapping expanded =
+        new Normalizer(context, new InlineFiles(context.files()), Dialect.DOCKER_STACK, problems)
+            .normalize(normal);
     Mapping result =
-        new CanonicalForm(ParseMode.STRICT, problems).of(expanded, ComposeVersion.text(normal));
+        new CanonicalForm(Dialect.DOCKER_STACK, problems).of(expanded, ComposeVersion.text(normal));
     assertThat(problems.inSourceOrder(List.of()))
         .as(file.name())
         .allMatch(StrictPropertiesTest::isWarning);

@@ -5,6 +5,7 @@ import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.merge.Merge;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.Suggestion;
 import java.util.HashMap;
@@ -65,7 +66,7 @@ final class ExtendsResolver {
     }
     Mapping result =
         base(name, extended.get())
-            .map(base -> Merge.mergeServices(base, definition))
+            .map(base -> new Merge(Dialect.COMPOSE_SPEC).services(base, definition))
             .orElse(definition);
     resolved.put(name, result);
     return result;

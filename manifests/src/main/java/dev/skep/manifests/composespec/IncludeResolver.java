@@ -7,7 +7,7 @@ import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
-import dev.skep.manifests.composespec.ComposeSpecLoader.FileScope;
+import dev.skep.manifests.composespec.ComposeLoader.FileScope;
 import dev.skep.manifests.interpolate.DotEnv;
 import dev.skep.manifests.normalize.FileContext;
 import dev.skep.manifests.normalize.InlineFiles;

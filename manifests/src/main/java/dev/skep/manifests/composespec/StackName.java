@@ -4,7 +4,7 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.interpolate.Interpolation;
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.yaml.YamlReader;
 import java.util.Optional;
@@ -38,7 +38,7 @@ public final class StackName {
         .filter(name -> name instanceof Scalar)
         .map(name -> {
           Mapping nameOnly = Mapping.empty(name.position()).with(KEY, name);
-          return new Interpolation(variables, ParseMode.DEFAULT, ignored)
+          return new Interpolation(variables, Dialect.COMPOSE_SPEC, ignored)
               .apply(nameOnly)
               .get(KEY)
               .orElse(name);

@@ -20,6 +20,7 @@ import dev.skep.manifests.docker.DeclaredResource;
 import dev.skep.manifests.docker.Namespace;
 import dev.skep.manifests.docker.StackRequests;
 import dev.skep.manifests.normalize.FileContext.FileAccess;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.tree.Problems;
 import java.util.ArrayList;
@@ -34,14 +35,14 @@ public final class StackConverter {
   private final StackRequests requests;
   private final Map<String, String> secretTemplates;
   private final Map<String, String> configTemplates;
-  private final boolean composeSpec;
+  private final Dialect dialect;
   private final Problems problems;
 
   private StackConverter(
-      Namespace namespace, StackRequests requests, boolean composeSpec, Problems problems) {
+      Namespace namespace, StackRequests requests, Dialect dialect, Problems problems) {
     this.namespace = namespace;
     this.requests = requests;
-    this.composeSpec = composeSpec;
+    this.dialect = dialect;
     this.problems = problems;
     secretTemplates = templateDrivers(requests.secrets());
     configTemplates = templateDrivers(requests.configs());
@@ -54,8 +55,8 @@ public final class StackConverter {
    * @param file the Compose file in long syntax
    * @param manifest the manifest text to store with the stack
    * @param files reads the contents of secrets and configs
-   * @param composeSpec whether to apply the keys and semantics that exist only in the Compose
-   *     Specification
+   * @param dialect determines whether to apply the keys and semantics that exist only in the
+   *     Compose Specification
    * @param problems collects errors; the result must not be used if there are any
    */
   public static DesiredStack convert(
@@ -63,11 +64,11 @@ public final class StackConverter {
       Mapping file,
       String manifest,
       FileAccess files,
-      boolean composeSpec,
+      Dialect dialect,
       Problems problems) {
     Namespace namespace = new Namespace(stack);
-    StackRequests requests = StackRequests.of(namespace, file, files, composeSpec, problems);
-    return new StackConverter(namespace, requests, composeSpec, problems)
+    StackRequests requests = StackRequests.of(namespace, file, files, dialect, problems);
+    return new StackConverter(namespace, requests, dialect, problems)
         .convert(new Fields(file, problems).within("services"), manifest);
   }
 
@@ -95,13 +96,16 @@ public final class StackConverter {
     TaskSpec task = decoded.task();
     ContainerSpec container =
         task.container().toBuilder()
-            .engine(composeSpec ? new EngineConverter(definition).convert() : EngineOptions.none())
+            .engine(
+                dialect.appliesAllKeys()
+                    ? new EngineConverter(definition).convert()
+                    : EngineOptions.none())
             .secrets(withTemplateDrivers(task.container().secrets(), secretTemplates))
             .configs(withTemplateDrivers(task.container().configs(), configTemplates))
             .build();
     ServiceSpec spec =
         decoded.withTask(task.withContainer(container)).withDependencies(dependencies(definition));
-    return composeSpec
+    return dialect.appliesAllKeys()
         ? spec.withTask(
             spec.task()
                 .withIsolation(new IsolationConverter(definition.within("x-skep")).convert()))
@@ -186,7 +190,7 @@ public final class StackConverter {
       Fields request = request(each);
       Bytes content = Bytes.of(Base64.getDecoder().decode(request.text("Data")));
       // External secrets and configs, and those that a driver provides, have no file.
-      if (composeSpec && !each.definition().text("file").isEmpty()) {
+      if (dialect.appliesAllKeys() && !each.definition().text("file").isEmpty()) {
         PayloadRules.checkInManifest(kind, content.length())
             .forEach(violation -> each.definition().reject("file", violation.manifestMessage()));
       }

@@ -4,6 +4,7 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.values.ByteSize;
 import dev.skep.manifests.values.Cpus;
@@ -22,15 +23,15 @@ final class DeployBody {
   private final Fields service;
   private final Fields deploy;
   private final Position at;
-  private final boolean composeSpec;
+  private final Dialect dialect;
 
   /**
    * Creates the builder for a service. See {@link StackRequests#of} for the meaning of {@code
    * composeSpec}.
    */
-  DeployBody(Fields service, boolean composeSpec) {
+  DeployBody(Fields service, Dialect dialect) {
     this.service = service;
-    this.composeSpec = composeSpec;
+    this.dialect = dialect;
     deploy = service.within("deploy");
     at = deploy.position();
   }
@@ -114,7 +115,7 @@ final class DeployBody {
     String name = colon < 0 ? restart : restart.substring(0, colon);
     String attempts = colon < 0 ? "" : restart.substring(colon + 1);
     if (colon == 0
-        || composeSpec && attempts.startsWith("-")
+        || dialect.appliesAllKeys() && attempts.startsWith("-")
         || !attempts.matches("(?:[-+]?[0-9]{1,18})?")) {
       rejectRestart(restart);
       return Optional.empty();
@@ -179,7 +180,7 @@ final class DeployBody {
    * selects the variant.
    */
   private List<Mapping> platforms() {
-    String platform = composeSpec ? service.text("platform") : "";
+    String platform = dialect.appliesAllKeys() ? service.text("platform") : "";
     if (platform.isEmpty()) {
       return List.of();
     }

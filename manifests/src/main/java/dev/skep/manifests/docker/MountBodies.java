@@ -5,6 +5,7 @@ import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.values.InvalidValueException;
 import dev.skep.manifests.values.TmpfsSpec;
@@ -13,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Builds the mounts of a service's containers. */
-record MountBodies(Namespace namespace, Fields volumes, boolean composeSpec) {
+record MountBodies(Namespace namespace, Fields volumes, Dialect dialect) {
   private static final int MAX_MODE = 4095;
   private static final List<String> OPTION_SECTIONS = List.of("bind", "volume", "tmpfs", "cluster");
 
@@ -22,7 +23,7 @@ record MountBodies(Namespace namespace, Fields volumes, boolean composeSpec) {
     for (Fields mount : service.mappings("volumes")) {
       mounts.add(mount(mount));
     }
-    if (composeSpec) {
+    if (dialect.appliesAllKeys()) {
       service.items("tmpfs").forEach(text -> mounts.add(tmpfs(service, (Scalar) text)));
     }
     return mounts;
@@ -56,7 +57,7 @@ record MountBodies(Namespace namespace, Fields volumes, boolean composeSpec) {
     rejectOtherOptions(mount, List.of("volume"));
     String source = mount.text("source");
     if (source.isEmpty()) {
-      return composeSpec
+      return dialect.appliesAllKeys()
           ? base(mount, "").set("VolumeOptions", volumeOptions(mount)).build()
           : base(mount, "").build();
     }
@@ -110,7 +111,8 @@ record MountBodies(Namespace namespace, Fields volumes, boolean composeSpec) {
             mount.inner("tmpfs"),
             (body, tmpfs) ->
                 body.number("SizeBytes", tmpfs, "size")
-                    .number("Mode", composeSpec ? tmpfs.count("mode", MAX_MODE, 0) : 0))
+                    .number(
+                        "Mode", dialect.appliesAllKeys() ? tmpfs.count("mode", MAX_MODE, 0) : 0))
         .build();
   }
 

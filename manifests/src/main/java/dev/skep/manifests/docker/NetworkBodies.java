@@ -5,6 +5,7 @@ import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Fields;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,17 +23,17 @@ final class NetworkBodies {
 
   private final Namespace namespace;
   private final Fields networks;
-  private final boolean composeSpec;
+  private final Dialect dialect;
   private final Map<String, DeclaredResource> used = new TreeMap<>();
 
   /**
    * Creates the builder for the networks of a Compose file. See {@link StackRequests#of} for the
-   * meaning of {@code composeSpec}.
+   * meaning of {@code dialect}.
    */
-  NetworkBodies(Namespace namespace, Fields networks, boolean composeSpec) {
+  NetworkBodies(Namespace namespace, Fields networks, Dialect dialect) {
     this.namespace = namespace;
     this.networks = networks;
-    this.composeSpec = composeSpec;
+    this.dialect = dialect;
   }
 
   /**
@@ -83,7 +84,10 @@ final class NetworkBodies {
             .strings("Aliases", aliases)
             .stringMap("DriverOpts", fields.pairs("driver_opts"));
     // Swarm managers use this field name internally, but the Docker API does not expose it.
-    return (composeSpec ? attachment.text("Address", fields, "ipv4_address") : attachment).build();
+    return (dialect.appliesAllKeys()
+            ? attachment.text("Address", fields, "ipv4_address")
+            : attachment)
+        .build();
   }
 
   private static boolean isUserDefined(String network) {

@@ -5,6 +5,7 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.values.InvalidValueException;
 import java.util.ArrayList;
@@ -20,11 +21,11 @@ record ServiceBody(
     MountBodies mounts,
     PayloadBodies secrets,
     PayloadBodies configs,
-    boolean composeSpec) {
+    Dialect dialect) {
   /** Matches an image ID, which is sent without normalization. */
   Mapping build(String name, Fields service) {
     Position at = service.position();
-    DeployBody deploy = new DeployBody(service, composeSpec);
+    DeployBody deploy = new DeployBody(service, dialect);
     Map<String, String> labels =
         new TreeMap<>(namespace.withNamespaceLabel(service.within("deploy").pairs("labels")));
     labels.put(Namespace.IMAGE_LABEL, service.text("image"));
@@ -64,7 +65,7 @@ record ServiceBody(
         .strings("Env", environment(service))
         .text("Dir", service.text("working_dir"))
         .text("User", service.text("user"))
-        .strings("Groups", composeSpec ? service.texts("group_add") : List.of())
+        .strings("Groups", dialect.appliesAllKeys() ? service.texts("group_add") : List.of())
         .set("Privileges", privileges(service))
         .setIfPresent(
             "Init", service.flag("init").map(init -> Scalar.bool(service.at("init"), init)))
@@ -215,7 +216,7 @@ record ServiceBody(
   private Optional<Mapping> dnsConfig(Fields service) {
     List<String> servers = service.texts("dns");
     List<String> search = service.texts("dns_search");
-    List<String> options = composeSpec ? service.texts("dns_opt") : List.of();
+    List<String> options = dialect.appliesAllKeys() ? service.texts("dns_opt") : List.of();
     return servers.isEmpty() && search.isEmpty() && options.isEmpty()
         ? Optional.empty()
         : Optional.of(

@@ -4,6 +4,7 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.manifests.normalize.FileContext.FileAccess;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.tree.Problems;
 import java.util.List;
@@ -37,19 +38,18 @@ public record StackRequests(
    * @param namespace the stack's namespace
    * @param file the merged file in long syntax
    * @param files reads the contents of secrets and configs
-   * @param composeSpec whether to also convert the Compose Specification keys that the API supports
-   *     but the Docker CLI ignores or does not recognize
+   * @param dialect determines whether to also convert the Compose Specification keys that the API
+   *     supports but the Docker CLI ignores or does not recognize
    * @param problems collects errors; the result must not be used if there are any
    */
   public static StackRequests of(
-      Namespace namespace, Mapping file, FileAccess files, boolean composeSpec, Problems problems) {
+      Namespace namespace, Mapping file, FileAccess files, Dialect dialect, Problems problems) {
     Fields all = new Fields(file, problems);
-    NetworkBodies networks = new NetworkBodies(namespace, all.within("networks"), composeSpec);
+    NetworkBodies networks = new NetworkBodies(namespace, all.within("networks"), dialect);
     PayloadBodies secrets = PayloadBodies.secrets(namespace, all.within("secrets"), files);
     PayloadBodies configs = PayloadBodies.configs(namespace, all.within("configs"), files);
-    MountBodies mounts = new MountBodies(namespace, all.within("volumes"), composeSpec);
-    ServiceBody service =
-        new ServiceBody(namespace, networks, mounts, secrets, configs, composeSpec);
+    MountBodies mounts = new MountBodies(namespace, all.within("volumes"), dialect);
+    ServiceBody service = new ServiceBody(namespace, networks, mounts, secrets, configs, dialect);
     Fields definitions = all.within("services");
     SortedMap<String, Mapping> services = new TreeMap<>();
     for (String name : new TreeSet<>(definitions.mapping().entries().keySet())) {

@@ -1,6 +1,6 @@
 package dev.skep.manifests.interpolate;
 
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.values.InvalidValueException;
 import java.util.LinkedHashMap;
 import java.util.Optional;
@@ -193,7 +193,7 @@ public final class DotEnv {
       return Template.substitute(
           value,
           name -> Optional.ofNullable(variables.get(name)).or(() -> environment.apply(name)),
-          ParseMode.DEFAULT,
+          Dialect.COMPOSE_SPEC,
           MAX_CHARACTERS - characters,
           name ->
               warnings.accept(

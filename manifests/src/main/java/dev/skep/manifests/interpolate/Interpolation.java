@@ -7,7 +7,7 @@ import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Scalar.Type;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import java.util.HashSet;
 import java.util.Optional;
@@ -30,7 +30,7 @@ public final class Interpolation {
       Set.of("services", "networks", "volumes", "secrets", "configs", "name", "include");
 
   private final Function<String, Optional<String>> variables;
-  private final ParseMode mode;
+  private final Dialect dialect;
   private final Problems problems;
   private final CharacterCounter counter;
 
@@ -46,28 +46,28 @@ public final class Interpolation {
    * Creates an interpolator for the files of one stack.
    *
    * @param variables returns the value of a variable, or empty if it is not set
-   * @param mode the parse mode; strict mode also interpolates extension fields
+   * @param dialect the dialect; strict mode also interpolates extension fields
    * @param problems collects errors, and warnings about unset variables
    */
   public Interpolation(
-      Function<String, Optional<String>> variables, ParseMode mode, Problems problems) {
-    this(variables, mode, problems, new CharacterCounter());
+      Function<String, Optional<String>> variables, Dialect dialect, Problems problems) {
+    this(variables, dialect, problems, new CharacterCounter());
   }
 
   private Interpolation(
       Function<String, Optional<String>> variables,
-      ParseMode mode,
+      Dialect dialect,
       Problems problems,
       CharacterCounter counter) {
     this.variables = variables;
-    this.mode = mode;
+    this.dialect = dialect;
     this.problems = problems;
     this.counter = counter;
   }
 
   /** Returns a copy that uses different variables but shares the size limit. */
   public Interpolation withVariables(Function<String, Optional<String>> newVariables) {
-    return new Interpolation(newVariables, mode, problems, counter);
+    return new Interpolation(newVariables, dialect, problems, counter);
   }
 
   /**
@@ -75,7 +75,7 @@ public final class Interpolation {
    * unchanged.
    */
   public Mapping apply(Mapping file) {
-    if (mode == ParseMode.STRICT) {
+    if (!dialect.hasSpecInterpolation()) {
       return transformSections(file, true, (text, path) -> apply(text, path, Set.of()));
     }
     Set<Position> builds = buildPositions(file);
@@ -163,7 +163,7 @@ public final class Interpolation {
           Template.substitute(
               before,
               variables,
-              mode,
+              dialect,
               MAX_CHARACTERS - counter.characters,
               name -> warnUnset(scalar, name));
     } catch (Template.InterpolationException e) {
@@ -179,7 +179,7 @@ public final class Interpolation {
     }
     counter.characters += after.length();
     return path.flatMap(CastPaths::cast)
-        .filter(cast -> mode == ParseMode.STRICT || cast != Cast.FILE_MODE)
+        .filter(cast -> !dialect.hasSpecInterpolation() || cast != Cast.FILE_MODE)
         .map(cast -> cast(scalar, after, cast))
         .orElse(Scalar.text(scalar.position(), after));
   }

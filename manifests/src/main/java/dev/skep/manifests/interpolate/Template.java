@@ -1,6 +1,6 @@
 package dev.skep.manifests.interpolate;
 
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -13,7 +13,7 @@ public final class Template {
 
   private final String text;
   private final Function<String, Optional<String>> variables;
-  private final ParseMode mode;
+  private final Dialect dialect;
   private final long maxLength;
   private final Consumer<String> onUnset;
   private final int depth;
@@ -24,14 +24,14 @@ public final class Template {
   private Template(
       String text,
       Function<String, Optional<String>> variables,
-      ParseMode mode,
+      Dialect dialect,
       long maxLength,
       Consumer<String> onUnset,
       int depth) {
     this.depth = depth;
     this.text = text;
     this.variables = variables;
-    this.mode = mode;
+    this.dialect = dialect;
     this.maxLength = maxLength;
     this.onUnset = onUnset;
   }
@@ -39,7 +39,7 @@ public final class Template {
   /**
    * Returns the string with its variables interpolated.
    *
-   * @param mode the parse mode. In strict mode, an invalid expression is replaced with an empty
+   * @param dialect the dialect. In strict mode, an invalid expression is replaced with an empty
    *     string if a valid variable follows it in the same string.
    * @param maxLength the maximum length of the result
    * @param onUnset receives the names of variables that have neither a value nor a default
@@ -50,13 +50,13 @@ public final class Template {
   static String substitute(
       String text,
       Function<String, Optional<String>> variables,
-      ParseMode mode,
+      Dialect dialect,
       long maxLength,
       Consumer<String> onUnset)
       throws InterpolationException {
     return text.indexOf('$') < 0
         ? text
-        : new Template(text, variables, mode, maxLength, onUnset, 0).run();
+        : new Template(text, variables, dialect, maxLength, onUnset, 0).run();
   }
 
   private String run() throws InterpolationException {
@@ -86,7 +86,7 @@ public final class Template {
       pendingError = null;
       return value;
     } catch (InterpolationException e) {
-      if (mode != ParseMode.STRICT) {
+      if (dialect.hasSpecInterpolation()) {
         throw e;
       }
       pendingError = e;
@@ -98,7 +98,7 @@ public final class Template {
     boolean braced = offset < text.length() && text.charAt(offset) == '{';
     int start = braced ? offset + 1 : offset;
     Optional<NestedExpression> nested =
-        braced && mode == ParseMode.DEFAULT
+        braced && dialect.hasSpecInterpolation()
             ? NestedExpression.parseAt(text, start)
             : Optional.empty();
     if (nested.isPresent()) {
@@ -106,7 +106,7 @@ public final class Template {
       return value(nested.get());
     }
     int end = endOfExpression(start);
-    if (end == start && !braced && mode == ParseMode.DEFAULT) {
+    if (end == start && !braced && dialect.hasSpecInterpolation()) {
       return "$"; // The Compose Specification treats this dollar sign as a literal.
     }
     if (end == start || braced && (end == text.length() || text.charAt(end) != '}')) {
@@ -146,7 +146,7 @@ public final class Template {
           "variables are nested more than " + MAX_DEPTH + " levels deep");
     }
     Template inner =
-        new Template(nested.argument(), variables, mode, maxLength, onUnset, depth + 1);
+        new Template(nested.argument(), variables, dialect, maxLength, onUnset, depth + 1);
     return inner.run();
   }
 

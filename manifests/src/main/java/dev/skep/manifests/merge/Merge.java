@@ -2,11 +2,15 @@ package dev.skep.manifests.merge;
 
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
+import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.tree.Dialect;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -16,57 +20,74 @@ import java.util.stream.Stream;
  * concatenated, and list items that have an identity (ports, mounts, secrets and configs) are
  * merged by that identity.
  *
- * <p>This class deviates from the CLI where the CLI would discard user input. A later {@code
- * false}, zero or empty string overrides an earlier value, a later health check test replaces the
- * earlier one instead of being appended to it, and ports without a published port are kept
- * distinct.
+ * <p>If {@link Dialect#mergesLikeDockerCli} is true, the files must be in canonical form, and the
+ * merge discards input in the same cases as the CLI:
+ *
+ * <ul>
+ *   <li>In a service, a later {@code false}, {@code 0s} or empty string has no effect.
+ *   <li>Health check commands are concatenated.
+ *   <li>If several ports have the same published port, only the last one is kept.
+ *   <li>Logging options are dropped if the earlier file has none.
+ *   <li>The later file's top-level extension fields are dropped.
+ * </ul>
  */
-public final class Merge {
+public record Merge(Dialect dialect) {
   private static final Set<String> REPLACED_LISTS =
       Set.of("command", "entrypoint", "test", "aliases");
 
-  /** A conflict resolver that keeps the value from the later file. */
-  static final ConflictResolver LATER_WINS = (_, _, later) -> later;
+  private static final Set<String> DURATIONS =
+      Set.of(
+          "stop_grace_period",
+          "interval",
+          "timeout",
+          "start_period",
+          "start_interval",
+          "delay",
+          "window");
 
-  private Merge() {}
+  private static final ConflictResolver LATER_WINS = (_, _, later) -> later;
 
   /** Resolves the value of a key that is present in both files. */
-  interface ConflictResolver {
+  private interface ConflictResolver {
     Tree resolve(String key, Tree earlier, Tree later);
   }
 
   /** Merges two Compose files. Values in the later file take precedence. */
-  public static Mapping merge(Mapping earlier, Mapping later) {
-    return mergeMappings(earlier, later, Merge::section);
+  public Mapping files(Mapping earlier, Mapping later) {
+    Mapping added =
+        later.withoutMatching((key, _) -> dialect.mergesLikeDockerCli() && key.startsWith("x-"));
+    return mergeMappings(earlier, added, this::section);
   }
 
   /** Merges two definitions of a service. Values in the later definition take precedence. */
-  public static Mapping mergeServices(Mapping earlier, Mapping later) {
-    return mergeMappings(earlier, later, Merge::value);
+  public Mapping services(Mapping earlier, Mapping later) {
+    return mergeMappings(earlier, later, this::value)
+        .mapValues((key, merged) ->
+            earlier.get(key).isEmpty()
+                ? merged
+                : deduplicate(key, merged, later.get(key).isPresent()));
   }
 
-  private static Tree section(String name, Tree earlier, Tree later) {
-    boolean extension = name.startsWith("x-");
-    if (extension || !(earlier instanceof Mapping before) || !(later instanceof Mapping after)) {
+  private Tree section(String name, Tree earlier, Tree later) {
+    if (name.startsWith("x-") || !(earlier instanceof Mapping) || !(later instanceof Mapping)) {
       return later;
     }
     return mergeMappings(
-        before,
-        after,
+        earlier,
+        later,
         name.equals("services")
-            ? (_, base, override) -> mergeMappings(base, override, Merge::value)
+            ? (_, base, override) -> services((Mapping) base, (Mapping) override)
             : LATER_WINS);
   }
 
-  private static Tree value(String key, Tree earlier, Tree later) {
+  private Tree value(String key, Tree earlier, Tree later) {
     return switch (key) {
-      case "ports" -> byIdentity(earlier, later, Merge::portIdentity);
-      case "volumes" -> byIdentity(earlier, later, mount -> mount.text("target"));
-      case "secrets", "configs" -> byIdentity(earlier, later, file -> file.text("source"));
-      case "devices" -> byIdentity(earlier, later, Merge::deviceIdentity);
       case "ulimits" -> mergeMappings(earlier, later, LATER_WINS);
       case "logging" -> logging((Mapping) earlier, (Mapping) later);
-      default -> deepMerge(key, earlier, later);
+      default ->
+          dialect.mergesLikeDockerCli()
+              ? cliValue(key, earlier, later)
+              : deepMerge(key, earlier, later);
     };
   }
 
@@ -80,8 +101,44 @@ public final class Merge {
         : mergeValues(earlier, later, Merge::deepMerge);
   }
 
+  private static Tree cliValue(String key, Tree earlier, Tree later) {
+    if (key.startsWith("x-")) {
+      return extension(key, earlier, later);
+    }
+    return switch (key) {
+      case "command", "entrypoint" -> later;
+      case "networks" -> mergeMappings(earlier, later, Merge::attachment);
+      case "environment", "args" ->
+          mergeValues(
+              earlier, later, (_, a, b) -> b.text().isEmpty() && !a.text().isEmpty() ? a : b);
+      // In mappings of user-defined values, even an empty value overrides the earlier one.
+      case "labels", "sysctls", "driver_opts", "options" -> mergeValues(earlier, later, LATER_WINS);
+      default -> isZeroValue(key, later) ? earlier : mergeValues(earlier, later, Merge::cliValue);
+    };
+  }
+
+  private static boolean isZeroValue(String key, Tree tree) {
+    return tree instanceof Scalar scalar
+        && (scalar.type() == Scalar.Type.BOOLEAN && scalar.text().equals("false")
+            || scalar.text().equals("0s") && DURATIONS.contains(key));
+  }
+
+  private static Tree extension(String key, Tree earlier, Tree later) {
+    return mergeValues(earlier, later, Merge::extension);
+  }
+
+  /** Merges a network attachment. The later aliases replace the earlier ones, even if empty. */
+  private static Tree attachment(String network, Tree earlier, Tree later) {
+    if (earlier instanceof Mapping before && later instanceof Mapping after) {
+      Mapping added =
+          after.withoutMatching((key, _) -> !key.equals("aliases") && !key.endsWith("_address"));
+      return mergeMappings(before.without("aliases"), added, LATER_WINS);
+    }
+    return earlier instanceof Mapping ? earlier : later;
+  }
+
   /** Merges two mappings or concatenates two lists. For any other values, the later one wins. */
-  static Tree mergeValues(Tree earlier, Tree later, ConflictResolver resolver) {
+  private static Tree mergeValues(Tree earlier, Tree later, ConflictResolver resolver) {
     if (earlier instanceof Mapping && later instanceof Mapping) {
       return mergeMappings(earlier, later, resolver);
     }
@@ -93,7 +150,7 @@ public final class Merge {
   }
 
   /** Merges two mappings, using the resolver for keys that are present in both. */
-  static Mapping mergeMappings(Tree earlier, Tree later, ConflictResolver resolver) {
+  private static Mapping mergeMappings(Tree earlier, Tree later, ConflictResolver resolver) {
     LinkedHashMap<String, Entry> entries = new LinkedHashMap<>(((Mapping) earlier).entries());
     ((Mapping) later)
         .entries()
@@ -112,25 +169,39 @@ public final class Merge {
    * Merges logging settings. Options are specific to a driver, so changing the driver discards the
    * earlier options.
    */
-  private static Tree logging(Mapping earlier, Mapping later) {
-    return haveSameDriver(earlier, later) ? deepMerge("logging", earlier, later) : later;
-  }
-
-  static boolean haveSameDriver(Mapping earlier, Mapping later) {
+  private Tree logging(Mapping earlier, Mapping later) {
     String before = earlier.text("driver");
     String after = later.text("driver");
-    return before.isEmpty() || after.isEmpty() || before.equals(after);
+    if (!before.isEmpty() && !after.isEmpty() && !before.equals(after)) {
+      return later;
+    }
+    boolean dropsOptions = dialect.mergesLikeDockerCli() && earlier.get("options").isEmpty();
+    return deepMerge("logging", earlier, dropsOptions ? later.without("options") : later);
   }
 
-  private static Sequence byIdentity(Tree earlier, Tree later, Function<Mapping, String> identity) {
-    LinkedHashMap<String, Tree> items = new LinkedHashMap<>();
-    for (Tree sequence : List.of(earlier, later)) {
-      for (Tree item : ((Sequence) sequence).items()) {
-        String key = item instanceof Mapping mapping ? identity.apply(mapping) : item.text();
-        items.put(key, item);
-      }
+  /**
+   * Keeps the last item for each identity in a concatenated list. The Docker CLI also sorts the
+   * items, even if only the earlier file has the list.
+   */
+  private Tree deduplicate(String key, Tree merged, boolean inBothFiles) {
+    boolean cli = dialect.mergesLikeDockerCli();
+    Function<Mapping, String> identity =
+        switch (key) {
+          case "ports" ->
+              cli ? port -> "%10s".formatted(port.text("published")) : Merge::portIdentity;
+          case "volumes" -> mount -> mount.text("target");
+          case "secrets", "configs" -> file -> file.text("source");
+          case "devices" -> cli ? null : Merge::deviceIdentity;
+          default -> null;
+        };
+    if (identity == null || !cli && !inBothFiles) {
+      return merged;
     }
-    return new Sequence(earlier.position(), List.copyOf(items.values()));
+    Map<String, Tree> items = cli ? new TreeMap<>() : new LinkedHashMap<>();
+    for (Tree item : merged.items()) {
+      items.put(item instanceof Mapping mapping ? identity.apply(mapping) : item.text(), item);
+    }
+    return new Sequence(merged.position(), List.copyOf(items.values()));
   }
 
   private static String deviceIdentity(Mapping device) {

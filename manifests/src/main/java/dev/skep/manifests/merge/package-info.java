@@ -2,8 +2,7 @@
  * Merges the files of a stack into one.
  *
  * <p>The files must be in long syntax. A later file adds to the earlier ones and overrides them
- * where both set the same value. {@link dev.skep.manifests.merge.StrictMerge} reproduces the Docker
- * CLI's behavior exactly and operates on files in canonical form.
+ * where both set the same value.
  */
 @NullMarked
 package dev.skep.manifests.merge;

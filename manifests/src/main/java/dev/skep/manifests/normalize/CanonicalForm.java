@@ -10,7 +10,7 @@ import dev.skep.manifests.normalize.ValueKind.ListKind;
 import dev.skep.manifests.normalize.ValueKind.MapKind;
 import dev.skep.manifests.normalize.ValueKind.ObjectKind;
 import dev.skep.manifests.normalize.ValueKind.Plain;
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.values.GoTime;
 import java.util.ArrayList;
@@ -29,19 +29,19 @@ public final class CanonicalForm {
   private static final String EXTENSION = "x-";
   private static final ObjectKind LIMITS = ValueKind.group().with(Plain.INTEGER, "soft", "hard");
 
-  private final boolean strict;
+  private final Dialect dialect;
   private final ScalarNormalizer values;
 
   /**
    * Creates a converter.
    *
-   * @param mode the parse mode. In strict mode, a value of the wrong type is an error and keys that
+   * @param dialect the dialect. In strict mode, a value of the wrong type is an error and keys that
    *     the Docker CLI does not know are dropped. Otherwise both are kept unchanged.
    * @param problems collects errors for values that cannot be converted
    */
-  public CanonicalForm(ParseMode mode, Problems problems) {
-    strict = mode == ParseMode.STRICT;
-    values = new ScalarNormalizer(strict, problems);
+  public CanonicalForm(Dialect dialect, Problems problems) {
+    this.dialect = dialect;
+    values = new ScalarNormalizer(dialect, problems);
   }
 
   /**
@@ -90,7 +90,7 @@ public final class CanonicalForm {
         .forEach((key, entry) -> {
           boolean known = group.keys().containsKey(key);
           boolean extension = key.startsWith(EXTENSION) && group.extensions();
-          if (!known && (extension || !strict)) {
+          if (!known && (extension || !dialect.decodesLikeDockerCli())) {
             result.put(key, new Entry(entry.key(), preserve(entry.value())));
           }
         });
@@ -103,7 +103,7 @@ public final class CanonicalForm {
    */
   private Optional<Entry> entry(Mapping mapping, String key) {
     Optional<Entry> exact = mapping.entry(key);
-    return exact.isPresent() || !strict
+    return exact.isPresent() || !dialect.decodesLikeDockerCli()
         ? exact
         : mapping.entries().entrySet().stream()
             .filter(entry -> entry.getKey().equalsIgnoreCase(key))

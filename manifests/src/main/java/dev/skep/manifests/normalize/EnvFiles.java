@@ -7,6 +7,7 @@ import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.interpolate.DotEnv;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.values.EnvFile;
 import dev.skep.manifests.values.InvalidValueException;
@@ -23,7 +24,7 @@ import java.util.function.Consumer;
  * {@code docker stack} rules apply unless the service selects another format, and each difference
  * from {@code docker compose} produces one warning.
  */
-record EnvFiles(FileContext context, boolean strict, Problems problems) {
+record EnvFiles(FileContext context, Dialect dialect, Problems problems) {
   /**
    * Maximum size of an env file. Env files are small, so a larger file was probably specified by
    * mistake.
@@ -104,7 +105,7 @@ record EnvFiles(FileContext context, boolean strict, Problems problems) {
       read.forEach((name, value) -> variables.put(name, new Entry(at, Scalar.text(at, value))));
     } catch (NoSuchFileException e) {
       Scalar missing = Scalar.text(at, path);
-      if (!strict) {
+      if (!dialect.decodesLikeDockerCli()) {
         return Optional.of(missing);
       }
       reportMissing(missing, problems);
@@ -131,8 +132,8 @@ record EnvFiles(FileContext context, boolean strict, Problems problems) {
                   .or(() -> context.variables().apply(name)),
           warnings);
     }
-    EnvFile file = strict ? EnvFile.parse(text) : parseLeniently(text);
-    if (format == Format.UNSPECIFIED && !strict) {
+    EnvFile file = dialect.decodesLikeDockerCli() ? EnvFile.parse(text) : parseLeniently(text);
+    if (format == Format.UNSPECIFIED && !dialect.decodesLikeDockerCli()) {
       file.syntaxWarnings()
           .forEach((difference, line) ->
               warnings.accept("line " + line + ": " + difference.message() + COMPOSE_FORMAT_HINT));
@@ -140,7 +141,7 @@ record EnvFiles(FileContext context, boolean strict, Problems problems) {
     Map<String, String> values = new LinkedHashMap<>();
     for (EnvFile.Line line : file.lines()) {
       line.value()
-          .filter(value -> !strict || !value.isEmpty())
+          .filter(value -> !dialect.decodesLikeDockerCli() || !value.isEmpty())
           .or(() -> context.variables().apply(line.name()))
           .or(line::value)
           .ifPresent(value -> values.put(line.name(), value));

@@ -4,6 +4,7 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.tree.Dialect;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -15,17 +16,17 @@ final class ExtraHosts {
   /**
    * Converts a mapping or a list of hosts to the normalized list.
    *
-   * @param strict whether to drop entries without an address and format numeric addresses as the
-   *     Docker CLI does
+   * @param dialect determines whether to drop entries without an address and format numeric
+   *     addresses as the Docker CLI does
    */
-  static Sequence normalize(Tree tree, boolean strict) {
+  static Sequence normalize(Tree tree, Dialect dialect) {
     List<Tree> items = new ArrayList<>();
     switch (tree) {
       case Mapping mapping ->
           new TreeMap<>(mapping.fields())
               .forEach((name, address) -> {
                 if (address instanceof Scalar scalar && !scalar.isNull()) {
-                  String text = withoutBrackets(address(scalar, strict));
+                  String text = withoutBrackets(address(scalar, dialect));
                   items.add(Scalar.text(address.position(), name + ":" + text));
                 }
               });
@@ -34,7 +35,7 @@ final class ExtraHosts {
               .items()
               .forEach(item -> {
                 String host = withColon(((Scalar) item).text());
-                if (!strict || host.contains(":")) {
+                if (!dialect.decodesLikeDockerCli() || host.contains(":")) {
                   items.add(Scalar.text(item.position(), host));
                 }
               });
@@ -45,11 +46,11 @@ final class ExtraHosts {
     return new Sequence(tree.position(), items);
   }
 
-  private static String address(Scalar scalar, boolean strict) {
+  private static String address(Scalar scalar, Dialect dialect) {
     String text = KeyValuePairs.stringify(scalar);
     return switch (scalar.type()) {
-      case INTEGER -> strict ? "%!s(int=" + text + ")" : text;
-      case FLOAT -> strict ? "%!s(float64=" + text + ")" : text;
+      case INTEGER -> dialect.decodesLikeDockerCli() ? "%!s(int=" + text + ")" : text;
+      case FLOAT -> dialect.decodesLikeDockerCli() ? "%!s(float64=" + text + ")" : text;
       case STRING, BOOLEAN, TIME, NULL -> text;
     };
   }

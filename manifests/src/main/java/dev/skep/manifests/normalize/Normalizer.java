@@ -5,7 +5,7 @@ import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import java.util.List;
 import java.util.Optional;
@@ -18,56 +18,35 @@ public final class Normalizer {
   private static final String CLUSTER_VOLUME = "x-cluster-spec";
 
   private final FileContext context;
-  private final boolean strict;
+  private final Dialect dialect;
   private final Problems problems;
   private final ServiceNormalizer services;
-  private final Optional<ComposeSpecNormalizer> composeSpec;
+  private final ComposeSpecNormalizer composeSpec;
 
   /**
    * Creates a normalizer for the files of one stack.
    *
    * @param context the base directory, variables and referenced files
-   * @param mode the parsing rules to apply
+   * @param inline the context's file access, which also receives the manifest's inline content
    * @param problems collects errors and warnings
    */
-  public Normalizer(FileContext context, ParseMode mode, Problems problems) {
-    this(context, mode, problems, Optional.empty());
-  }
-
-  private Normalizer(
-      FileContext context,
-      ParseMode mode,
-      Problems problems,
-      Optional<ComposeSpecNormalizer> composeSpec) {
+  public Normalizer(FileContext context, InlineFiles inline, Dialect dialect, Problems problems) {
     this.context = context;
-    strict = mode == ParseMode.STRICT;
+    this.dialect = dialect;
     this.problems = problems;
-    this.composeSpec = composeSpec;
-    services = new ServiceNormalizer(context, strict, problems);
-  }
-
-  /**
-   * Creates a normalizer for files that follow the Compose Specification.
-   *
-   * @param inline the context's file access, which also receives the manifest's inline content
-   */
-  public static Normalizer composeSpec(FileContext context, InlineFiles inline, Problems problems) {
-    return new Normalizer(
-        context,
-        ParseMode.DEFAULT,
-        problems,
-        Optional.of(new ComposeSpecNormalizer(context, inline, problems)));
+    composeSpec = new ComposeSpecNormalizer(context, inline, problems);
+    services = new ServiceNormalizer(context, dialect, problems);
   }
 
   /** Returns a validated file in long syntax, without its {@code version} key. */
   public Mapping normalize(Mapping file) {
-    if (strict) {
+    if (dialect.decodesLikeDockerCli()) {
       UnquotedDateCheck.reject(file, problems);
       if (problems.hasErrors()) {
         return file;
       }
     }
-    Mapping rewritten = composeSpec.map(forms -> forms.apply(file)).orElse(file);
+    Mapping rewritten = dialect.isVersioned() ? file : composeSpec.apply(file);
     return rewritten
         .without("version")
         .mapValues("services", (_, service) -> services.normalize(service))
@@ -82,7 +61,7 @@ public final class Normalizer {
    * volumes.
    */
   private Mapping filterExtensions(Mapping declared) {
-    return strict && declared.get("external").isEmpty()
+    return dialect.decodesLikeDockerCli() && declared.get("external").isEmpty()
         ? declared.withoutMatching((key, _) -> key.startsWith("x-") && !key.equals(CLUSTER_VOLUME))
         : declared;
   }
@@ -185,7 +164,7 @@ public final class Normalizer {
   private Mapping payload(String name, Mapping original) {
     Mapping payload = declared(name, original);
     Optional<Tree> file = payload.get("file");
-    if (strict) {
+    if (dialect.decodesLikeDockerCli()) {
       return strictPayload(payload, file);
     }
     return file.isPresent()

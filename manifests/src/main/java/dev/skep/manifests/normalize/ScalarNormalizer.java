@@ -4,6 +4,7 @@ import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Scalar.Type;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.normalize.ValueKind.Plain;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.values.ByteSize;
 import dev.skep.manifests.values.GoDuration;
@@ -15,7 +16,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** Converts scalar values to their canonical form. */
-record ScalarNormalizer(boolean strict, Problems problems) {
+record ScalarNormalizer(Dialect dialect, Problems problems) {
   private static final BigInteger LOWER_32_BITS = BigInteger.valueOf(0xFFFF_FFFFL);
 
   /**
@@ -60,7 +61,7 @@ record ScalarNormalizer(boolean strict, Problems problems) {
   }
 
   private Optional<Tree> mismatch(Tree tree, String expected, String hint) {
-    if (!strict) {
+    if (!dialect.decodesLikeDockerCli()) {
       return Optional.of(tree);
     }
     problems.error(
@@ -81,7 +82,7 @@ record ScalarNormalizer(boolean strict, Problems problems) {
       return invalid(scalar, "expected a non-negative integer but found " + scalar.text());
     }
     BigInteger value = number.setScale(0, RoundingMode.DOWN).toBigInteger();
-    if (is32Bit && strict) {
+    if (is32Bit && dialect.decodesLikeDockerCli()) {
       value = value.and(LOWER_32_BITS);
     }
     return keepZero || value.signum() != 0
@@ -134,7 +135,7 @@ record ScalarNormalizer(boolean strict, Problems problems) {
   }
 
   private Optional<Tree> invalid(Scalar scalar, String problem) {
-    if (!strict) {
+    if (!dialect.decodesLikeDockerCli()) {
       return Optional.of(scalar);
     }
     problems.error(scalar.position(), problem);

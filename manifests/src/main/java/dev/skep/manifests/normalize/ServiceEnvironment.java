@@ -5,6 +5,7 @@ import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -22,13 +23,13 @@ final class ServiceEnvironment {
   private static final String ENVIRONMENT_KEY = "environment";
 
   private final FileContext context;
-  private final boolean strict;
+  private final Dialect dialect;
   private final EnvFiles reader;
 
-  ServiceEnvironment(FileContext context, boolean strict, Problems problems) {
+  ServiceEnvironment(FileContext context, Dialect dialect, Problems problems) {
     this.context = context;
-    this.strict = strict;
-    reader = new EnvFiles(context, strict, problems);
+    this.dialect = dialect;
+    reader = new EnvFiles(context, dialect, problems);
   }
 
   /**
@@ -56,7 +57,7 @@ final class ServiceEnvironment {
         variables.isEmpty()
             ? service.without(ENVIRONMENT_KEY)
             : service.with(ENVIRONMENT_KEY, new Mapping(service.position(), variables));
-    return strict ? resolved : withoutFiles(resolved, missing);
+    return dialect.decodesLikeDockerCli() ? resolved : withoutFiles(resolved, missing);
   }
 
   private static Mapping withoutFiles(Mapping service, List<Tree> missing) {
@@ -67,7 +68,7 @@ final class ServiceEnvironment {
   }
 
   private Scalar resolve(String name, Scalar value) {
-    boolean inherits = strict ? value.text().isEmpty() : value.isNull();
+    boolean inherits = dialect.decodesLikeDockerCli() ? value.text().isEmpty() : value.isNull();
     return inherits
         ? context
             .variables()

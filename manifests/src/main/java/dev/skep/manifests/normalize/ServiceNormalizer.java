@@ -5,6 +5,7 @@ import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.values.CommandLine;
 import dev.skep.manifests.values.InvalidValueException;
@@ -16,17 +17,17 @@ import java.util.Set;
 /** Normalizes one service to long syntax. */
 final class ServiceNormalizer {
   private final FileContext context;
-  private final boolean strict;
+  private final Dialect dialect;
   private final Problems problems;
   private final ServiceEnvironment environment;
   private final ServicePorts ports;
 
-  ServiceNormalizer(FileContext context, boolean strict, Problems problems) {
+  ServiceNormalizer(FileContext context, Dialect dialect, Problems problems) {
     this.context = context;
-    this.strict = strict;
+    this.dialect = dialect;
     this.problems = problems;
-    environment = new ServiceEnvironment(context, strict, problems);
-    ports = new ServicePorts(strict, problems);
+    environment = new ServiceEnvironment(context, dialect, problems);
+    ports = new ServicePorts(dialect, problems);
   }
 
   Mapping normalize(Mapping service) {
@@ -38,7 +39,7 @@ final class ServiceNormalizer {
     return switch (key) {
       case "environment" -> KeyValuePairs.withNulls(value);
       case "labels", "sysctls" -> KeyValuePairs.withEmptyValues(value);
-      case "extra_hosts" -> ExtraHosts.normalize(value, strict);
+      case "extra_hosts" -> ExtraHosts.normalize(value, dialect);
       case "command", "entrypoint" -> command(value);
       case "env_file", "dns", "dns_search", "tmpfs" -> asList(value);
       case "ports" -> ports.normalize(value);
@@ -61,7 +62,7 @@ final class ServiceNormalizer {
     try {
       return Sequence.ofStrings(
           text.position(),
-          strict
+          dialect.decodesLikeDockerCli()
               ? CommandLine.split(text.text())
               : CommandLine.splitLines(text.text(), warnings::add));
     } catch (InvalidValueException e) {
@@ -105,7 +106,7 @@ final class ServiceNormalizer {
     return build instanceof Mapping mapping
         ? mapping.mapValue(
             "extra_hosts",
-            hosts -> hosts instanceof Scalar ? hosts : ExtraHosts.normalize(hosts, strict))
+            hosts -> hosts instanceof Scalar ? hosts : ExtraHosts.normalize(hosts, dialect))
         : Mapping.empty(build.position()).with("context", build);
   }
 }

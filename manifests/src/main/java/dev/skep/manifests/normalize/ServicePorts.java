@@ -6,6 +6,7 @@ import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Scalar.Type;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.values.InvalidValueException;
 import dev.skep.manifests.values.PortSpec;
@@ -21,12 +22,12 @@ final class ServicePorts {
    */
   static final int MAX_PORTS = 10_000;
 
-  private final boolean strict;
+  private final Dialect dialect;
   private final Problems problems;
   private int published = 0;
 
-  ServicePorts(boolean strict, Problems problems) {
-    this.strict = strict;
+  ServicePorts(Dialect dialect, Problems problems) {
+    this.dialect = dialect;
     this.problems = problems;
   }
 
@@ -44,7 +45,7 @@ final class ServicePorts {
 
   private List<Mapping> fromShortForm(Scalar scalar) {
     try {
-      if (strict && scalar.type() == Type.FLOAT) {
+      if (dialect.decodesLikeDockerCli() && scalar.type() == Type.FLOAT) {
         throw new InvalidValueException(
             "a port must be an integer or a string, not a floating-point number");
       }

@@ -4,6 +4,7 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Sequence;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -65,12 +66,13 @@ record ComposeSpecKeys(Problems problems) {
   /**
    * Reports the ignored and unsupported keys in a file.
    *
-   * @param composeSpec whether the file is read according to the Compose Specification. If not,
-   *     {@link IgnoredKeys} covers the direct keys of services, and only the keys nested below them
-   *     are reported here.
+   * @param dialect determines whether the file is read according to the Compose Specification. If
+   *     not, {@link IgnoredKeys} covers the direct keys of services, and only the keys nested below
+   *     them are reported here.
    */
-  static void check(Mapping file, boolean composeSpec, Problems problems) {
-    new ComposeSpecKeys(problems).visit(file, composeSpec ? ALL : NESTED_SERVICE_KEYS, "");
+  static void check(Mapping file, Dialect dialect, Problems problems) {
+    new ComposeSpecKeys(problems)
+        .visit(file, dialect.appliesAllKeys() ? ALL : NESTED_SERVICE_KEYS, "");
   }
 
   private void visit(Mapping mapping, PathNode node, String owner) {

@@ -7,6 +7,7 @@ import dev.skep.api.validation.rules.ServiceRules;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import java.util.HashMap;
 import java.util.Map;
@@ -16,16 +17,15 @@ import java.util.Set;
 public final class SupportCheck {
   private final Mapping file;
   private final UnsupportedFeatures unsupported;
-  private final boolean composeSpec;
+  private final Dialect dialect;
   private final Problems problems;
   private final PortClaims<PortOwner> ports = new PortClaims<>();
 
   /** The service that publishes a port, used to report port conflicts. */
   private record PortOwner(String name, SourceLocator locator) {}
 
-  private SupportCheck(
-      Mapping file, Set<Feature> available, boolean composeSpec, Problems problems) {
-    this.composeSpec = composeSpec;
+  private SupportCheck(Mapping file, Set<Feature> available, Dialect dialect, Problems problems) {
+    this.dialect = dialect;
     this.file = file;
     unsupported = new UnsupportedFeatures(available, problems);
     this.problems = problems;
@@ -38,16 +38,17 @@ public final class SupportCheck {
    * @param file the file in long syntax
    * @param stack the stack that the file was converted to
    * @param available the features that the cluster supports
-   * @param composeSpec whether the file is read according to the Compose Specification and checked
-   *     against the manager's validation rules. If not, only the Docker CLI's warnings apply.
+   * @param dialect determines whether the file is read according to the Compose Specification and
+   *     checked against the manager's validation rules. If not, only the Docker CLI's warnings
+   *     apply.
    */
   public static void check(
       Mapping file,
       DesiredStack stack,
       Set<Feature> available,
-      boolean composeSpec,
+      Dialect dialect,
       Problems problems) {
-    new SupportCheck(file, available, composeSpec, problems).check(stack);
+    new SupportCheck(file, available, dialect, problems).check(stack);
   }
 
   private void check(DesiredStack stack) {
@@ -58,8 +59,8 @@ public final class SupportCheck {
                 "'x-skep' is not supported at the top level of a file in this version; set it on"
                     + " each service that it applies to"));
     unsupported.checkDeclarations(file);
-    ComposeSpecKeys.check(file, composeSpec, problems);
-    if (composeSpec) {
+    ComposeSpecKeys.check(file, dialect, problems);
+    if (dialect.appliesAllKeys()) {
       StackRules.check(stack, file, problems);
     }
     Map<String, ServiceSpec> converted = new HashMap<>();
@@ -69,7 +70,7 @@ public final class SupportCheck {
         .forEach((name, entry) -> {
           Mapping service = (Mapping) entry.value();
           unsupported.checkService(service);
-          if (composeSpec) {
+          if (dialect.appliesAllKeys()) {
             IgnoredKeys.warnAboutRestart(service, problems);
             SyntaxChecks.check(service, problems);
             checkRules(stack.name(), converted, name, entry);

@@ -4,6 +4,7 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Scalar.Type;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -37,11 +38,24 @@ public final class ComposeVersion {
     return declared.isEmpty() || declared.equals("3") ? "3." + LATEST_MINOR : declared;
   }
 
+  /** Returns whether a file has the same version as the first file, and reports an error if not. */
+  public static boolean requireSame(Mapping first, Mapping file, Problems problems) {
+    boolean same = text(file).equals(text(first));
+    if (!same) {
+      problems.error(
+          file.get("version").map(Tree::position).orElse(file.position()),
+          ("this file has version %s, but the first file has version %s; all files of a stack"
+                  + " must have the same version")
+              .formatted(text(file), text(first)));
+    }
+    return same;
+  }
+
   /**
    * Warns if a file that is read according to the Compose Specification declares a version other
    * than 3.x. The version has no effect in that mode, so it is never an error.
    */
-  public static void warnIfIgnored(Mapping file, Problems problems) {
+  private static void warnIfIgnored(Mapping file, Problems problems) {
     Optional<Tree> declared = file.get("version");
     if (declared.isEmpty()) {
       return;
@@ -60,11 +74,16 @@ public final class ComposeVersion {
   }
 
   /**
-   * Returns the minor version number of a file, or empty if the version is invalid.
+   * Returns the minor version number to validate a file against, or empty if the version is
+   * invalid.
    *
    * @param problems receives an error if the version is invalid
    */
-  public static Optional<Integer> of(Mapping file, Problems problems) {
+  public static Optional<Integer> of(Mapping file, Dialect dialect, Problems problems) {
+    if (!dialect.isVersioned()) {
+      warnIfIgnored(file, problems);
+      return Optional.of(COMPOSE_SPEC);
+    }
     Optional<Tree> declared = file.get("version");
     if (declared.isEmpty()) {
       return Optional.of(LATEST_MINOR);

@@ -21,7 +21,7 @@ import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.Source;
 import dev.skep.manifests.TestManifests;
 import dev.skep.manifests.support.Feature;
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -37,7 +37,7 @@ class ComposeSpecTest {
   private static final Map<String, String> NO_FILES = Map.of();
 
   private static ReadResult read(
-      ParseMode mode, Set<String> profiles, Map<String, String> files, String... texts) {
+      Dialect mode, Set<String> profiles, Map<String, String> files, String... texts) {
     Map<String, Bytes> contents = new HashMap<>();
     files.forEach((path, content) -> contents.put(path, Bytes.utf8(content)));
     Inputs inputs = new Inputs(Map.of("SET", "value"), contents);
@@ -50,7 +50,7 @@ class ComposeSpecTest {
   }
 
   private static DesiredStack stack(String... texts) {
-    return TestManifests.stack(read(ParseMode.DEFAULT, Set.of(), NO_FILES, texts));
+    return TestManifests.stack(read(Dialect.COMPOSE_SPEC, Set.of(), NO_FILES, texts));
   }
 
   private static List<String> names(DesiredStack stack) {
@@ -114,7 +114,7 @@ class ComposeSpecTest {
   void appliesSupportedKeyToServiceSpec(String line) {
     ReadResult with =
         read(
-            ParseMode.DEFAULT,
+            Dialect.COMPOSE_SPEC,
             Set.of(),
             Map.of("/w/labels", "l=v\n"),
             "services:\n  b: {image: x}\n  a:\n    image: x\n    "
@@ -122,7 +122,7 @@ class ComposeSpecTest {
                 + "\n");
     ReadResult without =
         read(
-            ParseMode.DEFAULT,
+            Dialect.COMPOSE_SPEC,
             Set.of(),
             NO_FILES,
             "services:\n  b: {image: x}\n  a:\n    image: x\n");
@@ -228,9 +228,10 @@ class ComposeSpecTest {
           c: {image: x, profiles: [test, debug]}
         """;
     assertThat(names(stack(text))).containsExactly("s_a");
-    assertThat(names(TestManifests.stack(read(ParseMode.DEFAULT, Set.of("test"), NO_FILES, text))))
+    assertThat(
+            names(TestManifests.stack(read(Dialect.COMPOSE_SPEC, Set.of("test"), NO_FILES, text))))
         .containsExactly("s_a", "s_c");
-    assertThat(names(TestManifests.stack(read(ParseMode.DEFAULT, Set.of("*"), NO_FILES, text))))
+    assertThat(names(TestManifests.stack(read(Dialect.COMPOSE_SPEC, Set.of("*"), NO_FILES, text))))
         .hasSize(3);
     assertThat(
             TestManifests.errors(
@@ -251,7 +252,7 @@ class ComposeSpecTest {
                 + "  root: {image: root, command: [run]}\n");
     ReadResult result =
         read(
-            ParseMode.DEFAULT,
+            Dialect.COMPOSE_SPEC,
             Set.of(),
             files,
             "services:\n  a:\n    extends: {file: common/base.yml, service: base}\n"
@@ -283,7 +284,7 @@ class ComposeSpecTest {
     assertThat(
             TestManifests.errors(
                 read(
-                    ParseMode.DEFAULT,
+                    Dialect.COMPOSE_SPEC,
                     Set.of(),
                     Map.of("/w/self.yml", "include: [self.yml]\n"),
                     text)))
@@ -303,7 +304,7 @@ class ComposeSpecTest {
             "TAG=7\nSET=loses\n");
     ReadResult result =
         read(
-            ParseMode.DEFAULT,
+            Dialect.COMPOSE_SPEC,
             Set.of(),
             files,
             "include:\n  - {path: db/stack.yml, env_file: tags.env}\n"
@@ -319,7 +320,7 @@ class ComposeSpecTest {
   void rejectsRedeclarationOfIncludedService() {
     ReadResult result =
         read(
-            ParseMode.DEFAULT,
+            Dialect.COMPOSE_SPEC,
             Set.of(),
             Map.of("/w/b.yml", "services:\n  a: {image: y}\n"),
             "include: [b.yml]\nservices:\n  a: {image: x}\n");
@@ -423,15 +424,16 @@ class ComposeSpecTest {
       })
   void strictModeRejectsComposeSpecKeys(String line) {
     String text = "services:\n  a:\n    image: x\n    " + line + "\n  b: {image: x}\n";
-    assertThat(TestManifests.errors(read(ParseMode.STRICT, Set.of(), NO_FILES, text))).isNotEmpty();
-    ReadResult defaultMode = read(ParseMode.DEFAULT, Set.of("*"), Map.of("/w/a.env", ""), text);
+    assertThat(TestManifests.errors(read(Dialect.DOCKER_STACK, Set.of(), NO_FILES, text)))
+        .isNotEmpty();
+    ReadResult defaultMode = read(Dialect.COMPOSE_SPEC, Set.of("*"), Map.of("/w/a.env", ""), text);
     assertThat(TestManifests.errors(defaultMode)).isEmpty();
   }
 
   @Test
   void strictModeIgnoresEngineOptionsThatDockerIgnores() {
     String text = "services: {a: {image: x, privileged: true, pid: host}}\n";
-    ReadResult result = read(ParseMode.STRICT, Set.of(), NO_FILES, text);
+    ReadResult result = read(Dialect.DOCKER_STACK, Set.of(), NO_FILES, text);
     EngineOptions engine =
         TestManifests.stack(result).services().getFirst().task().container().engine();
     assertThat(engine.privileged()).isFalse();
@@ -547,7 +549,7 @@ class ComposeSpecTest {
             "{\"defaultAction\": \"SCMP_ACT_ALLOW\"}\n");
     ReadResult first =
         read(
-            ParseMode.DEFAULT,
+            Dialect.COMPOSE_SPEC,
             Set.of("p"),
             files,
             """
@@ -571,7 +573,7 @@ class ComposeSpecTest {
     assertThat(stack.services()).hasSize(3);
     assertThat(stack.services().getFirst().task().container().engine().securityOptions())
         .containsExactly("seccomp={\"defaultAction\": \"SCMP_ACT_ALLOW\"}\n");
-    ReadResult reread = read(ParseMode.DEFAULT, Set.of(), NO_FILES, stack.manifest());
+    ReadResult reread = read(Dialect.COMPOSE_SPEC, Set.of(), NO_FILES, stack.manifest());
     assertThat(TestManifests.stack(reread)).isEqualTo(stack);
   }
 

@@ -3,7 +3,7 @@ package dev.skep.manifests.interpolate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.wire.json.Mapping;
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.yaml.YamlReader;
 import dev.skep.manifests.yaml.YamlWriter;
@@ -24,7 +24,7 @@ class InterpolationTest {
     Mapping file = new YamlReader(problems).read("f.yml", text).orElseThrow();
     Mapping result =
         new Interpolation(
-                name -> Optional.ofNullable(VARIABLES.get(name)), ParseMode.DEFAULT, problems)
+                name -> Optional.ofNullable(VARIABLES.get(name)), Dialect.COMPOSE_SPEC, problems)
             .apply(file);
     return YamlWriter.write(result);
   }

@@ -3,7 +3,7 @@ package dev.skep.manifests.interpolate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ class TemplateTest {
     return Template.substitute(
         text,
         name -> Optional.ofNullable(VARIABLES.get(name)),
-        ParseMode.DEFAULT,
+        Dialect.COMPOSE_SPEC,
         1_000,
         unset::add);
   }
@@ -88,7 +88,7 @@ class TemplateTest {
             Template.substitute(
                 text,
                 name -> Optional.ofNullable(VARIABLES.get(name)),
-                ParseMode.STRICT,
+                Dialect.DOCKER_STACK,
                 1_000,
                 unset::add))
         .isEqualTo(expectedInStrictMode);
@@ -110,7 +110,7 @@ class TemplateTest {
     assertThat(substitute(text)).isEqualTo(expected);
     assertThatThrownBy(() ->
             Template.substitute(
-                text, name -> Optional.of("v"), ParseMode.STRICT, 1_000, unset::add))
+                text, name -> Optional.of("v"), Dialect.DOCKER_STACK, 1_000, unset::add))
         .isInstanceOf(Template.InterpolationException.class);
   }
 
@@ -137,7 +137,8 @@ class TemplateTest {
   void keepsLoneDollarSignExceptInStrictMode(String text) throws Template.InterpolationException {
     assertThat(substitute(text)).isEqualTo(text);
     assertThatThrownBy(() ->
-            Template.substitute(text, _ -> Optional.empty(), ParseMode.STRICT, 1_000, unset::add))
+            Template.substitute(
+                text, _ -> Optional.empty(), Dialect.DOCKER_STACK, 1_000, unset::add))
         .hasMessageContaining("use '$$'");
   }
 

@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.manifests.normalize.FileContext;
+import dev.skep.manifests.normalize.InlineFiles;
 import dev.skep.manifests.normalize.Normalizer;
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.yaml.YamlReader;
 import dev.skep.manifests.yaml.YamlWriter;
@@ -26,12 +27,13 @@ class MergeTest {
             (_, _) -> {
               throw new IOException("this test does not read files");
             });
-    return new Normalizer(context, ParseMode.DEFAULT, problems)
+    return new Normalizer(context, new InlineFiles(context.files()), Dialect.COMPOSE_SPEC, problems)
         .normalize(new YamlReader(problems).read(name, text).orElseThrow());
   }
 
   private static String merge(String earlier, String later) {
-    return YamlWriter.write(Merge.merge(file("a.yml", earlier), file("b.yml", later)));
+    return YamlWriter.write(
+        new Merge(Dialect.COMPOSE_SPEC).files(file("a.yml", earlier), file("b.yml", later)));
   }
 
   /**
@@ -99,9 +101,10 @@ class MergeTest {
   @Test
   void mergedValuesKeepTheirSourcePositions() {
     Mapping merged =
-        Merge.merge(
-            file("a.yml", "services: {a: {image: x, user: u}}"),
-            file("b.yml", "services:\n  a: {image: y}"));
+        new Merge(Dialect.COMPOSE_SPEC)
+            .files(
+                file("a.yml", "services: {a: {image: x, user: u}}"),
+                file("b.yml", "services:\n  a: {image: y}"));
     Mapping service =
         (Mapping) ((Mapping) merged.get("services").orElseThrow()).get("a").orElseThrow();
     assertThat(service.get("image").orElseThrow().position())

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.wire.json.Mapping;
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.yaml.YamlReader;
 import dev.skep.manifests.yaml.YamlWriter;
@@ -35,7 +35,9 @@ class NormalizerTest {
               }
               return Bytes.utf8(FILES.getOrDefault(path, ""));
             });
-    return YamlWriter.write(new Normalizer(context, ParseMode.DEFAULT, problems).normalize(file));
+    return YamlWriter.write(
+        new Normalizer(context, new InlineFiles(context.files()), Dialect.COMPOSE_SPEC, problems)
+            .normalize(file));
   }
 
   /**

@@ -6,7 +6,6 @@ import com.networknt.schema.ExecutionContext;
 import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaContext;
 import com.networknt.schema.SchemaRegistry;
-import com.networknt.schema.dialect.Dialect;
 import com.networknt.schema.dialect.Dialects;
 import com.networknt.schema.format.Format;
 import dev.skep.api.wire.json.Mapping;
@@ -17,7 +16,7 @@ import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.ComposeOracle;
 import dev.skep.manifests.Mutator;
 import dev.skep.manifests.interpolate.Interpolation;
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.values.GoDuration;
 import dev.skep.manifests.values.InvalidValueException;
@@ -68,9 +67,10 @@ class OfficialSchemaConformanceTest {
     }
   }
 
-  private static SchemaRegistry registry(Dialect dialect, String ports, String duration) {
+  private static SchemaRegistry registry(
+      com.networknt.schema.dialect.Dialect dialect, String ports, String duration) {
     return SchemaRegistry.withDialect(
-        Dialect.builder(dialect)
+        com.networknt.schema.dialect.Dialect.builder(dialect)
             .format(new NamedFormat(ports, PortSpec::parse))
             .format(new NamedFormat(duration, GoDuration::parse))
             .build(),
@@ -180,7 +180,9 @@ class OfficialSchemaConformanceTest {
     for (ComposeOracle oracle : collections) {
       for (Map.Entry<String, Mapping> file : files(oracle).entrySet()) {
         Mapping tree = file.getValue();
-        int version = ComposeVersion.of(tree, new Problems()).orElse(ComposeVersion.LATEST_MINOR);
+        int version =
+            ComposeVersion.of(tree, Dialect.DOCKER_STACK, new Problems())
+                .orElse(ComposeVersion.LATEST_MINOR);
         differences.addAll(comparisons.get(version).differences(file.getKey(), tree));
         compared++;
         for (int i = 0; i < MUTATIONS_PER_FILE; i++) {
@@ -206,7 +208,8 @@ class OfficialSchemaConformanceTest {
       new YamlReader(problems)
           .read(testCase.name(), testCase.source().text())
           .map(file ->
-              new Interpolation(testCase.inputs()::lookup, ParseMode.STRICT, problems).apply(file))
+              new Interpolation(testCase.inputs()::lookup, Dialect.DOCKER_STACK, problems)
+                  .apply(file))
           .filter(file -> file.get("version").isEmpty() || isString(file.get("version").get()))
           .filter(_ -> !problems.hasErrors())
           .ifPresent(file -> files.put(testCase.name(), file));

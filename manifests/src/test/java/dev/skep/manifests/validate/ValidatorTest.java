@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.intent.Problem;
 import dev.skep.api.wire.json.Mapping;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.yaml.YamlReader;
 import java.util.List;
@@ -17,7 +18,7 @@ class ValidatorTest {
   private static List<Problem> validate(String text) {
     Problems problems = new Problems();
     Mapping file = new YamlReader(problems).read("f.yml", text).orElseThrow();
-    Optional<Integer> version = ComposeVersion.of(file, problems);
+    Optional<Integer> version = ComposeVersion.of(file, Dialect.DOCKER_STACK, problems);
     version.ifPresent(known -> Validator.validate(file, known, problems));
     return problems.inSourceOrder(List.of("f.yml"));
   }

@@ -22,7 +22,7 @@ import dev.skep.manifests.Source;
 import dev.skep.manifests.kinds.ApplySetReader;
 import dev.skep.manifests.kinds.ManifestFile;
 import dev.skep.manifests.support.Feature;
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.server.cluster.store.RequestLogins;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.policy.PolicyProblems;
@@ -95,12 +95,13 @@ record ApplyOperation(
               .map(file -> new ManifestFile(file.name(), file.text(), file.path(), file.named()))
               .toList();
       ReadOptions options =
-          new ReadOptions(applyRequest.stack(), "", Feature.AVAILABLE, ParseMode.DEFAULT, profiles);
+          new ReadOptions(
+              applyRequest.stack(), "", Feature.AVAILABLE, Dialect.COMPOSE_SPEC, profiles);
       return ApplySetReader.read(files, inputs, inputs, options);
     }
     List<Source> sources =
         applyRequest.files().stream().map(file -> new Source(file.name(), file.text())).toList();
-    ParseMode mode = applyRequest.strict() ? ParseMode.STRICT : ParseMode.DEFAULT;
+    Dialect mode = applyRequest.strict() ? Dialect.DOCKER_STACK : Dialect.COMPOSE_SPEC;
     ReadOptions options =
         new ReadOptions(
             change.stack(), applyRequest.directory(), Feature.AVAILABLE, mode, profiles);

@@ -8,7 +8,7 @@ import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.ReferencedFiles;
 import dev.skep.manifests.kinds.ApplySetReader;
 import dev.skep.manifests.support.Feature;
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -48,7 +48,7 @@ public final class ParseOptions {
         loaded.stack(),
         loaded.directory().toString(),
         features,
-        strict ? ParseMode.STRICT : ParseMode.DEFAULT,
+        strict ? Dialect.DOCKER_STACK : Dialect.COMPOSE_SPEC,
         Set.copyOf(profiles));
   }
 
@@ -64,7 +64,7 @@ public final class ParseOptions {
         manifest.collect(invocation),
         manifest.environment(invocation),
         ReferencedFiles.onDisk(),
-        new ReadOptions(manifest.stack(), "", features, ParseMode.DEFAULT, Set.copyOf(profiles))
+        new ReadOptions(manifest.stack(), "", features, Dialect.COMPOSE_SPEC, Set.copyOf(profiles))
             .withoutManifest());
   }
 

@@ -7,10 +7,11 @@ import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.interpolate.Interpolation;
 import dev.skep.manifests.merge.Merge;
+import dev.skep.manifests.normalize.CanonicalForm;
 import dev.skep.manifests.normalize.FileContext;
 import dev.skep.manifests.normalize.InlineFiles;
 import dev.skep.manifests.normalize.Normalizer;
-import dev.skep.manifests.tree.ParseMode;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.ComposeVersion;
 import dev.skep.manifests.validate.EmptyKeys;
@@ -20,6 +21,7 @@ import dev.skep.manifests.values.InvalidValueException;
 import dev.skep.manifests.yaml.Limits;
 import dev.skep.manifests.yaml.Overrides;
 import dev.skep.manifests.yaml.YamlReader;
+import dev.skep.manifests.yaml.YamlReader.Document;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -28,12 +30,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /**
- * Loads the files of a stack according to the Compose Specification and merges them, resolving
- * {@code include} and {@code extends}.
+ * Parses, interpolates, validates, normalizes and merges the files of a stack in either dialect,
+ * resolving {@code include} and {@code extends}.
  */
-public final class ComposeSpecLoader {
+public final class ComposeLoader {
   /**
    * Maximum number of files that can be loaded through {@code include} and {@code extends}. This
    * limits the cost of processing a stack.
@@ -45,6 +48,7 @@ public final class ComposeSpecLoader {
 
   private final InlineFiles files;
   private final Function<Bytes, String> decode;
+  private final Dialect dialect;
   private final Problems problems;
   private final YamlReader yaml;
   private final Interpolation interpolations;
@@ -59,33 +63,32 @@ public final class ComposeSpecLoader {
    * @param decode decodes the bytes of a file to text
    * @param problems collects errors and warnings
    */
-  public ComposeSpecLoader(InlineFiles files, Function<Bytes, String> decode, Problems problems) {
+  public ComposeLoader(
+      InlineFiles files, Function<Bytes, String> decode, Dialect dialect, Problems problems) {
+    this.dialect = dialect;
     this.files = files;
     this.decode = decode;
     this.problems = problems;
     yaml = new YamlReader(problems);
-    interpolations = new Interpolation(_ -> Optional.empty(), ParseMode.DEFAULT, problems);
+    interpolations = new Interpolation(_ -> Optional.empty(), dialect, problems);
   }
 
-  /**
-   * An input file that has not been validated yet.
-   *
-   * @param document parses the file
-   */
-  public record InputFile(Function<YamlReader, Optional<YamlReader.Document>> document) {
-    /** Creates an input file from unparsed text. */
-    public static InputFile of(String name, String text) {
-      return new InputFile(yaml -> yaml.readWithOverrides(name, text));
-    }
+  /** One of the files that make up a stack. */
+  public sealed interface InputFile {
+    /** Returns the file name that source positions use. */
+    String name();
 
-    /** Creates an input file from an already parsed document. */
-    public static InputFile of(Mapping tree) {
-      return new InputFile(_ -> Optional.of(new YamlReader.Document(tree, Overrides.none())));
+    /** A file that is provided as text. */
+    record Unparsed(String name, String text) implements InputFile {}
+
+    /** A file that has already been parsed as part of a larger document. */
+    record Parsed(Mapping tree) implements InputFile {
+      @Override
+      public String name() {
+        return tree.position().file();
+      }
     }
   }
-
-  /** A file that has passed schema validation. */
-  private record ValidatedFile(Mapping file, Overrides overrides) {}
 
   /**
    * The context in which a file is read.
@@ -116,40 +119,59 @@ public final class ComposeSpecLoader {
 
   private Optional<Mapping> merge(List<InputFile> parts, FileScope scope) {
     Interpolation interpolation = interpolations.withVariables(scope.variables());
-    List<ValidatedFile> validated = new ArrayList<>();
+    List<Document> validated = new ArrayList<>();
     for (InputFile part : parts) {
-      validated(part, interpolation).ifPresent(validated::add);
+      parse(part).flatMap(document -> validated(document, interpolation)).ifPresent(validated::add);
     }
     if (problems.hasErrors()) {
       return Optional.empty();
     }
-    Optional<Mapping> result = Optional.empty();
+    List<Mapping> resolved = new ArrayList<>();
     for (int i = 0; i < validated.size(); i++) {
-      Mapping file = validated.get(i).file();
+      Mapping file = validated.get(i).mapping();
+      if (dialect.isVersioned()
+          && !ComposeVersion.requireSame(validated.getFirst().mapping(), file, problems)) {
+        return Optional.empty();
+      }
       // Apply the overrides before normalization. They are applied again to the long syntax below.
-      for (ValidatedFile later : validated.subList(i + 1, validated.size())) {
+      for (Document later : validated.subList(i + 1, validated.size())) {
         file = later.overrides().removeOverridden(file);
       }
-      Mapping resolved = resolved(file, scope);
-      Overrides overrides = validated.get(i).overrides();
-      result =
-          Optional.of(
-              result
-                  .map(earlier -> Merge.merge(overrides.removeOverridden(earlier), resolved))
-                  .orElse(resolved));
+      resolved.add(resolved(file, scope));
     }
-    return problems.hasErrors() ? Optional.empty() : result;
+    if (problems.hasErrors()) {
+      return Optional.empty();
+    }
+    Merge merge = new Merge(dialect);
+    return IntStream.range(0, resolved.size())
+        .mapToObj(i -> new Document(resolved.get(i), validated.get(i).overrides()))
+        .reduce((earlier, later) ->
+            new Document(
+                merge.files(later.overrides().removeOverridden(earlier.mapping()), later.mapping()),
+                later.overrides()))
+        .map(Document::mapping);
   }
 
-  private Optional<ValidatedFile> validated(InputFile part, Interpolation interpolation) {
-    return part.document()
-        .apply(yaml)
-        .map(document -> {
-          ComposeVersion.warnIfIgnored(document.mapping(), problems);
+  private Optional<Document> parse(InputFile file) {
+    return switch (file) {
+      case InputFile.Parsed(Mapping tree) -> Optional.of(new Document(tree, Overrides.none()));
+      case InputFile.Unparsed(String name, String text) ->
+          dialect.isVersioned()
+              ? yaml.read(name, text).map(tree -> new Document(tree, Overrides.none()))
+              : yaml.readWithOverrides(name, text);
+    };
+  }
+
+  private Optional<Document> validated(Document document, Interpolation interpolation) {
+    Mapping file = document.mapping();
+    return ComposeVersion.of(file, dialect, problems)
+        .map(version -> {
           Mapping interpolated =
-              EmptyKeys.drop(interpolation.apply(document.mapping().without("version")));
-          Validator.validate(interpolated, ComposeVersion.COMPOSE_SPEC, problems);
-          return new ValidatedFile(interpolated, document.overrides());
+              dialect.isVersioned()
+                  ? interpolation.apply(file)
+                  : EmptyKeys.drop(interpolation.apply(file.without("version")));
+          Validator.validate(interpolated, version, problems);
+          return new Document(interpolated, document.overrides());
         });
   }
 
@@ -162,7 +184,10 @@ public final class ComposeSpecLoader {
 
   private Mapping longForm(Mapping file, FileScope scope) {
     FileContext context = new FileContext(scope.directory(), scope.variables(), files);
-    Mapping normal = Normalizer.composeSpec(context, files, problems).normalize(file);
+    Mapping normal = new Normalizer(context, files, dialect, problems).normalize(file);
+    if (dialect.mergesLikeDockerCli()) {
+      return new CanonicalForm(dialect, problems).of(normal, ComposeVersion.text(file));
+    }
     return ExtendsResolver.apply(
         normal,
         (path, service) -> serviceOf(path, context.absolute(path.text()), service, scope),
@@ -177,7 +202,7 @@ public final class ComposeSpecLoader {
         problems.error(at, "circular 'include': " + String.join(", ", inProgress));
         return Optional.empty();
       }
-      text(at, path).ifPresent(text -> parts.add(InputFile.of(path, text)));
+      text(at, path).ifPresent(text -> parts.add(new InputFile.Unparsed(path, text)));
     }
     try {
       return parts.size() == paths.size() ? merge(parts, scope) : Optional.empty();
