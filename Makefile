@@ -29,13 +29,13 @@ test: ## Run all checks: formatting, nullness, layering, and unit, simulation, a
 
 # With 500 or more seeds, the C2 compiler (about 20 seconds of compilation) and a large young generation pay off.
 simulate: ## Run the control plane and disk failure simulations (SEEDS=200 FROM=0; SEEDS=1 prints traces)
-	@$(JDK) && $(MVN) $(MVN_FLAGS) -q --fail-at-end -pl store-atomix,controllers -am test \
+	@$(JDK) && $(MVN) $(MVN_FLAGS) -q --fail-at-end -pl store-atomix,simulation -am test \
 	  '-Dtest=DiskSimulationTest,SimulationTest' \
 	  $$([ $(SEEDS) -lt 500 ] || echo '-Dskep.test.effort=-Xmn200m') \
 	  -Dsurefire.failIfNoSpecifiedTests=false -Dskep.sim.seeds=$(SEEDS) -Dskep.sim.from=$(FROM)
 
 mutations: ## Check that the simulation detects each injected controller bug (SEEDS=200; BUGS=a,b selects bugs)
-	@$(JDK) && $(MVN) $(MVN_FLAGS) -q -pl controllers -am test -Dtest=PlantedBugsTest \
+	@$(JDK) && $(MVN) $(MVN_FLAGS) -q -pl simulation -am test -Dtest=PlantedBugsTest \
 	  -Dsurefire.failIfNoSpecifiedTests=false -Dskep.mutations.seeds=$(SEEDS) -Dskep.mutations.bugs=$(BUGS)
 
 soak: ## Run the long tests: kill -9 (ROUNDS=1000), power loss, file corruption, old and new Docker Engines, WordPress, IPVS, 20,000 seeds, mutations

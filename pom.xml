@@ -20,6 +20,8 @@
     <module>schemas</module>
     <module>manifests</module>
     <module>controllers</module>
+    <module>admission</module>
+    <module>simulation</module>
     <module>store-atomix</module>
     <module>net-overlay</module>
     <module>agent</module>
@@ -118,6 +120,7 @@
       <dependency><groupId>dev.skep</groupId><artifactId>skep-schemas</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.skep</groupId><artifactId>skep-manifests</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.skep</groupId><artifactId>skep-controllers</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.skep</groupId><artifactId>skep-admission</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.skep</groupId><artifactId>skep-store-atomix</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.skep</groupId><artifactId>skep-net-overlay</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.skep</groupId><artifactId>skep-agent</artifactId><version>${project.version}</version></dependency>

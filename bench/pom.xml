@@ -21,6 +21,10 @@
     </dependency>
     <dependency>
       <groupId>dev.skep</groupId>
+      <artifactId>skep-admission</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.skep</groupId>
       <artifactId>skep-manifests</artifactId>
     </dependency>
     <dependency>

@@ -25,6 +25,10 @@
     </dependency>
     <dependency>
       <groupId>dev.skep</groupId>
+      <artifactId>skep-admission</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.skep</groupId>
       <artifactId>skep-store-atomix</artifactId>
     </dependency>
     <dependency>

@@ -7,9 +7,9 @@
  * argument, new IDs are derived deterministically, and every effect is a mutation that the store
  * applies or rejects.
  *
- * <p>Only {@link dev.skep.admission} writes the desired state that users specify. System-managed
- * state has exactly one writer for each row of the table below, so that two controllers never
- * compete for the same field. The table uses these terms:
+ * <p>Only admission writes the desired state that users specify. System-managed state has exactly
+ * one writer for each row of the table below, so that two controllers never compete for the same
+ * field. The table uses these terms:
  *
  * <ul>
  *   <li>A task is <em>dead</em> if it is the newest desired task in its slot and it has terminated,

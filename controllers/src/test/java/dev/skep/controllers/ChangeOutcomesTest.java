@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.ChangeOutcome;
 import dev.skep.api.model.ChangeOutcome.State;
+import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.TaskState;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

@@ -90,8 +90,8 @@ class LayeringTest {
   }
 
   @Test
-  void admissionDependsOnlyOnApiAndControllers() {
-    assertDependsOnlyOn("dev.skep.admission", "dev.skep.api..", "dev.skep.controllers..");
+  void admissionDependsOnlyOnApiAndSlots() {
+    assertDependsOnlyOn("dev.skep.admission", "dev.skep.api..", "dev.skep.controllers.slots");
   }
 
   @Test

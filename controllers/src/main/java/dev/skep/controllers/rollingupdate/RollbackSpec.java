@@ -8,6 +8,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.PreviousSpec;
 import dev.skep.api.value.Kind;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.skep.controllers.allocation;
 
-import static dev.skep.controllers.SpecModifier.ingressPort;
-import static dev.skep.controllers.SpecModifier.networks;
-import static dev.skep.controllers.SpecModifier.ports;
+import static dev.skep.api.state.SpecModifier.ingressPort;
+import static dev.skep.api.state.SpecModifier.networks;
+import static dev.skep.api.state.SpecModifier.ports;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -16,6 +16,7 @@ import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
 import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
@@ -24,7 +25,6 @@ import dev.skep.api.value.Protocol;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
-import dev.skep.controllers.SpecModifier;
 import dev.skep.controllers.allocation.AllocationController.Scope;
 import dev.skep.controllers.gc.TaskGcController;
 import dev.skep.controllers.scheduling.SchedulerController;

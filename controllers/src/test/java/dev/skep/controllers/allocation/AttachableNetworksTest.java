@@ -1,6 +1,6 @@
 package dev.skep.controllers.allocation;
 
-import static dev.skep.controllers.SpecModifier.networks;
+import static dev.skep.api.state.SpecModifier.networks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Metadata;
@@ -13,7 +13,7 @@ import dev.skep.api.wire.agent.NodeNetworks.Endpoint;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.allocation.AllocationController.Scope;
-import dev.skep.controllers.networks.ClusterNetworks;
+import dev.skep.controllers.network.ClusterNetworks;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

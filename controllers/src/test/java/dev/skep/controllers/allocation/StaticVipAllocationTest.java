@@ -1,7 +1,7 @@
 package dev.skep.controllers.allocation;
 
-import static dev.skep.controllers.SpecModifier.networks;
-import static dev.skep.controllers.SpecModifier.staticVip;
+import static dev.skep.api.state.SpecModifier.networks;
+import static dev.skep.api.state.SpecModifier.staticVip;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Metadata;

@@ -1,7 +1,7 @@
 package dev.skep.server.metrics;
 
 import dev.skep.controllers.Controller;
-import dev.skep.controllers.driver.DriverStats;
+import dev.skep.controllers.runtime.DriverStats;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.core.metrics.Summary;

@@ -80,7 +80,7 @@ class DistributionIT {
           .contains("already part of a swarm");
     }
     assertThat(loaded(workerClassLog, "io.atomix.")).isEmpty();
-    assertThat(loaded(workerClassLog, "dev.skep.controllers.driver.")).isEmpty();
+    assertThat(loaded(workerClassLog, "dev.skep.controllers.runtime.")).isEmpty();
     assertThat(loaded(managerClassLog, "com.fasterxml.jackson.core."))
         .as("classes of a second JSON library")
         .isEmpty();

@@ -22,7 +22,7 @@ import dev.skep.api.wire.agent.SessionMessage.Reports;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
 import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
 import dev.skep.controllers.Observations;
-import dev.skep.controllers.networks.ClusterNetworks;
+import dev.skep.controllers.network.ClusterNetworks;
 import dev.skep.server.cluster.store.ChangeFeed;
 import java.time.Duration;
 import java.time.InstantSource;

@@ -2,7 +2,7 @@ package dev.skep.server.cluster.dispatcher;
 
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Revision;
-import dev.skep.controllers.networks.ClusterNetworks;
+import dev.skep.controllers.network.ClusterNetworks;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

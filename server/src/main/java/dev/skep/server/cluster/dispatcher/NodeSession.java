@@ -8,7 +8,7 @@ import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.Payload;
-import dev.skep.controllers.networks.ClusterNetworks;
+import dev.skep.controllers.network.ClusterNetworks;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;

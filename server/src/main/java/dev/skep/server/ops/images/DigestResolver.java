@@ -1,13 +1,13 @@
 package dev.skep.server.ops.images;
 
+import dev.skep.admission.images.ImagePinning;
+import dev.skep.admission.images.ResolveImageMode;
+import dev.skep.admission.images.ResolvedImage;
 import dev.skep.agent.runtime.ImageResolver;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.RegistryName;
-import dev.skep.controllers.images.ImagePinning;
-import dev.skep.controllers.images.ResolveImageMode;
-import dev.skep.controllers.images.ResolvedImage;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.LinkedHashSet;

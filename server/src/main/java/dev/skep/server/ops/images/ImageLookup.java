@@ -1,9 +1,9 @@
 package dev.skep.server.ops.images;
 
+import dev.skep.admission.images.ImagePinning;
+import dev.skep.admission.images.ResolveImageMode;
 import dev.skep.api.Bytes;
 import dev.skep.api.value.ImageName;
-import dev.skep.controllers.images.ImagePinning;
-import dev.skep.controllers.images.ResolveImageMode;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

@@ -2,7 +2,7 @@
  * Resolves the images in a request to digests before admission runs.
  *
  * <p>Resolution takes a bounded time and never fails. An image that cannot be resolved is reported
- * as unknown, and {@link dev.skep.controllers.images} decides how to handle it.
+ * as unknown, and {@link dev.skep.admission.images} decides how to handle it.
  */
 @NullMarked
 package dev.skep.server.ops.images;

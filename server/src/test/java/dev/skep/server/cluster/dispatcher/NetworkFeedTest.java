@@ -3,7 +3,7 @@ package dev.skep.server.cluster.dispatcher;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Node.Role;
-import dev.skep.controllers.networks.ClusterNetworks;
+import dev.skep.controllers.network.ClusterNetworks;
 import org.junit.jupiter.api.Test;
 
 class NetworkFeedTest {

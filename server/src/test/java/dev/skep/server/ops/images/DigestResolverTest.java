@@ -2,10 +2,10 @@ package dev.skep.server.ops.images;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.admission.images.ResolveImageMode;
+import dev.skep.admission.images.ResolvedImage;
 import dev.skep.agent.runtime.ImageResolver;
 import dev.skep.api.Bytes;
-import dev.skep.controllers.images.ResolveImageMode;
-import dev.skep.controllers.images.ResolvedImage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -1,0 +1,34 @@
+package dev.skep.admission.images;
+
+import java.util.List;
+
+/**
+ * The result of looking up an image.
+ *
+ * @param digest the digest that the registry returned, as {@code sha256:…}; empty if none was
+ *     returned
+ * @param platforms the supported platforms, as {@code os/architecture}; empty if unknown
+ * @param problem a short description of why the lookup failed; empty if it succeeded
+ */
+public record ResolvedImage(String digest, List<String> platforms, String problem) {
+  public ResolvedImage {
+    platforms = List.copyOf(platforms);
+  }
+
+  /** Returns the result for an image that was found in a registry. */
+  public static ResolvedImage inRegistry(String digest, List<String> platforms) {
+    return new ResolvedImage(digest, platforms, "");
+  }
+
+  /**
+   * Returns the result for an image that was built on the queried host and is not in any registry.
+   */
+  public static ResolvedImage builtLocally(String platform) {
+    return new ResolvedImage("", List.of(platform), "");
+  }
+
+  /** Returns the result for a failed lookup. */
+  public static ResolvedImage unknown(String problem) {
+    return new ResolvedImage("", List.of(), problem);
+  }
+}

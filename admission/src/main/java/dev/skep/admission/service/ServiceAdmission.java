@@ -1,0 +1,220 @@
+package dev.skep.admission.service;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.admission.diff.FieldChange;
+import dev.skep.admission.diff.FieldDiff;
+import dev.skep.admission.network.IpCapacityCheck;
+import dev.skep.admission.network.StackNetworks;
+import dev.skep.admission.payload.StackPayloads;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.TaskSpec.NetworkAttachment;
+import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.PreviousSpec;
+import dev.skep.api.validation.rules.ServiceRules;
+import dev.skep.api.value.ImageName;
+import dev.skep.api.value.Kind;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Admission rules for services that are managed individually instead of through a stack file. The
+ * rules and messages follow Docker Swarm.
+ */
+public final class ServiceAdmission {
+  private ServiceAdmission() {}
+
+  /** Creates a service. A name is generated if the spec has none. */
+  public static AdmittedRequest create(ClusterState state, Request request, ServiceSpec desired) {
+    ServiceSpec named =
+        desired.name().isEmpty()
+            ? desired.withName(
+                NameGenerator.generate(
+                    request.transaction(), name -> state.serviceByName(name).isPresent()))
+            : desired;
+    TransactionBuilder tx = new TransactionBuilder(request, "service create");
+    ServiceSpec spec = references(state, tx).resolve(named);
+    if (state.serviceByName(spec.name()).isPresent()) {
+      throw alreadyExists(spec.name());
+    }
+    // Do not report the fields, because the user has just specified them.
+    ServiceWriter.create(tx, spec, List.of());
+    PortTransfers.checkAndReorder(state, tx);
+    IpCapacityCheck.check(state, tx);
+    Resource created = tx.written(Kind.SERVICE, spec.name()).orElseThrow();
+    String image = ImageName.of(spec.task().container().image()).displayName();
+    return tx.event(created, "ServiceCreated", "created with image " + image).build();
+  }
+
+  /** Returns the rejection for a duplicate service name. */
+  public static RejectedException alreadyExists(String name) {
+    return Rejection.alreadyExists(
+        "name conflicts with an existing object: service " + name + " already exists");
+  }
+
+  /** Updates a service. Only the fields that differ are changed. */
+  public static AdmittedRequest update(
+      ClusterState state, Request request, Service service, ServiceEdit edit) {
+    ServiceSpec current = state.spec(service.id()).orElseThrow();
+    ServiceSpec desired = edit.applyTo(current);
+    if (!desired.name().equals(current.name())) {
+      throw Rejection.unsupported("renaming services is not supported");
+    }
+    checkMode(current, desired);
+    TransactionBuilder tx = new TransactionBuilder(request, "service update");
+    ServiceSpec spec = references(state, tx).resolve(desired);
+    if (spec.equals(current)) {
+      return resumeIfPaused(tx, service, spec);
+    }
+    List<FieldChange> fields = FieldDiff.changed(state, service, spec, null);
+    ServiceWriter.revise(state, tx, service, spec, fields);
+    if (!spec.hasSameTaskConfig(current)) {
+      ForcedUpdates.restartDependents(state, tx, service);
+    }
+    PortTransfers.checkAndReorder(state, tx);
+    IpCapacityCheck.check(state, tx);
+    return tx.event(service, "ServiceUpdated", FieldChange.describeAll(fields)).build();
+  }
+
+  /** Rejects a change of the service mode. */
+  public static void checkMode(ServiceSpec current, ServiceSpec desired) {
+    if (desired.mode().getClass() != current.mode().getClass()) {
+      throw Rejection.unsupported("service mode change is not allowed");
+    }
+  }
+
+  private static ServiceReferences references(ClusterState state, TransactionBuilder tx) {
+    return new ServiceReferences(
+        new StackNetworks(state, tx),
+        new StackPayloads(state, Kind.SECRET, tx),
+        new StackPayloads(state, Kind.CONFIG, tx));
+  }
+
+  /**
+   * Resumes a paused rolling update, if there is one. Any update request does this, even one that
+   * changes nothing.
+   */
+  private static AdmittedRequest resumeIfPaused(
+      TransactionBuilder tx, Service service, ServiceSpec spec) {
+    @Nullable UpdateStatus update = service.update();
+    if (update == null || !update.isPaused()) {
+      tx.reportUnchanged(service);
+      return tx.build();
+    }
+    // A rollout always starts with a new revision, even if the spec is identical.
+    ServiceRevision revision = tx.createRevision(service, spec);
+    tx.update(
+        service,
+        service.startRollout(revision).withPreviousRevision(service.previousRevision()),
+        true,
+        List.of());
+    return tx.event(service, "UpdateResumed", "update resumed").build();
+  }
+
+  /** Increments the version of a service without changing anything else. */
+  public static AdmittedRequest touch(Request request, Service service) {
+    TransactionBuilder tx = new TransactionBuilder(request, "service update");
+    tx.keepUnchanged(service);
+    tx.mutate(new Mutation.Put(service));
+    return tx.build();
+  }
+
+  /**
+   * Changes the replica count. For a job, this changes the total number of completions, as in
+   * Swarm.
+   */
+  public static AdmittedRequest scale(
+      ClusterState state, Request request, Service service, long replicas) {
+    ServiceSpec spec = state.spec(service.id()).orElseThrow();
+    ServiceSpec scaled = spec.withMode(scaled(spec.mode(), replicas));
+    Rejection.check("service " + scaled.name(), ServiceRules.checkCount(scaled));
+    TransactionBuilder tx = new TransactionBuilder(request, "scale");
+    if (scaled.equals(spec)) {
+      tx.reportUnchanged(service);
+      return tx.build();
+    }
+    ServiceWriter.revise(
+        state, tx, service, scaled, FieldDiff.changed(state, service, scaled, null));
+    IpCapacityCheck.check(state, tx);
+    String unit = spec.isJob() ? " completions" : " replicas";
+    return tx.event(service, "ServiceScaled", "scaled to " + replicas + unit).build();
+  }
+
+  private static Mode scaled(Mode mode, long number) {
+    return switch (mode) {
+      case Mode.Replicated _ -> new Mode.Replicated(number);
+      case Mode.ReplicatedJob job -> Mode.ReplicatedJob.fromRequest(job.maxConcurrent(), number);
+      case Mode.Global _, Mode.GlobalJob _ ->
+          throw Rejection.invalid("scale can only be used with replicated or replicated-job mode");
+    };
+  }
+
+  /** Removes a service. Its tasks are stopped in the background. */
+  public static AdmittedRequest remove(Request request, Service service) {
+    TransactionBuilder tx = new TransactionBuilder(request, "service rm");
+    tx.remove(service, service.markRemoving());
+    return tx.event(service, "ServiceRemoved", "removed").build();
+  }
+
+  /**
+   * Reverts a service to its previous spec. As in Swarm, the current spec becomes the previous one,
+   * so a second rollback undoes the first.
+   */
+  public static AdmittedRequest rollback(ClusterState state, Request request, Service service) {
+    ServiceSpec previous =
+        PreviousSpec.of(state, service)
+            .orElseThrow(() ->
+                Rejection.failedPrecondition(
+                    "service " + service.id() + " does not have a previous spec",
+                    ("Service %s has no earlier configuration to roll back to. To change it,"
+                            + " use 'skep service update' or 'skep apply'.")
+                        .formatted(service.meta().name())));
+    TransactionBuilder tx = new TransactionBuilder(request, "service rollback");
+    checkNetworks(state, tx, previous);
+    boolean replacesTasks = state.spec(service.id()).filter(previous::hasSameTaskConfig).isEmpty();
+    ServiceRevision next = tx.createRevision(service, previous);
+    // Jobs have no rolling updates or rollbacks. A job starts a new run instead.
+    @Nullable UpdateStatus status =
+        previous.isJob()
+            ? null
+            : UpdateStatus.rollingBack(
+                next.id(), request.receivedAt(), "manually requested rollback");
+    tx.update(
+        service,
+        (replacesTasks ? service.startRollout(next) : service.updateInPlace(next))
+            .withUpdate(status),
+        replacesTasks,
+        FieldDiff.changed(state, service, previous, null));
+    if (replacesTasks) {
+      ForcedUpdates.restartDependents(state, tx, service);
+    }
+    PortTransfers.checkAndReorder(state, tx);
+    return tx.event(service, "ServiceRolledBack", "rolled back to the previous spec")
+        .build()
+        .withRestoresPriorState(true);
+  }
+
+  private static void checkNetworks(
+      ClusterState state, TransactionBuilder tx, ServiceSpec previous) {
+    for (NetworkAttachment attachment : previous.task().networks()) {
+      Network network =
+          state
+              .networkByName(attachment.network())
+              .orElseThrow(() ->
+                  Rejection.failedPrecondition(
+                      ("the previous spec of service %s uses network %s, which no longer exists")
+                          .formatted(previous.name(), attachment.network())));
+      tx.requireUnchanged(network);
+    }
+  }
+}

@@ -1,0 +1,55 @@
+package dev.skep.api.state;
+
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.UpdateStatus;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Determines the target spec for a manual or automatic service rollback. */
+public final class PreviousSpec {
+  private PreviousSpec() {}
+
+  /**
+   * Returns the spec from before the last rollout, or empty if there is none.
+   *
+   * <p>If the service was scaled after that rollout, it keeps its current replica count, because
+   * scaling is independent of the update. This does not apply if the previous spec is a singleton.
+   * If only the replica count changed, the rollback reverts it without replacing tasks, even after
+   * a forced update.
+   */
+  public static Optional<ServiceSpec> of(ClusterState state, Service service) {
+    return Optional.ofNullable(service.previousRevision())
+        .flatMap(state::serviceRevision)
+        .map(previous -> rollbackTarget(service, state.spec(service.id()).orElseThrow(), previous));
+  }
+
+  private static ServiceSpec rollbackTarget(
+      Service service, ServiceSpec current, ServiceRevision previous) {
+    ServiceSpec spec = previous.spec();
+    ServiceSpec unforced = spec.withTask(spec.task().withForceUpdate(current.task().forceUpdate()));
+    if (unforced.hasSameTaskConfig(current) && isUpdateIdle(service.update())) {
+      return unforced;
+    }
+    boolean keepsCount =
+        !spec.hasSameTaskConfig(current)
+            && spec.task().isolation().lease() == null
+            && wasScaledSince(service, previous.number());
+    return keepsCount ? spec.withMode(current.mode()) : spec;
+  }
+
+  /**
+   * Returns whether no update is in progress or paused. During a forced update, a rollback must
+   * replace tasks as well.
+   */
+  private static boolean isUpdateIdle(@Nullable UpdateStatus update) {
+    return update == null || update.isCompleted();
+  }
+
+  private static boolean wasScaledSince(Service service, long revision) {
+    return service.changes().stream()
+        .anyMatch(change ->
+            change.revision() > revision && change.changesCount() && !change.replacesTasks());
+  }
+}

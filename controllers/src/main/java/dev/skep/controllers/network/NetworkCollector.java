@@ -1,0 +1,175 @@
+package dev.skep.controllers.network;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.validation.engine.Placeholder;
+import dev.skep.api.validation.engine.PlaceholderContext;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Collects the services, tasks and nodes of each network from a cluster state. */
+final class NetworkCollector {
+  private final ClusterState state;
+  private final LineInterner interner;
+  private final Map<String, OverlayPlan> byName = new HashMap<>();
+  private final TreeMap<Id, OverlayPlan> byId = new TreeMap<>();
+  private final Set<Id> downNodes = new HashSet<>();
+
+  /**
+   * Creates a collector.
+   *
+   * @param interner the interner that reuses unchanged entries from the previous cluster state
+   */
+  NetworkCollector(ClusterState state, LineInterner interner) {
+    this.state = state;
+    this.interner = interner;
+  }
+
+  /** Returns all networks that have been allocated, sorted by ID. */
+  List<OverlayPlan> overlays() {
+    addNetworks();
+    if (!byId.isEmpty()) {
+      addServices();
+      addTasks();
+    }
+    byId.values().forEach(OverlayPlan::complete);
+    return List.copyOf(byId.values());
+  }
+
+  private void addNetworks() {
+    Map<Id, String> hosts = new HashMap<>();
+    state
+        .nodes()
+        .forEach(node -> {
+          if (isDown(node)) {
+            downNodes.add(node.id());
+          }
+          if (!node.dataPathAddress().isEmpty()) {
+            hosts.put(node.id(), node.dataPathAddress());
+          }
+        });
+    state
+        .resources(Kind.NETWORK)
+        .map(Network.class::cast)
+        .forEach(network -> {
+          Network.@Nullable Status status = network.status();
+          if (status != null) {
+            String name = network.meta().name();
+            OverlayPlan overlay =
+                new OverlayPlan(network, status, state.networkUsage(name), hosts, interner);
+            byName.put(name, overlay);
+            byId.put(network.id(), overlay);
+          }
+        });
+  }
+
+  /**
+   * Adds each service to its networks even if it has no tasks. Services that are being removed are
+   * skipped.
+   */
+  private void addServices() {
+    state
+        .activeServices()
+        .forEach(service -> {
+          ServiceSpec spec = spec(service.revision());
+          spec.addressedNetworks().stream()
+              .flatMap(name -> Optional.ofNullable(byName.get(name)).stream())
+              .forEach(overlay -> overlay.service(service, spec));
+        });
+  }
+
+  private void addTasks() {
+    Map<Id, List<String>> networks = new HashMap<>();
+    state
+        .tasks()
+        .filter(Task::holdsAddresses)
+        .forEach(task -> {
+          @Nullable Id node = task.node();
+          if (node != null) {
+            add(
+                task,
+                node,
+                networks.computeIfAbsent(task.revision(), id -> spec(id).addressedNetworks()));
+          }
+        });
+  }
+
+  private void add(Task task, Id node, List<String> names) {
+    Service service = state.service(task.service()).orElseThrow();
+    ServiceSpec currentSpec = spec(service.revision());
+    String taskName = task.name(currentSpec.name());
+    String hostname = hostname(task, taskName, node, service, currentSpec);
+    for (int i = 0; i < names.size(); i++) {
+      OverlayPlan overlay = Objects.requireNonNull(byName.get(names.get(i)));
+      Backend backend =
+          new Backend(task.id(), taskName, hostname, task.addresses().get(i), stateOf(task, node));
+      overlay.add(overlay.service(service, currentSpec), task, node, interner.intern(backend));
+    }
+  }
+
+  /**
+   * Returns the task's hostname with template placeholders expanded the same way as on its node, or
+   * an empty string if the spec sets no hostname.
+   */
+  private String hostname(
+      Task task, String taskName, Id node, Service service, ServiceSpec currentSpec) {
+    ServiceSpec taskSpec = spec(task.revision());
+    String hostname = taskSpec.task().container().hostname();
+    if (!hostname.contains(Placeholder.OPEN)) {
+      return hostname;
+    }
+    return state
+        .node(node)
+        .map(host ->
+            new PlaceholderContext(
+                service.id(),
+                currentSpec.name(),
+                taskSpec.labels(),
+                node,
+                host.description(),
+                task.id(),
+                taskName,
+                task.slot()))
+        .flatMap(context -> context.expand(hostname))
+        .orElse("");
+  }
+
+  private Backend.State stateOf(Task task, Id node) {
+    if (downNodes.contains(node) || !isRunning(task)) {
+      return Backend.State.UNAVAILABLE;
+    }
+    return task.shouldRun() ? Backend.State.SERVING : Backend.State.DRAINING;
+  }
+
+  private ServiceSpec spec(Id revision) {
+    return state.serviceRevision(revision).map(ServiceRevision::spec).orElseThrow();
+  }
+
+  static boolean isDown(Node node) {
+    return node.status().state() == Node.State.DOWN;
+  }
+
+  /**
+   * Returns whether a task is running. As in Swarm, a task with a health check is running only once
+   * it is healthy.
+   */
+  static boolean isRunning(Task task) {
+    return task.state() == TaskState.RUNNING;
+  }
+}

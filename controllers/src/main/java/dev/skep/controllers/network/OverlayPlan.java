@@ -1,0 +1,135 @@
+package dev.skep.controllers.network;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.index.NetworkUsage;
+import dev.skep.api.validation.engine.OverlayOptions;
+import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.api.wire.agent.NodeNetworks.Endpoint;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects the endpoints and services of one overlay network. Once complete, it holds the
+ * configuration data shared by all nodes.
+ */
+final class OverlayPlan {
+  private final Network network;
+  private final Network.Status status;
+  private final NetworkUsage usage;
+  private final Map<Id, String> hosts;
+  private final LineInterner interner;
+  private final Map<Id, Network.LoadBalancer> loadBalancers = new HashMap<>();
+  private final TreeMap<Ipv4, NodeEndpoint> endpointsByAddress = new TreeMap<>();
+  private final TreeMap<Id, ServicePlan> plans = new TreeMap<>();
+  private List<NodeEndpoint> endpoints = List.of();
+  private List<NodeNetworks.Service> services = List.of();
+
+  /** An address on the network and the node that hosts it. */
+  private record NodeEndpoint(Id node, Endpoint endpoint) {}
+
+  /**
+   * Creates a plan for one network.
+   *
+   * @param hosts the data path address of each node, where known
+   */
+  OverlayPlan(
+      Network network,
+      Network.Status status,
+      NetworkUsage usage,
+      Map<Id, String> hosts,
+      LineInterner interner) {
+    this.interner = interner;
+    this.network = network;
+    this.status = status;
+    this.usage = usage;
+    this.hosts = hosts;
+    for (Network.LoadBalancer balancer : status.loadBalancers()) {
+      loadBalancers.put(balancer.node(), balancer);
+      addEndpoint(balancer.node(), balancer.address());
+      if (balancer.standaloneBlock() != null) {
+        // Standalone containers are not reported to the managers, so every address in the block
+        // reserved for them is announced in advance.
+        balancer
+            .standaloneBlock()
+            .addresses()
+            .forEach(address -> addEndpoint(balancer.node(), address));
+      }
+    }
+  }
+
+  private void addEndpoint(Id node, Ipv4 address) {
+    @Nullable String host = hosts.get(node);
+    if (host != null) {
+      endpointsByAddress.put(
+          address, new NodeEndpoint(node, interner.intern(new Endpoint(address, host))));
+    }
+  }
+
+  /**
+   * Returns the plan of a service that is attached to the network or still has tasks on it,
+   * creating the plan if necessary.
+   */
+  ServicePlan service(Service service, ServiceSpec spec) {
+    return plans.computeIfAbsent(service.id(), ignored -> new ServicePlan(service, spec));
+  }
+
+  /** Adds a task to a previously registered service. */
+  void add(ServicePlan service, Task task, Id node, Backend backend) {
+    addEndpoint(node, backend.address());
+    service.add(task, backend);
+  }
+
+  /** Finalizes the overlay plan and discards intermediate data that nodes do not need. */
+  void complete() {
+    endpoints = List.copyOf(endpointsByAddress.values());
+    services =
+        plans.values().stream()
+            .flatMap(plan -> plan.forNetwork(network.meta().name()).stream())
+            .toList();
+    endpointsByAddress.clear();
+    plans.clear();
+  }
+
+  /**
+   * Returns this network's configuration for a node, or empty if the node is not on the network or
+   * has no load balancer address yet.
+   */
+  Optional<Overlay> forNode(Id node) {
+    Network.@Nullable LoadBalancer balancer = loadBalancers.get(node);
+    Network.Spec spec = network.spec();
+    if (balancer == null || !usage.hasTasksOn(node)) {
+      return Optional.empty();
+    }
+    List<Endpoint> remoteEndpoints = new ArrayList<>(endpoints.size());
+    for (NodeEndpoint entry : endpoints) {
+      if (!entry.node.equals(node)) {
+        remoteEndpoints.add(entry.endpoint);
+      }
+    }
+    return Optional.of(
+        new Overlay(
+            network.id(),
+            network.meta().name(),
+            status.vni(),
+            status.subnets(),
+            balancer.address(),
+            spec.internal(),
+            balancer.standaloneBlock(),
+            // The MTU was validated when the network was created.
+            Integer.parseInt(spec.options().getOrDefault(OverlayOptions.MTU, "0")),
+            remoteEndpoints,
+            services));
+  }
+}

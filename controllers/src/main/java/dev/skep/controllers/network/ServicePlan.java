@@ -1,0 +1,86 @@
+package dev.skep.controllers.network;
+
+import dev.skep.api.model.Network;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
+import dev.skep.api.model.Task;
+import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** Accumulates the tasks of one service on one network. */
+final class ServicePlan {
+  private static final Comparator<Member> BY_SLOT =
+      Comparator.comparing((Member member) -> member.task.slotKey())
+          .thenComparingLong(member -> member.task.meta().version())
+          .thenComparing(member -> member.task.id());
+
+  private final Service service;
+  private final ServiceSpec spec;
+  private final List<Member> members = new ArrayList<>();
+
+  /** A task and its load balancer backend. */
+  private record Member(Task task, Backend backend) {}
+
+  /**
+   * Creates a plan for one service.
+   *
+   * @param spec the service's current spec, which might no longer include the network
+   */
+  ServicePlan(Service service, ServiceSpec spec) {
+    this.service = service;
+    this.spec = spec;
+  }
+
+  void add(Task task, Backend backend) {
+    members.add(new Member(task, backend));
+  }
+
+  /**
+   * Returns the service's entry in the network configuration, or empty if its virtual IP has not
+   * been allocated yet.
+   */
+  Optional<NodeNetworks.Service> forNetwork(String network) {
+    Optional<Ipv4> address = service.allocatedEndpoint().findAddress(network);
+    boolean awaitsVirtualIp =
+        address.isEmpty() && !service.isRemoving() && spec.vipNetworks().contains(network);
+    return awaitsVirtualIp
+        ? Optional.empty()
+        : Optional.of(
+            new NodeNetworks.Service(
+                service.id(),
+                service.isRemoving() ? "" : spec.name(),
+                service.isRemoving() ? List.of() : aliases(network),
+                address.orElse(null),
+                service.isRemoving() || !network.equals(Network.INGRESS)
+                    ? List.of()
+                    : ingressPorts(),
+                tasks()));
+  }
+
+  private List<String> aliases(String network) {
+    return spec.task().networks().stream()
+        .filter(attachment -> attachment.network().equals(network))
+        .flatMap(attachment -> attachment.aliases().stream())
+        .distinct()
+        .toList();
+  }
+
+  private List<IngressPort> ingressPorts() {
+    return spec.endpoint().resolvePorts(service.allocatedEndpoint().ports()).stream()
+        .filter(port -> port.mode() == PublishMode.INGRESS && port.published() != 0)
+        .map(port -> new IngressPort(port.protocol(), port.published(), port.target()))
+        .toList();
+  }
+
+  private List<Backend> tasks() {
+    members.sort(BY_SLOT);
+    return members.stream().map(Member::backend).toList();
+  }
+}

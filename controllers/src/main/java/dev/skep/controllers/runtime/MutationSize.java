@@ -1,0 +1,72 @@
+package dev.skep.controllers.runtime;
+
+import dev.skep.api.model.Event;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.Mutation;
+
+/**
+ * Estimates the size of a mutation in the Raft log, in bytes. A slight overestimate is cheaper than
+ * encoding each mutation twice. If a transaction is still too large, the store rejects it and its
+ * plans are retried in smaller batches.
+ */
+final class MutationSize {
+  /**
+   * Estimated size in bytes of a mutation that consists of field names, two IDs and small values.
+   */
+  private static final int SMALL = 128;
+
+  private static final int TASK = 640;
+  private static final int EVENT = 320;
+  private static final int DESCRIPTION = 512;
+  private static final int LABEL = 64;
+  private static final int ID = 32;
+
+  /**
+   * Estimated size in bytes of a resource other than a task. Controllers rarely write these, but
+   * they can be large.
+   */
+  private static final int OTHER_RESOURCE = 4096;
+
+  /** Estimated size of a precondition, in bytes. */
+  static final int PRECONDITION = 80;
+
+  private MutationSize() {}
+
+  static int estimate(Mutation mutation) {
+    return switch (mutation) {
+      case Mutation.Put(Task ignored) -> TASK;
+      case Mutation.Put ignored -> OTHER_RESOURCE;
+      case Mutation.Delete ignored -> SMALL;
+      case Mutation.AssignTask assign -> SMALL + assign.message().length();
+      case Mutation.SetDesiredState ignored -> SMALL;
+      case Mutation.ReportUpdate report -> EVENT + ID * report.update().failed().size();
+      case Mutation.ReportTask report ->
+          EVENT + report.status().message().length() + report.status().error().length();
+      case Mutation.ReportNode report -> SMALL + report.status().message().length();
+      case Mutation.DescribeNode describe -> description(describe.description());
+      case Mutation.AllocateNetwork allocate -> SMALL * (1 + allocate.subnets().size());
+      case Mutation.AllocateLoadBalancers allocate ->
+          SMALL + SMALL * allocate.added().size() + ID * allocate.freed().size();
+      case Mutation.AllocateService allocate ->
+          SMALL * (1 + allocate.endpoint().addresses().size() + allocate.endpoint().ports().size());
+      case Mutation.AllocateTask allocate -> SMALL + ID * allocate.addresses().size();
+      case Mutation.SetWaitReason explain -> SMALL + explain.reason().length();
+      case Mutation.EmitEvent emit -> event(emit.event());
+      case Mutation.StartTerm _, Mutation.RaiseFeatureLevel _ -> SMALL;
+    };
+  }
+
+  private static int event(Event event) {
+    return EVENT + event.name().length() + event.message().length();
+  }
+
+  private static int description(Node.Description description) {
+    int entries =
+        description.genericResources().size()
+            + description.engineLabels().size()
+            + description.plugins().size()
+            + description.conflictingPorts().size();
+    return DESCRIPTION + LABEL * entries;
+  }
+}

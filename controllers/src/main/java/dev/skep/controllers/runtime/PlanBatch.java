@@ -1,0 +1,135 @@
+package dev.skep.controllers.runtime;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Transaction.Precondition;
+import dev.skep.api.value.Kind;
+import dev.skep.controllers.runtime.ErasedController.WorkItem;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/** A group of plans that are based on the same state and are committed as one transaction. */
+final class PlanBatch {
+  private final int maxPlans;
+  private final int maxBytes;
+  private final List<WorkItem> workItems = new ArrayList<>();
+  private final Set<Precondition> preconditions = new LinkedHashSet<>();
+  private final List<Mutation> mutations = new ArrayList<>();
+
+  /**
+   * IDs of the tasks created in this batch. A replacement task has the same ID regardless of which
+   * controller creates it, and must be created only once.
+   */
+  private final Set<Id> createdTasks = new HashSet<>();
+
+  /** IDs of the nodes to which this batch assigns tasks. */
+  private final Set<Id> assignedNodes = new HashSet<>();
+
+  private final Set<Id> describedNodes = new HashSet<>();
+
+  private boolean deletesTaskDependency;
+  private int bytes;
+
+  PlanBatch(int maxPlans, int maxBytes) {
+    this.maxPlans = maxPlans;
+    this.maxBytes = maxBytes;
+  }
+
+  boolean isEmpty() {
+    return workItems.isEmpty();
+  }
+
+  boolean isFull() {
+    return workItems.size() >= maxPlans || bytes >= maxBytes;
+  }
+
+  List<WorkItem> workItems() {
+    return workItems;
+  }
+
+  List<Precondition> preconditions() {
+    return List.copyOf(preconditions);
+  }
+
+  List<Mutation> mutations() {
+    return mutations;
+  }
+
+  /**
+   * Adds a plan if it fits and does not conflict with the batch. The first plan is always accepted.
+   * A plan is deferred in these cases, because each plan is valid alone but the combination might
+   * not be:
+   *
+   * <ul>
+   *   <li>It creates a task that another plan in the batch also creates.
+   *   <li>One plan creates tasks and another deletes an object that tasks can use, such as a
+   *       network.
+   *   <li>One plan assigns tasks to a node and another changes the description, and possibly the
+   *       capacity, of that node.
+   * </ul>
+   *
+   * @return whether the plan was added
+   */
+  boolean add(WorkItem work, List<Precondition> planPreconditions, List<Mutation> planMutations) {
+    int size = planPreconditions.size() * MutationSize.PRECONDITION;
+    for (Mutation mutation : planMutations) {
+      size += MutationSize.estimate(mutation);
+    }
+    if (!isEmpty() && bytes + size > maxBytes) {
+      return false;
+    }
+    List<Id> tasks = tasksOf(planMutations);
+    if (tasks.stream().anyMatch(createdTasks::contains)) {
+      return false;
+    }
+    boolean deletes = planMutations.stream().anyMatch(PlanBatch::deletesTaskDependency);
+    if ((deletes && !createdTasks.isEmpty()) || (deletesTaskDependency && !tasks.isEmpty())) {
+      return false;
+    }
+    if (planMutations.stream().anyMatch(this::conflictsOnNode)) {
+      return false;
+    }
+    planMutations.forEach(this::trackNode);
+    deletesTaskDependency |= deletes;
+    createdTasks.addAll(tasks);
+    bytes += size;
+    workItems.add(work);
+    preconditions.addAll(planPreconditions);
+    mutations.addAll(planMutations);
+    return true;
+  }
+
+  private boolean conflictsOnNode(Mutation mutation) {
+    return switch (mutation) {
+      case Mutation.AssignTask assign -> describedNodes.contains(assign.node());
+      case Mutation.DescribeNode describe -> assignedNodes.contains(describe.node());
+      default -> false;
+    };
+  }
+
+  private void trackNode(Mutation mutation) {
+    switch (mutation) {
+      case Mutation.AssignTask assign -> assignedNodes.add(assign.node());
+      case Mutation.DescribeNode describe -> describedNodes.add(describe.node());
+      default -> {}
+    }
+  }
+
+  private static boolean deletesTaskDependency(Mutation mutation) {
+    return mutation instanceof Mutation.Delete(Kind kind, Id ignored) && kind != Kind.TASK;
+  }
+
+  private static List<Id> tasksOf(List<Mutation> planMutations) {
+    List<Id> tasks = new ArrayList<>();
+    for (Mutation mutation : planMutations) {
+      if (mutation instanceof Mutation.Put(Task task)) {
+        tasks.add(task.id());
+      }
+    }
+    return tasks;
+  }
+}

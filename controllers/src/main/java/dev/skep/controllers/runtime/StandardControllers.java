@@ -1,0 +1,55 @@
+package dev.skep.controllers.runtime;
+
+import dev.skep.controllers.Controller;
+import dev.skep.controllers.allocation.AllocationController;
+import dev.skep.controllers.enforcement.ConstraintEnforcementController;
+import dev.skep.controllers.enforcement.StartDeadlineController;
+import dev.skep.controllers.gc.ApplySetGcController;
+import dev.skep.controllers.gc.BlobGcController;
+import dev.skep.controllers.gc.PayloadVersionGcController;
+import dev.skep.controllers.gc.PruneController;
+import dev.skep.controllers.gc.ServiceGcController;
+import dev.skep.controllers.gc.StackGcController;
+import dev.skep.controllers.gc.TaskGcController;
+import dev.skep.controllers.global.GlobalServiceController;
+import dev.skep.controllers.job.JobController;
+import dev.skep.controllers.nodeavailability.NodeAvailabilityController;
+import dev.skep.controllers.nodeavailability.OrphanedTaskController;
+import dev.skep.controllers.replicated.ReplicatedServiceController;
+import dev.skep.controllers.restart.RestartController;
+import dev.skep.controllers.rollingupdate.RollingUpdateController;
+import dev.skep.controllers.scheduling.SchedulerController;
+import java.util.List;
+
+/** Provides the controllers that a manager runs. */
+public final class StandardControllers {
+  private StandardControllers() {}
+
+  /** Returns all controllers. They are stateless and can be shared. */
+  public static List<Controller<?, ?>> all() {
+    return all(StartDeadlineController.Timeouts.defaults());
+  }
+
+  /** Returns all controllers, with custom deadlines for task startup. */
+  public static List<Controller<?, ?>> all(StartDeadlineController.Timeouts timeouts) {
+    return List.of(
+        new NodeAvailabilityController(),
+        new OrphanedTaskController(),
+        new RestartController(),
+        new ReplicatedServiceController(),
+        new GlobalServiceController(),
+        new JobController(),
+        new RollingUpdateController(),
+        new AllocationController(),
+        new SchedulerController(),
+        new ConstraintEnforcementController(),
+        new StartDeadlineController(timeouts),
+        new TaskGcController(),
+        new ServiceGcController(),
+        new StackGcController(),
+        new ApplySetGcController(),
+        new PruneController(),
+        new PayloadVersionGcController(),
+        new BlobGcController());
+  }
+}

@@ -1,5 +1,0 @@
-/** Tests for pinning the images in a request to digests. */
-@NullMarked
-package dev.skep.controllers.images;
-
-import org.jspecify.annotations.NullMarked;

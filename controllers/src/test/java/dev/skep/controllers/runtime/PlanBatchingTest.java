@@ -1,0 +1,147 @@
+package dev.skep.controllers.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.controllers.Plan;
+import dev.skep.controllers.runtime.ErasedController.WorkItem;
+import dev.skep.controllers.runtime.ScriptedStore.Response;
+import dev.skep.controllers.scheduling.SchedulerController;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests how the driver batches plans into transactions. */
+class PlanBatchingTest {
+  private static final int EVENT_BYTES = MutationSize.estimate(FakeController.event("a"));
+
+  private static FakeController controllerWithFiveKeys() {
+    return FakeController.emittingOneEventPerKey("a", "b", "c", "d", "e");
+  }
+
+  @Test
+  void batchesPlansIntoOneTransactionInKeyOrder() {
+    DriverFixture fixture =
+        DriverFixture.of(controllerWithFiveKeys(), FakeController.emittingOneEventPerKey("f"));
+    fixture.settle();
+    assertThat(fixture.transactionSizes()).containsExactly(6);
+    assertThat(fixture.eventNames()).containsExactly("a", "b", "c", "d", "e", "f");
+    assertThat(fixture.driver.counters.plans).isEqualTo(6);
+  }
+
+  @Test
+  void limitsTransactionSize() {
+    DriverFixture fixture =
+        DriverFixture.with(
+            DriverFixture.settingsWithLimits(100, EVENT_BYTES * 2 + 1), controllerWithFiveKeys());
+    fixture.settle();
+    assertThat(fixture.transactionSizes()).containsExactly(2, 2, 1);
+    assertThat(fixture.eventNames()).containsExactly("a", "b", "c", "d", "e");
+  }
+
+  @Test
+  void limitsNumberOfPlansPerTransaction() {
+    DriverFixture fixture =
+        DriverFixture.with(DriverFixture.settingsWithLimits(3, 1 << 20), controllerWithFiveKeys());
+    fixture.settle();
+    assertThat(fixture.transactionSizes()).containsExactly(3, 2);
+  }
+
+  @Test
+  void commitsOversizedPlanAloneWithoutSplittingIt() {
+    FakeController controller =
+        new FakeController(
+            (view, now) -> {
+              Plan single = FakeController.emitOnce(view);
+              boolean large = view.key().equals("large") && !single.mutations().isEmpty();
+              List<Mutation> many = Collections.nCopies(10, FakeController.event("large"));
+              return large ? Plan.of(many) : single;
+            },
+            "a",
+            "large",
+            "b");
+    DriverFixture fixture =
+        DriverFixture.with(DriverFixture.settingsWithLimits(100, EVENT_BYTES * 3), controller);
+    fixture.settle();
+    assertThat(fixture.transactionSizes()).containsExactly(1, 10, 1);
+  }
+
+  /**
+   * The updated node description may report less capacity than the scheduler assumed when it
+   * assigned the task.
+   */
+  @Test
+  void doesNotBatchNodeDescriptionWithAssignmentToThatNode() {
+    Id node = Samples.id("a");
+    Mutation describe = new Mutation.DescribeNode(node, Samples.node("a").description());
+    Mutation assign = new Mutation.AssignTask(Samples.id("task"), node, "");
+    for (List<Mutation> pair : List.of(List.of(describe, assign), List.of(assign, describe))) {
+      PlanBatch batch = new PlanBatch(10, 1 << 20);
+      WorkItem work = new WorkItem(new ErasedController<>(new SchedulerController()), "any");
+      assertThat(batch.add(work, List.of(), List.of(pair.getFirst()))).isTrue();
+      assertThat(batch.add(work, List.of(), List.of(pair.getLast()))).isFalse();
+    }
+  }
+
+  @Test
+  void keepsAtMostOneTransactionInFlight() {
+    DriverFixture fixture =
+        DriverFixture.with(DriverFixture.settingsWithLimits(1, 1 << 20), controllerWithFiveKeys());
+    fixture.store.enqueueResponses(new Response.Hold());
+    for (int runs = 0; runs < 3; runs++) {
+      assertThat(fixture.run()).hasValueSatisfying(next -> assertThat(next).isAfter(fixture.now()));
+    }
+    assertThat(fixture.store.attempts()).hasSize(1);
+    assertThat(fixture.wakeUps()).isZero();
+    fixture.store.release();
+    assertThat(fixture.wakeUps()).isEqualTo(1);
+    fixture.settle();
+    assertThat(fixture.eventNames()).containsExactly("a", "b", "c", "d", "e");
+  }
+
+  @Test
+  void commitsNothingWhenAllPlansAreEmpty() {
+    DriverFixture fixture =
+        DriverFixture.of(new FakeController((view, now) -> Plan.empty(), "a", "b"));
+    fixture.settle();
+    assertThat(fixture.store.attempts()).isEmpty();
+    assertThat(fixture.driver.counters.reconciliations).isEqualTo(2);
+  }
+
+  @Test
+  void limitsKeysPerRunAndRequestsImmediateRerun() {
+    DriverSettings defaults = DriverSettings.defaults();
+    DriverSettings twoKeysPerRun =
+        new DriverSettings(
+            defaults.resyncInterval(),
+            2,
+            defaults.maxPlans(),
+            defaults.maxTransactionBytes(),
+            defaults.initialBackoff(),
+            defaults.maxBackoff(),
+            defaults.tickInterval(),
+            defaults.stallThreshold());
+    FakeController controller = new FakeController((view, now) -> Plan.empty(), "a", "b", "c");
+    DriverFixture fixture = DriverFixture.with(twoKeysPerRun, controller);
+    assertThat(fixture.run()).contains(fixture.now());
+    assertThat(controller.reconciliations()).hasSize(2);
+    fixture.run();
+    assertThat(controller.reconciliations()).hasSize(3);
+  }
+
+  @Test
+  void doesNotBatchTwoPlansThatCreateSameTask() {
+    Task task = Samples.task("web", 1);
+    PlanBatch batch = new PlanBatch(9, 1 << 20);
+    ErasedController.WorkItem work =
+        new ErasedController.WorkItem(
+            new ErasedController<>(FakeController.emittingOneEventPerKey("a")), "a");
+    assertThat(batch.add(work, List.of(), List.of(new Mutation.Put(task)))).isTrue();
+    assertThat(batch.add(work, List.of(), List.of(FakeController.event("b")))).isTrue();
+    assertThat(batch.add(work, List.of(), List.of(new Mutation.Put(task)))).isFalse();
+    assertThat(batch.mutations()).hasSize(2);
+  }
+}

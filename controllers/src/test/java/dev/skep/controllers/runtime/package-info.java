@@ -1,0 +1,5 @@
+/** Tests for the controller driver. */
+@NullMarked
+package dev.skep.controllers.runtime;
+
+import org.jspecify.annotations.NullMarked;

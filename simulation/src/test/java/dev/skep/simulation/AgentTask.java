@@ -1,0 +1,177 @@
+package dev.skep.simulation;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Task.Status;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.simulation.SimEngine.Container;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+
+/**
+ * A simulated agent's state machine for one task. The task moves through accepted, preparing,
+ * ready, starting and running to a terminal state. An error before {@code starting} rejects the
+ * task, and a later error fails it. The engine's state takes precedence over the reported state.
+ */
+final class AgentTask {
+  private final SimEngine engine;
+  private final SimWatchdog watchdog;
+  private final SimProcess process;
+  private final BiConsumer<Id, Status> report;
+  private AssignedTask assigned;
+  private TaskState state = TaskState.ASSIGNED;
+  private boolean assignmentReceived;
+  private boolean unassigned;
+  private boolean creating;
+  private boolean disconnected;
+  private final long assignedAt;
+
+  AgentTask(
+      AssignedTask assigned, SimHost host, SimProcess process, BiConsumer<Id, Status> report) {
+    this.assigned = assigned;
+    this.engine = host.engine();
+    this.watchdog = host.watchdog();
+    this.assignedAt = engine.container(assigned.id()).isPresent() ? 0 : watchdog.clock();
+    this.process = process;
+    this.report = report;
+  }
+
+  void assign(AssignedTask changed) {
+    assignmentReceived = true;
+    unassigned = false;
+    assigned = changed;
+  }
+
+  /** Marks the task as no longer assigned to this node, so that its container is removed. */
+  void unassign() {
+    unassigned = true;
+  }
+
+  boolean isUnassigned() {
+    return unassigned;
+  }
+
+  /** Returns whether the task is unassigned and its container has been removed. */
+  boolean isCleanedUp() {
+    return unassigned && !creating && engine.container(assigned.id()).isEmpty();
+  }
+
+  /** Returns whether the task needs periodic confirmation from a manager to keep running. */
+  boolean needsLease() {
+    return shouldRun() && !state.isTerminal() && assigned.spec().isolation().requiresLease();
+  }
+
+  AssignedTask assigned() {
+    return assigned;
+  }
+
+  /**
+   * Returns the host clock time at which the task was assigned, or 0 if it was assigned before this
+   * agent process started.
+   */
+  long assignedAt() {
+    return assignedAt;
+  }
+
+  /**
+   * Marks the task as disconnected, because no manager responded within the timeout of its
+   * isolation policy.
+   */
+  void markDisconnected() {
+    disconnected = true;
+  }
+
+  private boolean shouldRun() {
+    return !unassigned && !disconnected && !assigned.desired().isAfter(TaskState.COMPLETE);
+  }
+
+  /** Performs the next step of the task's lifecycle, if there is one. */
+  void advance() {
+    Optional<Container> container = engine.container(assigned.id());
+    if (container.isEmpty()) {
+      onNoContainer();
+      return;
+    }
+    switch (container.get().phase()) {
+      case CREATED -> onCreated();
+      case STARTING -> {}
+      case RUNNING -> onRunning();
+      case EXITED -> onExited(container.get().exitCode());
+    }
+  }
+
+  private void onNoContainer() {
+    if (creating || unassigned || state.isTerminal()) {
+      return;
+    }
+    if (!shouldRun()) {
+      transitionTo(TaskState.SHUTDOWN, "shutdown", "");
+      return;
+    }
+    if (state.isAfter(TaskState.PREPARING)) {
+      transitionTo(TaskState.FAILED, "", "task: the container was removed externally");
+      return;
+    }
+    transitionTo(TaskState.ACCEPTED, "accepted", "");
+    transitionTo(TaskState.PREPARING, "preparing", "");
+    creating = true;
+    engine.create(assigned, error -> process.run(() -> onPrepared(error)));
+  }
+
+  private void onPrepared(String error) {
+    creating = false;
+    // A previous agent process may have created the container in the meantime.
+    boolean missing = engine.container(assigned.id()).isEmpty();
+    if (!error.isEmpty() && missing && shouldRun()) {
+      transitionTo(TaskState.REJECTED, "preparing", error);
+    }
+  }
+
+  private void onCreated() {
+    if (unassigned) {
+      engine.remove(assigned.id());
+    } else if (!shouldRun()) {
+      transitionTo(TaskState.SHUTDOWN, "shutdown", "");
+    } else if (assignmentReceived && !state.isTerminal()) {
+      // Wait for an assignment, because a previous agent process may have created the container and
+      // then been instructed not to run it.
+      transitionTo(TaskState.READY, "prepared", "");
+      if (assigned.desired().isAfter(TaskState.READY) && watchdog.mayStart(assigned)) {
+        transitionTo(TaskState.STARTING, "starting", "");
+        engine.start(assigned.id(), assigned.desired() == TaskState.COMPLETE);
+      }
+    }
+  }
+
+  private void onRunning() {
+    if (shouldRun() && !state.isTerminal()) {
+      transitionTo(TaskState.RUNNING, "started", "");
+    } else {
+      engine.stop(assigned.id());
+    }
+  }
+
+  private void onExited(int exitCode) {
+    if (unassigned) {
+      engine.remove(assigned.id());
+    } else if (!shouldRun()) {
+      transitionTo(TaskState.SHUTDOWN, "shutdown", "");
+    } else if (exitCode == 0) {
+      transitionTo(TaskState.COMPLETE, "finished", "");
+    } else {
+      transitionTo(TaskState.FAILED, "started", "task: non-zero exit (" + exitCode + ")");
+    }
+  }
+
+  /** Reports a state, unless the task is terminal or has already reached that state. */
+  private void transitionTo(TaskState next, String message, String error) {
+    if (!state.isTerminal() && next.isAfter(state)) {
+      state = next;
+      report.accept(
+          assigned.id(),
+          new Status(next, Instant.EPOCH, message, error, null, List.of(), null, false));
+    }
+  }
+}

@@ -1,0 +1,290 @@
+package dev.skep.simulation;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Node.Availability;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Dependency;
+import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.SlotKey;
+import dev.skep.api.value.TaskState;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BinaryOperator;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks {@code depends_on} ordering. A task may start only if one of the following is true:
+ *
+ * <ul>
+ *   <li>Its dependencies were satisfied at some point since its spec, or the service's current
+ *       spec, was submitted.
+ *   <li>A task with the same task configuration as either spec has already started.
+ * </ul>
+ *
+ * <p>The check inspects the tasks directly and does not rely on the controllers' dependency gates.
+ */
+final class DependencyInvariant implements Invariant {
+  /** Revisions whose dependencies have been satisfied at least once. */
+  private final Set<Id> satisfiedRevisions = new HashSet<>();
+
+  @Override
+  public void check(Commit commit) {
+    for (Change change : commit.committed().changes()) {
+      switch (change) {
+        case Change.Created(Task task) when isAllowedToStart(task) -> checkTaskStart(task, commit);
+        case Change.Updated(Task before, Task after)
+            when !isAllowedToStart(before) && isAllowedToStart(after) ->
+            checkTaskStart(after, commit);
+        case Change.Updated(Service before, Service after) when startsUpdate(before, after) ->
+            checkUpdateStart(after, commit);
+        case Change.Deleted(ServiceRevision deleted) -> satisfiedRevisions.remove(deleted.id());
+        default -> {}
+      }
+    }
+    recordSatisfied(commit);
+  }
+
+  /**
+   * Records the revisions whose dependencies are now satisfied, since any plan based on this state
+   * may rely on that. A service is rechecked only after a change to the service, one of its
+   * dependencies or any node.
+   */
+  private void recordSatisfied(Commit commit) {
+    ClusterState state = commit.after();
+    Set<String> changedServices = new HashSet<>();
+    boolean nodeChanged = false;
+    for (Change change : commit.committed().changes()) {
+      switch (change.resource()) {
+        case Task task ->
+            state.service(task.service()).map(s -> s.meta().name()).ifPresent(changedServices::add);
+        case Service service -> changedServices.add(service.meta().name());
+        case Node ignored -> nodeChanged = true;
+        case null, default -> {}
+      }
+    }
+    if (changedServices.isEmpty() && !nodeChanged) {
+      return;
+    }
+    boolean checkAll = nodeChanged;
+    state
+        .services()
+        .filter(
+            service -> !service.isRemoving() && !satisfiedRevisions.contains(service.revision()))
+        .forEach(service -> {
+          ServiceSpec spec = state.spec(service.id()).orElseThrow();
+          boolean affected =
+              checkAll
+                  || changedServices.contains(service.meta().name())
+                  || spec.dependencies().stream()
+                      .anyMatch(d -> changedServices.contains(d.service()));
+          if (affected
+              && (dependenciesSatisfied(state, service, spec)
+                  || wasSatisfied(state, service, spec))) {
+            satisfiedRevisions.add(service.revision());
+          }
+        });
+  }
+
+  /**
+   * Returns whether the change starts an update. Carrying an update over to a later revision with
+   * the same task configuration does not count.
+   */
+  private static boolean startsUpdate(Service before, Service after) {
+    @Nullable UpdateStatus update = after.update();
+    return update != null
+        && update.state() == UpdateStatus.State.UPDATING
+        && before.update() == null
+        && before.revision().equals(after.revision());
+  }
+
+  private void checkUpdateStart(Service service, Commit commit) {
+    ServiceSpec spec = commit.after().spec(service.id()).orElseThrow();
+    boolean hasStarted =
+        commit
+            .before()
+            .tasksOfService(service.id())
+            .anyMatch(task -> mayHaveRun(task) && hasSameTaskConfig(task, spec, commit.before()));
+    if (!spec.dependencies().isEmpty()
+        && !satisfiedRevisions.contains(service.revision())
+        && !hasStarted) {
+      throw new InvariantViolation(
+          "updates wait for dependencies", service.meta().name() + " started updating too early");
+    }
+  }
+
+  private static boolean hasSameTaskConfig(Task task, ServiceSpec spec, ClusterState state) {
+    return state.serviceRevision(task.revision()).orElseThrow().spec().hasSameTaskConfig(spec);
+  }
+
+  /**
+   * Returns whether the dependencies were satisfied for an earlier revision with the same task
+   * configuration.
+   */
+  private boolean wasSatisfied(ClusterState state, Service service, ServiceSpec spec) {
+    return state
+        .revisionsOf(service.id())
+        .anyMatch(r -> satisfiedRevisions.contains(r.id()) && r.spec().hasSameTaskConfig(spec));
+  }
+
+  private static boolean isAllowedToStart(Task task) {
+    return task.desired() == TaskState.RUNNING || task.desired() == TaskState.COMPLETE;
+  }
+
+  private static boolean mayHaveRun(Task task) {
+    return isAllowedToStart(task) || task.status().runningSince() != null;
+  }
+
+  private void checkTaskStart(Task task, Commit commit) {
+    Optional<Service> service = commit.after().service(task.service());
+    boolean isRolledOut =
+        service
+            .map(Service::update)
+            .filter(update -> update.revision().equals(task.revision()))
+            .isPresent();
+    boolean currentIsSatisfied =
+        commit
+            .after()
+            .service(task.service())
+            .map(Service::revision)
+            .filter(satisfiedRevisions::contains)
+            .isPresent();
+    if (isRolledOut || currentIsSatisfied || satisfiedRevisions.contains(task.revision())) {
+      return;
+    }
+    ServiceSpec spec = commit.after().serviceRevision(task.revision()).orElseThrow().spec();
+    boolean currentHasStarted =
+        commit
+            .after()
+            .spec(task.service())
+            .filter(current -> hasStarted(task, current, commit.before()))
+            .isPresent();
+    if (!spec.dependencies().isEmpty()
+        && !currentHasStarted
+        && !hasStarted(task, spec, commit.before())
+        && !wasSatisfiedWhenPlanned(service, spec, commit)) {
+      throw new InvariantViolation(
+          "tasks wait for dependencies", TraceFormatter.describe(task) + " started too early");
+    }
+  }
+
+  /**
+   * Returns whether the dependencies of the task's own spec, which may be an earlier one, were
+   * satisfied when the plan was computed.
+   */
+  private static boolean wasSatisfiedWhenPlanned(
+      Optional<Service> service, ServiceSpec spec, Commit commit) {
+    ClusterState state =
+        commit.planned().map(PlannedTransaction::baseState).orElse(commit.before());
+    return service.filter(found -> dependenciesSatisfied(state, found, spec)).isPresent();
+  }
+
+  private static boolean hasStarted(Task task, ServiceSpec spec, ClusterState state) {
+    return state
+        .tasksOfService(task.service())
+        .filter(DependencyInvariant::mayHaveRun)
+        .anyMatch(other -> hasSameTaskConfig(other, spec, state));
+  }
+
+  /**
+   * Returns whether the service's dependencies are satisfied. Rollbacks do not wait for
+   * dependencies.
+   */
+  static boolean dependenciesSatisfied(ClusterState state, Service service, ServiceSpec spec) {
+    @Nullable UpdateStatus update = service.update();
+    boolean isRollback =
+        update != null && update.isRollback() && update.revision().equals(service.revision());
+    return isRollback || spec.dependencies().stream().allMatch(d -> isMet(state, d));
+  }
+
+  private static boolean isMet(ClusterState state, Dependency dependency) {
+    Optional<Service> named = state.serviceByName(dependency.service());
+    if (named.isEmpty()) {
+      return !dependency.required();
+    }
+    ServiceSpec spec = state.spec(named.get().id()).orElseThrow();
+    Set<SlotKey> nodeSlots = nodeSlots(state, named.get(), spec);
+    List<Task> tasks =
+        state
+            .tasksOfService(named.get().id())
+            .filter(task -> task.desired() != TaskState.REMOVE)
+            .filter(task -> task.slotNode() == null || nodeSlots.contains(task.slotKey()))
+            .toList();
+    List<Task> upToDate =
+        tasks.stream().filter(task -> hasSameTaskConfig(task, spec, state)).toList();
+    Set<SlotKey> met =
+        upToDate.stream()
+            .filter(task -> meetsCondition(task, dependency.condition()))
+            .map(Task::slotKey)
+            .collect(Collectors.toSet());
+    Set<SlotKey> pending =
+        tasks.stream().filter(Task::shouldRun).map(Task::slotKey).collect(Collectors.toSet());
+    // A task that was never assigned to a node was canceled, so its slot does not count as
+    // abandoned.
+    boolean abandoned =
+        newest(tasks)
+            .filter(task -> task.state().isTerminal())
+            .map(Task::slotKey)
+            .anyMatch(slot -> !met.contains(slot) && !pending.contains(slot));
+    return met.size() >= requiredTaskCount(spec.mode(), dependency.condition(), nodeSlots.size())
+        || (abandoned && !dependency.required());
+  }
+
+  /** Returns the most recent task of each slot. */
+  private static Stream<Task> newest(List<Task> tasks) {
+    return tasks.stream()
+        .collect(
+            Collectors.toMap(
+                Task::slotKey,
+                Function.identity(),
+                BinaryOperator.maxBy(Comparator.comparingLong(task -> task.meta().version()))))
+        .values()
+        .stream();
+  }
+
+  /** Returns the slots in which a global service or job has a task or should get one. */
+  private static Set<SlotKey> nodeSlots(ClusterState state, Service service, ServiceSpec spec) {
+    Stream<SlotKey> eligible =
+        state
+            .nodes()
+            .filter(node -> !node.evictsTasks() && node.availability() == Availability.ACTIVE)
+            .filter(node ->
+                spec.task().placement().constraints().stream()
+                    .allMatch(constraint -> PlacementInvariant.matches(constraint, node)))
+            .map(node -> SlotKey.forNode(node.id()));
+    Stream<SlotKey> used =
+        state.tasksOfService(service.id()).filter(Task::shouldRun).map(Task::slotKey);
+    return Stream.concat(eligible, used).collect(Collectors.toSet());
+  }
+
+  private static long requiredTaskCount(Mode mode, Dependency.Condition condition, long nodeCount) {
+    return switch (mode) {
+      case Mode.Replicated replicated -> replicated.replicas();
+      case Mode.ReplicatedJob job ->
+          condition == Dependency.Condition.SERVICE_COMPLETED_SUCCESSFULLY
+              ? job.totalCompletions()
+              : Math.min(job.maxConcurrent(), job.totalCompletions());
+      case Mode.Global _, Mode.GlobalJob _ -> nodeCount;
+    };
+  }
+
+  private static boolean meetsCondition(Task task, Dependency.Condition condition) {
+    return switch (condition) {
+      case SERVICE_STARTED -> task.status().runningSince() != null;
+      case SERVICE_HEALTHY -> task.shouldRun() && task.state() == TaskState.RUNNING;
+      case SERVICE_COMPLETED_SUCCESSFULLY -> task.state() == TaskState.COMPLETE;
+    };
+  }
+}

@@ -1,0 +1,53 @@
+package dev.skep.simulation;
+
+import dev.skep.simulation.Simulation.Result;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs seeds until one fails, then prints that seed and the violated invariant on one line. Used by
+ * {@link PlantedBugsTest}.
+ */
+final class FailingSeedSearch {
+  private final long seeds;
+  private final AtomicLong next = new AtomicLong();
+  private final AtomicReference<@Nullable Result> firstFailure = new AtomicReference<>();
+
+  private FailingSeedSearch(long seeds) {
+    this.seeds = seeds;
+  }
+
+  /**
+   * Runs seeds in parallel on all processors, starting at 0.
+   *
+   * @param args the maximum number of seeds to run
+   */
+  public static void main(String[] args) {
+    FailingSeedSearch search = new FailingSeedSearch(Long.parseLong(args[0]));
+    int processors = Runtime.getRuntime().availableProcessors();
+    try (ExecutorService pool = Executors.newFixedThreadPool(processors)) {
+      for (int i = 0; i < processors; i++) {
+        pool.execute(search::run);
+      }
+    }
+    @Nullable Result failure = search.firstFailure.get();
+    if (failure != null) {
+      System.out.println(
+          "seed " + failure.seed() + ": " + failure.violation().orElseThrow().invariant());
+    }
+  }
+
+  private void run() {
+    for (long seed = next.getAndIncrement();
+        seed < seeds && firstFailure.get() == null;
+        seed = next.getAndIncrement()) {
+      Result result = Simulation.run(seed, Trace.DEFAULT_LIMIT);
+      if (result.violation().isPresent()) {
+        firstFailure.compareAndSet(null, result);
+      }
+    }
+  }
+}

@@ -1,0 +1,187 @@
+package dev.skep.simulation;
+
+import java.util.List;
+
+/**
+ * Injects random faults until the simulation enters its fault-free phase. The seed determines their
+ * frequency and severity.
+ */
+final class FaultInjector {
+  private static final long MAX_CLOCK_SKEW = 60_000;
+
+  private final SimWorld world;
+  private final long minInterval;
+  private final long maxInterval;
+  private final double severity;
+  private final List<Fault> faultKinds =
+      List.of(
+          new Fault(2, this::crashAgent),
+          new Fault(1, this::shrink),
+          new Fault(2, this::crashHost),
+          new Fault(2, this::crashManager),
+          new Fault(2, this::freeze),
+          new Fault(2, this::changeLeader),
+          new Fault(2, this::outage),
+          new Fault(5, this::partition),
+          new Fault(2, this::degradeNetwork),
+          new Fault(4, this::degradeStore),
+          new Fault(2, this::jumpClock),
+          new Fault(1, this::setClock));
+  private long faults;
+
+  /** A kind of fault, which is selected with a probability proportional to its weight. */
+  private record Fault(int weight, Runnable inject) {}
+
+  FaultInjector(SimWorld world) {
+    this.world = world;
+    SimRandom random = world.random();
+    maxInterval = random.pick(List.of(6_000L, 15_000L, 40_000L));
+    minInterval = maxInterval / 10;
+    severity = random.pick(List.of(0.02, 0.15, 0.4));
+    world.faultSettings().startFailureRate = random.pick(List.of(0.0, 0.05, 0.15));
+    world.faultSettings().pullStallRate = random.pick(List.of(0.0, 0.0, 0.01, 0.1));
+    world.faultSettings().earlyExitRate = random.pick(List.of(0.0, 0.1, 0.3));
+    world.faultSettings().brokenImage = random.pick(List.of("", "", SpecGenerator.image(0)));
+  }
+
+  long faults() {
+    return faults;
+  }
+
+  void scheduleNext() {
+    world.eventQueue().schedule(world.random().between(minInterval, maxInterval), this::inject);
+  }
+
+  private void inject() {
+    if (world.isFaultFree()) {
+      return;
+    }
+    faults++;
+    world.random().weighted(faultKinds, Fault::weight).inject().run();
+    scheduleNext();
+  }
+
+  private void note(String source, String message) {
+    world.trace().log("! " + source, message);
+  }
+
+  private void crashAgent() {
+    SimHost host = world.random().pick(world.hosts());
+    note(host.name(), "agent crashes");
+    host.stopAgent();
+    after(200, 20_000, host::startAgent);
+  }
+
+  /** Reduces the resources of a virtual machine while its containers keep running. */
+  private void shrink() {
+    SimHost host = world.random().pick(world.hosts());
+    note(host.name(), "loses CPU and memory capacity");
+    host.resize(world.machine(host.name(), 2, 2));
+    host.stopAgent();
+    after(200, 1_500, host::startAgent);
+  }
+
+  private void crashHost() {
+    SimHost host = world.random().pick(world.hosts());
+    if (host.isUp()) {
+      boolean losesContainers = world.random().withProbability(0.3);
+      note(host.name(), "loses power" + (losesContainers ? " and its containers" : ""));
+      world.managerAt(host.name()).ifPresent(SimManager::kill);
+      host.crash(losesContainers);
+      if (world.random().withProbability(0.3)) {
+        host.resize(world.machine(host.name()));
+      }
+      // Occasionally keep the host down for long enough that its tasks are orphaned.
+      after(500, world.random().withProbability(0.2) ? 240_000 : 70_000, () -> world.boot(host));
+    }
+  }
+
+  private void crashManager() {
+    SimManager manager = world.random().pick(world.managers());
+    note(manager.host().name(), "manager crashes");
+    manager.kill();
+    after(200, 15_000, manager::start);
+  }
+
+  private void freeze() {
+    long millis = world.random().between(500, 10_000);
+    if (world.random().withProbability(0.5)) {
+      SimManager manager = world.random().pick(world.managers());
+      note(manager.host().name(), "manager freezes for " + millis + " ms");
+      manager.freeze(millis);
+    } else {
+      SimHost host = world.random().pick(world.hosts());
+      note(host.name(), "agent freezes for " + millis + " ms");
+      host.freezeAgent(millis);
+    }
+  }
+
+  private void changeLeader() {
+    note("managers", "forced election");
+    world.consensus().elect();
+  }
+
+  private void outage() {
+    ManagerOutage.begin(world);
+  }
+
+  private void partition() {
+    Partition partition = Partition.random(world);
+    note("network", partition.description() + ", " + partition.links().size() + " links cut");
+    world.network().cut(partition.links());
+    after(
+        1_000,
+        30_000,
+        () -> {
+          note("network", partition.description() + " healed");
+          world.network().heal(partition.links());
+        });
+  }
+
+  private void degradeNetwork() {
+    FaultSettings settings = world.faultSettings();
+    settings.messageLossRate = severity / 5;
+    settings.duplicationRate = severity;
+    settings.latency = world.random().between(5, 2_000);
+    note("network", "degraded; messages take up to " + settings.latency + " ms");
+    after(2_000, 30_000, settings::resetNetwork);
+  }
+
+  private void degradeStore() {
+    FaultSettings settings = world.faultSettings();
+    settings.conflictRate = severity;
+    settings.unknownOutcomeRate = severity;
+    settings.noLeaderRate = severity;
+    settings.commitTime = world.random().between(5, 1_500);
+    note("managers", "store degraded; commits take up to " + settings.commitTime + " ms");
+    after(2_000, 40_000, settings::resetStore);
+  }
+
+  /** Moves a manager's clock forward, as if its machine had been suspended. */
+  private void jumpClock() {
+    SimManager manager =
+        world
+            .consensus()
+            .leader()
+            .filter(leader -> world.random().withProbability(0.7))
+            .flatMap(s -> world.managerAt(s.host().name()))
+            .orElseGet(() -> world.random().pick(world.managers()));
+    long millis = world.random().between(100, 120_000);
+    note(manager.host().name(), "clock jumps forward by " + millis + " ms");
+    manager.clock().jump(millis);
+    world.reachability().reset();
+  }
+
+  /**
+   * Sets a host's clock forward or backward. Only processes that start afterward see the change.
+   */
+  private void setClock() {
+    SimHost host = world.random().pick(world.hosts());
+    host.setClockOffset(world.random().between(-MAX_CLOCK_SKEW, MAX_CLOCK_SKEW));
+    note(host.name(), "clock offset set to " + host.clockOffset() + " ms");
+  }
+
+  private void after(long minDelay, long maxDelay, Runnable repair) {
+    world.eventQueue().schedule(world.random().between(minDelay, maxDelay), repair);
+  }
+}

@@ -1,0 +1,76 @@
+package dev.skep.simulation;
+
+/**
+ * The current fault probabilities and delays. {@link FaultInjector} sets them, and the simulated
+ * components read them.
+ */
+final class FaultSettings {
+  private static final long NORMAL_LATENCY = 5;
+
+  /** Probability that a message is lost, which breaks its connection. */
+  double messageLossRate;
+
+  /** Probability that a message is delivered twice. */
+  double duplicationRate;
+
+  /** Maximum message latency, in milliseconds. */
+  long latency = NORMAL_LATENCY;
+
+  /** Probability that a commit fails with a conflict. */
+  double conflictRate;
+
+  /** Probability that the outcome of a commit is unknown. */
+  double unknownOutcomeRate;
+
+  /** Probability that a commit fails because there is no leader. */
+  double noLeaderRate;
+
+  /** Maximum commit latency, in milliseconds. */
+  long commitTime = NORMAL_COMMIT_TIME;
+
+  /** Probability that creating or starting a container fails. */
+  double startFailureRate;
+
+  /** Probability that an image pull stalls. */
+  double pullStallRate;
+
+  /** Probability that a container exits on its own within about a minute. */
+  double earlyExitRate;
+
+  /**
+   * An image whose containers always fail to start, as after a bad build. Empty if all images work.
+   */
+  String brokenImage = "";
+
+  /**
+   * Maximum commit latency without faults. The resulting average of 10 ms matches the real store on
+   * a slow disk.
+   */
+  private static final long NORMAL_COMMIT_TIME = 20;
+
+  boolean isNetworkHealthy() {
+    return messageLossRate == 0 && latency == NORMAL_LATENCY;
+  }
+
+  void resetNetwork() {
+    messageLossRate = 0;
+    duplicationRate = 0;
+    latency = NORMAL_LATENCY;
+  }
+
+  void resetStore() {
+    conflictRate = 0;
+    unknownOutcomeRate = 0;
+    noLeaderRate = 0;
+    commitTime = NORMAL_COMMIT_TIME;
+  }
+
+  void reset() {
+    resetNetwork();
+    resetStore();
+    startFailureRate = 0;
+    pullStallRate = 0;
+    earlyExitRate = 0;
+    brokenImage = "";
+  }
+}

@@ -1,0 +1,123 @@
+package dev.skep.simulation;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
+import dev.skep.controllers.scheduling.EvictionReason;
+import dev.skep.controllers.slots.RestartRule;
+import java.util.Optional;
+
+/**
+ * Checks that task history, events, wait reasons and restart attempts do not grow without limit.
+ */
+final class GrowthLimitInvariant implements Invariant {
+  /**
+   * Number of extra terminated tasks per slot that may await deletion while the store is degraded.
+   */
+  private static final int SLACK = 6;
+
+  private static final int EVENT_CHECK_INTERVAL = 200;
+
+  private int commits;
+
+  @Override
+  public void check(Commit commit) {
+    for (Change change : commit.committed().changes()) {
+      switch (change) {
+        case Change.Created(Task task) -> {
+          ClusterState plannedState =
+              commit.planned().map(PlannedTransaction::baseState).orElse(commit.before());
+          checkSlot(commit.after(), task, lastShutdownVersion(plannedState, task));
+        }
+        case Change.WaitReasonChanged(Kind kind, Id object, String ignored) ->
+            checkWaitReason(commit.after(), kind, object);
+        case Change.Deleted(Resource deleted) ->
+            checkWaitReason(commit.after(), deleted.kind(), deleted.id());
+        default -> {}
+      }
+    }
+    if (++commits % EVENT_CHECK_INTERVAL == 0) {
+      checkEvents(commit.after());
+    }
+  }
+
+  private static void checkEvents(ClusterState state) {
+    long events = state.events().count();
+    if (events > ClusterState.MAX_EVENTS) {
+      throw new InvariantViolation("the number of events is limited", events + " events");
+    }
+  }
+
+  private static void checkSlot(ClusterState state, Task task, long lastShutdownVersion) {
+    RestartPolicy policy = state.serviceRevision(task.revision()).orElseThrow().spec().restart();
+    long retained =
+        state
+            .tasksInSlot(task.service(), task.slotKey())
+            .filter(other -> other.state().isTerminal())
+            .count();
+    if (retained > limit(state, policy) + SLACK) {
+      throw new InvariantViolation(
+          "task history is limited",
+          retained + " terminated tasks in the slot of " + TraceFormatter.describe(task));
+    }
+    long attempts =
+        state
+            .tasksInSlot(task.service(), task.slotKey())
+            .filter(other -> other.revision().equals(task.revision()))
+            .filter(other -> other.desired() != TaskState.REMOVE)
+            .filter(other -> other.meta().version() > lastShutdownVersion)
+            .count();
+    boolean limited = policy.maxAttempts() > 0 && policy.window().isZero();
+    // An evicted task counts as an attempt only after it has stopped, and its node may get another
+    // task in the meantime.
+    long evicted =
+        task.slotNode() == null
+            ? 0
+            : state
+                .tasksInSlot(task.service(), task.slotKey())
+                .filter(other -> EvictionReason.of(other, state).isPresent())
+                .count();
+    if (limited && attempts > policy.maxAttempts() + 1 + evicted) {
+      throw new InvariantViolation(
+          "restart attempts are limited",
+          attempts + " tasks, including " + TraceFormatter.describe(task));
+    }
+  }
+
+  /**
+   * Returns the version of the slot's last per-node task that was shut down by a controller, or 0
+   * if there is none. The attempt count restarts from that point. This uses the state that the plan
+   * was based on, because the task's exit may not have been reported until later.
+   */
+  private static long lastShutdownVersion(ClusterState state, Task task) {
+    return state
+        .tasksInSlot(task.service(), task.slotKey())
+        .filter(other -> other.slotNode() != null && !other.shouldRun())
+        .filter(other -> !RestartRule.terminatedOnItsOwn(other))
+        .mapToLong(other -> other.meta().version())
+        .max()
+        .orElse(0);
+  }
+
+  /** Returns the maximum number of tasks retained in a slot, including the running one. */
+  static long limit(ClusterState state, RestartPolicy policy) {
+    int history = state.cluster().map(Cluster::spec).orElseThrow().taskHistoryLimit();
+    return policy.maxAttempts() > 0 ? policy.maxAttempts() + 1 : history;
+  }
+
+  /** Checks that no wait reason is stored for an object that does not exist. */
+  private static void checkWaitReason(ClusterState state, Kind kind, Id object) {
+    Optional<String> reason = state.waitReason(object);
+    if (reason.isPresent() && state.resource(kind, object).isEmpty()) {
+      throw new InvariantViolation(
+          "wait reasons refer to existing objects",
+          kind.displayName() + " " + object + ": " + reason.get());
+    }
+  }
+}

@@ -1,0 +1,78 @@
+package dev.skep.simulation;
+
+import dev.skep.api.Id;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Transaction;
+import dev.skep.api.store.CommitResult;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * A property that must hold regardless of the injected faults. An implementation overrides the
+ * callbacks that it needs and throws an {@link InvariantViolation} if the property does not hold.
+ * Register new implementations in {@link Invariants}.
+ */
+interface Invariant {
+  /**
+   * Checks a commit. A seed produces thousands of commits, so implementations should inspect only
+   * the changes and not the whole state.
+   */
+  default void check(Commit commit) {}
+
+  /** Called when a controller driver submits a transaction for the first time. */
+  default void onPlanned(SimManager manager, Transaction transaction) {}
+
+  /** Called when a transaction is written to the Raft log. */
+  default void onWritten(Transaction transaction) {}
+
+  /**
+   * Called when a host renews the lease of a singleton task.
+   *
+   * @param requestedAt the time of the lease request on the simulation's reference clock, in
+   *     milliseconds
+   */
+  default void onLeaseRenewed(Id task, long requestedAt) {}
+
+  /** Called when the running containers or the state of a node may have changed. */
+  default void checkContainers(ClusterState state, List<SimHost> hosts) {}
+
+  /**
+   * Called every few seconds to check that a stable leader makes progress in time.
+   *
+   * @param stableMillis how long the current leader has been continuously able to commit, in
+   *     milliseconds
+   */
+  default void checkProgress(SimWorld world, long stableMillis) {}
+
+  /** Checks an entire state, in contrast to {@link #check}, which inspects only the changes. */
+  default void checkState(ClusterState state) {}
+
+  /**
+   * Reports everything that has not converged after fault injection has stopped. See {@link
+   * ConvergenceCheck}.
+   */
+  default void checkConvergence(SimWorld world, Consumer<String> problem) {}
+
+  /**
+   * A commit and its context.
+   *
+   * @param before the state before the commit
+   * @param committed the result of the commit
+   * @param planned the originating plan, or empty if the commit did not come from a controller
+   *     driver
+   */
+  record Commit(ClusterState before, CommitResult committed, Optional<PlannedTransaction> planned) {
+    ClusterState after() {
+      return committed.state();
+    }
+  }
+
+  /**
+   * A transaction submitted by a controller driver.
+   *
+   * @param manager the name of the manager that runs the driver
+   * @param baseState the state on which the plan was based
+   */
+  record PlannedTransaction(String manager, Transaction transaction, ClusterState baseState) {}
+}

@@ -1,0 +1,131 @@
+package dev.skep.simulation;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Transaction;
+import dev.skep.api.store.CommitResult;
+import dev.skep.api.store.StoreException;
+import dev.skep.simulation.Invariant.Commit;
+import dev.skep.simulation.Invariant.PlannedTransaction;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Holds all invariants and dispatches simulation events to them. */
+final class Invariants {
+  private final Map<Id, PlannedTransaction> planned = new HashMap<>();
+  private final Set<Id> seen = new HashSet<>();
+  private final OperationInvariant operations = new OperationInvariant();
+  private final List<Invariant> invariants;
+  private ClusterState before = ClusterState.EMPTY;
+  private boolean containerCheckNeeded;
+
+  Invariants(long seed, EventQueue eventQueue) {
+    invariants =
+        List.of(
+            new MonotonicStateInvariant(),
+            new SlotInvariant(),
+            new JobInvariant(),
+            new AllocationInvariant(),
+            new SingletonInvariant(eventQueue),
+            new RollingUpdateInvariant(),
+            new StalledRolloutInvariant(eventQueue),
+            new PlacementInvariant(),
+            new LostNodeInvariant(eventQueue),
+            new ConstraintEnforcementInvariant(eventQueue),
+            new StartDeadlineInvariant(eventQueue),
+            new FailureDetectionInvariant(),
+            new ManagerOutageInvariant(),
+            new FlapDampingInvariant(),
+            new DependencyInvariant(),
+            new GrowthLimitInvariant(),
+            new ReferenceInvariant(),
+            new IndexInvariant(),
+            new SerializationInvariant(seed),
+            operations);
+  }
+
+  OperationInvariant operations() {
+    return operations;
+  }
+
+  /**
+   * Called when a manager submits a transaction. Only transactions from its controller driver are
+   * bound to a term.
+   */
+  void onSubmitted(SimManager manager, Transaction transaction) {
+    if (transaction.term() != Transaction.ANY_TERM && seen.add(transaction.id())) {
+      String name = manager.host().name();
+      planned.put(
+          transaction.id(), new PlannedTransaction(name, transaction, manager.store().state()));
+      invariants.forEach(invariant -> invariant.onPlanned(manager, transaction));
+    }
+  }
+
+  /** Checks that a plan based on the latest state is never rejected by the state's validation. */
+  void onRejected(Transaction transaction, Throwable cause, ClusterState state) {
+    @Nullable PlannedTransaction plan = planned.get(transaction.id());
+    if (plan != null
+        && cause instanceof StoreException.Rejected
+        && plan.baseState().revision().equals(state.revision())) {
+      throw new InvariantViolation(
+          "plans based on the latest state are valid", cause.getMessage() + ": " + plan);
+    }
+  }
+
+  /** Called when a transaction is written to the Raft log. */
+  void onWritten(Transaction transaction) {
+    invariants.forEach(invariant -> invariant.onWritten(transaction));
+  }
+
+  void onCommitted(CommitResult result) {
+    @Nullable PlannedTransaction plan = planned.remove(result.transaction());
+    Commit commit = new Commit(before, result, Optional.ofNullable(plan));
+    before = result.state();
+    invariants.forEach(invariant -> invariant.check(commit));
+    if (plan != null && plan.transaction().term() != result.state().term()) {
+      throw new InvariantViolation("a former leader cannot commit", plan.toString());
+    }
+    for (Change change : result.changes()) {
+      containerCheckNeeded |= change.resource() instanceof Node;
+    }
+  }
+
+  /** Runs the periodic progress checks. */
+  void checkProgress(SimWorld world) {
+    long stableMillis = world.consensus().stableMillis();
+    invariants.forEach(invariant -> invariant.checkProgress(world, stableMillis));
+  }
+
+  void onLeaseRenewed(Id task, long requestedAt) {
+    invariants.forEach(invariant -> invariant.onLeaseRenewed(task, requestedAt));
+  }
+
+  void onContainerStarted() {
+    containerCheckNeeded = true;
+  }
+
+  /** Checks an entire state against all invariants. */
+  void checkState(ClusterState state) {
+    invariants.forEach(invariant -> invariant.checkState(state));
+  }
+
+  /** Reports everything that has not converged after fault injection has stopped. */
+  void checkConvergence(SimWorld world, Consumer<String> problem) {
+    invariants.forEach(invariant -> invariant.checkConvergence(world, problem));
+  }
+
+  void afterStep(ClusterState state, List<SimHost> hosts) {
+    if (containerCheckNeeded) {
+      containerCheckNeeded = false;
+      invariants.forEach(invariant -> invariant.checkContainers(state, hosts));
+    }
+  }
+}

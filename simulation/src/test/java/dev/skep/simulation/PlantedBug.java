@@ -1,0 +1,96 @@
+package dev.skep.simulation;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * A realistic bug that is injected into the source code to verify that the simulation detects it.
+ * The bugs are defined in {@code src/test/mutations}.
+ *
+ * @param name the file name without its extension
+ * @param effect a description of the faulty behavior
+ * @param file the name of the source file to modify, which is in one of the {@link #MODULES}
+ * @param replacements the edits that introduce the bug
+ */
+record PlantedBug(String name, String effect, String file, List<Replacement> replacements) {
+  private static final Path BUGS = Path.of("src", "test", "mutations");
+  private static final List<String> MODULES = List.of("controllers", "admission", "api");
+  private static final String SUFFIX = ".bug";
+  private static final String FILE = "file: ";
+  private static final String RIGHT = "--- right\n";
+  private static final String WRONG = "\n+++ wrong\n";
+
+  /** A piece of correct source code and the faulty code that replaces it. */
+  record Replacement(String original, String mutated) {}
+
+  /** Returns all planted bugs, sorted by name. */
+  static List<PlantedBug> all() {
+    try (Stream<Path> files = Files.list(BUGS)) {
+      return files
+          .filter(file -> file.toString().endsWith(SUFFIX))
+          .sorted()
+          .map(PlantedBug::read)
+          .toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static PlantedBug read(Path path) {
+    String name = path.getFileName().toString();
+    String[] parts = text(path).split(RIGHT, -1);
+    String[] header = parts[0].split("\n" + FILE, 2);
+    List<Replacement> replacements = new ArrayList<>();
+    for (String part : List.of(parts).subList(1, parts.length)) {
+      String[] sides = part.split(java.util.regex.Pattern.quote(WRONG), 2);
+      replacements.add(new Replacement(sides[0], sides[1].stripTrailing()));
+    }
+    return new PlantedBug(
+        name.substring(0, name.length() - SUFFIX.length()),
+        header[0].strip(),
+        header[1].strip(),
+        List.copyOf(replacements));
+  }
+
+  /** Returns the content of the source file with the bug applied. */
+  String source() {
+    String source = text(sourceFile());
+    for (Replacement replacement : replacements) {
+      int index = source.indexOf(replacement.original());
+      if (index < 0 || source.indexOf(replacement.original(), index + 1) >= 0) {
+        throw new IllegalStateException(
+            name + ": " + file + " must contain this code exactly once: " + replacement.original());
+      }
+      source = source.replace(replacement.original(), replacement.mutated());
+    }
+    return source;
+  }
+
+  private Path sourceFile() {
+    for (String module : MODULES) {
+      try (Stream<Path> files = Files.walk(Path.of("..", module, "src", "main", "java"))) {
+        Optional<Path> found = files.filter(path -> path.endsWith(file)).findAny();
+        if (found.isPresent()) {
+          return found.get();
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+    throw new IllegalStateException(name + ": " + file + " is not in the modules " + MODULES);
+  }
+
+  private static String text(Path path) {
+    try {
+      return Files.readString(path);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

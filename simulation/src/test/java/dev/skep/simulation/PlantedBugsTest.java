@@ -1,0 +1,124 @@
+package dev.skep.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Mutation tests that verify that the simulation detects every planted bug. */
+class PlantedBugsTest {
+  /**
+   * Maximum number of seeds to run per bug. The default of 0 skips the search, which takes several
+   * minutes.
+   */
+  private static final int SEEDS = Integer.getInteger("skep.mutations.seeds", 0);
+
+  /** Comma-separated names of the bugs to test, or empty to test all of them. */
+  private static final String SELECTED_BUGS = System.getProperty("skep.mutations.bugs", "");
+
+  /** Minimum number of seeds for which enabling the optimizing JIT compiler pays off. */
+  private static final int MANY_SEEDS = 500;
+
+  /** Timeout per bug, because a bug can also make the simulation run forever. */
+  private static final long TIMEOUT_MINUTES = 20;
+
+  @TempDir Path directory;
+
+  @Test
+  void everyBugCanBePlantedInCurrentSources() {
+    assertThat(PlantedBug.all())
+        .hasSizeGreaterThan(10)
+        .allSatisfy(bug -> assertThat(bug.source()).isNotEmpty());
+  }
+
+  @Test
+  void simulationDetectsEveryBug() throws IOException, InterruptedException {
+    assumeTrue(SEEDS > 0, "run 'make mutations' to test the planted bugs");
+    List<String> survivors = new ArrayList<>();
+    for (PlantedBug bug : selectedBugs()) {
+      long start = System.nanoTime();
+      String found = searchForFailure(bug);
+      System.out.printf(
+          Locale.ROOT,
+          "%-36s %5.1f s  %s%n",
+          bug.name(),
+          (System.nanoTime() - start) / 1e9,
+          found.isEmpty() ? "SURVIVED " + SEEDS + " seeds" : found);
+      if (found.isEmpty()) {
+        survivors.add(bug.name() + ": " + bug.effect());
+      }
+    }
+    assertThat(survivors).isEmpty();
+  }
+
+  private static List<PlantedBug> selectedBugs() {
+    List<PlantedBug> all = PlantedBug.all();
+    if (SELECTED_BUGS.isEmpty()) {
+      return all;
+    }
+    List<String> names = List.of(SELECTED_BUGS.split(","));
+    List<PlantedBug> selected = all.stream().filter(bug -> names.contains(bug.name())).toList();
+    assertThat(selected).as("bugs named " + SELECTED_BUGS).hasSameSizeAs(names);
+    return selected;
+  }
+
+  /**
+   * Runs {@link FailingSeedSearch} in a separate process with the mutated class first on the class
+   * path, and returns its output.
+   */
+  private String searchForFailure(PlantedBug bug) throws IOException, InterruptedException {
+    Path classes = compile(bug);
+    Process process =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                SEEDS < MANY_SEEDS ? "-XX:TieredStopAtLevel=1" : "-Xmn200m",
+                "-XX:+UseSerialGC",
+                "-Xmx1g",
+                "-cp",
+                classes + File.pathSeparator + System.getProperty("java.class.path"),
+                FailingSeedSearch.class.getName(),
+                String.valueOf(SEEDS))
+            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .redirectOutput(classes.resolve("found").toFile())
+            .start();
+    if (!process.waitFor(TIMEOUT_MINUTES, TimeUnit.MINUTES)) {
+      process.destroyForcibly().waitFor();
+      return "timed out";
+    }
+    assertThat(process.exitValue()).as(bug.name()).isZero();
+    return Files.readString(classes.resolve("found"), StandardCharsets.UTF_8).strip();
+  }
+
+  private Path compile(PlantedBug bug) throws IOException {
+    Path classes = Files.createDirectories(directory.resolve(bug.name()));
+    Path name = Objects.requireNonNull(Path.of(bug.file()).getFileName());
+    Path source = Files.writeString(classes.resolve(name), bug.source());
+    int status =
+        ToolProvider.getSystemJavaCompiler()
+            .run(
+                null,
+                null,
+                null,
+                "-nowarn",
+                "-proc:none",
+                "-cp",
+                System.getProperty("java.class.path"),
+                "-d",
+                classes.toString(),
+                source.toString());
+    assertThat(status).as("compiling " + bug.name()).isZero();
+    return classes;
+  }
+}

@@ -1,0 +1,119 @@
+package dev.skep.simulation;
+
+import dev.skep.api.Id;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Transaction;
+import dev.skep.api.store.StoreException;
+import dev.skep.api.wire.agent.SessionMessage.Reports;
+import dev.skep.api.wire.agent.SessionMessage.TaskReport;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+
+/**
+ * Commits task status reports in sequential batches and acknowledges each batch after it is
+ * committed.
+ */
+final class ReportQueue {
+  private static final long MAX_BATCH_DELAY = 100;
+  private static final long MAX_BACKOFF = 400;
+
+  private final SimWorld world;
+  private final FaultyStore store;
+  private final SimProcess process;
+  private final Runnable closeSessions;
+  private List<Entry> pending = new ArrayList<>();
+  private boolean busy;
+  private long generation;
+
+  private record Entry(DispatcherSession session, Reports reports) {}
+
+  /**
+   * Creates a queue.
+   *
+   * @param closeSessions closes all sessions, which causes the agents to resend their reports
+   */
+  ReportQueue(SimWorld world, FaultyStore store, SimProcess process, Runnable closeSessions) {
+    this.world = world;
+    this.store = store;
+    this.process = process;
+    this.closeSessions = closeSessions;
+  }
+
+  void add(DispatcherSession session, Reports reports) {
+    pending.add(new Entry(session, reports));
+    if (!busy) {
+      busy = true;
+      schedule(world.random().between(1, MAX_BATCH_DELAY), this::commitNextBatch);
+    }
+  }
+
+  /** Discards all pending and in-flight reports. The agents will resend them. */
+  void clear() {
+    pending.clear();
+    busy = false;
+    generation++;
+  }
+
+  private void schedule(long delay, Runnable step) {
+    long startGeneration = generation;
+    process.schedule(
+        delay,
+        () -> {
+          if (startGeneration == generation) {
+            step.run();
+          }
+        });
+  }
+
+  private void commitNextBatch() {
+    List<Entry> batch = pending;
+    pending = new ArrayList<>();
+    if (batch.isEmpty()) {
+      busy = false;
+      return;
+    }
+    List<Mutation> mutations = new ArrayList<>();
+    for (Entry entry : batch) {
+      for (TaskReport report : entry.reports().tasks()) {
+        mutations.add(
+            new Mutation.ReportTask(report.task(), entry.session().node(), report.status()));
+      }
+    }
+    Id id = world.random().id();
+    commit(Transaction.of(id, mutations), batch);
+  }
+
+  private void commit(Transaction transaction, List<Entry> batch) {
+    long startGeneration = generation;
+    store
+        .commit(transaction)
+        .whenComplete((committed, failure) -> {
+          if (startGeneration != generation) {
+            return;
+          }
+          if (failure == null) {
+            batch.forEach(entry -> entry.session().acknowledge(entry.reports().number()));
+            commitNextBatch();
+          } else {
+            onFailure(failure, transaction, batch);
+          }
+        });
+  }
+
+  private void onFailure(Throwable failure, Transaction transaction, List<Entry> batch) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    switch (cause) {
+      case StoreException.OutcomeUnknown unknown -> retry(() -> commit(transaction, batch));
+      case StoreException.NoQuorum noQuorum -> retry(() -> commit(transaction, batch));
+      case null, default -> {
+        closeSessions.run();
+        retry(this::commitNextBatch);
+      }
+    }
+  }
+
+  private void retry(Runnable step) {
+    schedule(world.random().between(20, MAX_BACKOFF), step);
+  }
+}

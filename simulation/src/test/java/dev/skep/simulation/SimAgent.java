@@ -1,0 +1,319 @@
+package dev.skep.simulation;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Task.Status;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.SessionMessage;
+import dev.skep.api.wire.agent.SessionMessage.Assignments;
+import dev.skep.api.wire.agent.SessionMessage.Reports;
+import dev.skep.simulation.SimEngine.Container;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A simulated agent process. It maintains a session with the leader, runs its assignments, reports
+ * task status, and keeps its tasks running while no manager is reachable. It has no state across
+ * restarts and adopts the containers that it finds in the engine.
+ */
+final class SimAgent {
+  private static final long WELCOME_TIMEOUT = 2_000;
+  private static final long HEARTBEAT_INTERVAL = 1_000;
+  private static final long RESEND_INTERVAL = 4_000;
+
+  /**
+   * Time in milliseconds after which the agent disconnects from an unresponsive manager. It equals
+   * one lease period.
+   */
+  private static final long SESSION_TIMEOUT = 3_000;
+
+  private final SimWorld world;
+  private final SimHost host;
+  private final Id node;
+  private final SimProcess process;
+  private final TreeMap<Id, AgentTask> tasks = new TreeMap<>();
+  private final AgentOutbox outbox = new AgentOutbox();
+  private SimConnection.@Nullable Endpoint session;
+  private boolean established;
+  private boolean sendScheduled;
+  private long assignmentSequence;
+  private String leader = "";
+
+  /** The manager whose session failed most recently. All other managers are tried first. */
+  private String lastFailedManager = "";
+
+  private final List<SimManager> untried = new ArrayList<>();
+
+  private long lastContactAt;
+  private final TreeMap<Long, Long> leaseRequestTimes = new TreeMap<>();
+  private long leaseRequestSequence;
+  private long lastConfirmedAt;
+
+  SimAgent(SimWorld world, SimHost host, Id node, SimProcess process) {
+    this.world = world;
+    this.host = host;
+    this.node = node;
+    this.process = process;
+  }
+
+  void start() {
+    lastConfirmedAt = host.watchdog().clock();
+    process.schedule(HEARTBEAT_INTERVAL, this::stopDisconnectedTasks);
+    host.engine().listener(task -> process.run(() -> advanceTask(task)));
+    adopt();
+    scheduleWithJitter(this::connect);
+  }
+
+  /**
+   * Adopts the engine's existing containers. They are left unchanged until a manager sends
+   * assignments.
+   */
+  private List<AgentTask> adopt() {
+    List<AgentTask> adopted = new ArrayList<>();
+    for (Container container : host.engine().containers()) {
+      if (!tasks.containsKey(container.task().id())) {
+        AgentTask task = task(container.task());
+        tasks.put(container.task().id(), task);
+        adopted.add(task);
+      }
+    }
+    return adopted;
+  }
+
+  private AgentTask task(AssignedTask assigned) {
+    return new AgentTask(assigned, host, process, this::report);
+  }
+
+  private void scheduleWithJitter(Runnable action) {
+    process.schedule(world.random().between(50, 1_500), action);
+  }
+
+  private void connect() {
+    Optional<SimManager> target = world.managerAt(leader).or(this::nextManager);
+    leader = "";
+    SimConnection connection = new SimConnection(world, host, target.orElseThrow().host());
+    SimConnection.Endpoint end = connection.agent();
+    session = end;
+    established = false;
+    assignmentSequence = 0;
+    leaseRequestTimes.clear();
+    outbox.newSession();
+    end.open(process, message -> onMessage(end, message), () -> onDisconnected(end));
+    target.get().accept(connection.manager());
+    end.send(new SessionMessage.Hello(node, host.description(), null));
+    process.schedule(
+        WELCOME_TIMEOUT,
+        () -> {
+          if (end == session && !established) {
+            lastFailedManager = end.peer().name();
+            reconnect();
+          }
+        });
+  }
+
+  private Optional<SimManager> nextManager() {
+    untried.retainAll(world.managers());
+    if (untried.isEmpty()) {
+      untried.addAll(world.random().shuffled(world.managers()));
+      world.managerAt(lastFailedManager).filter(untried::remove).ifPresent(untried::add);
+      lastFailedManager = "";
+    }
+    return Optional.of(untried.removeFirst());
+  }
+
+  private void reconnect() {
+    if (session != null) {
+      session.close();
+      session = null;
+    }
+    scheduleWithJitter(this::connect);
+  }
+
+  private void onDisconnected(SimConnection.Endpoint end) {
+    if (end == session) {
+      lastFailedManager = end.peer().name();
+      reconnect();
+    }
+  }
+
+  private void onMessage(SimConnection.Endpoint from, SessionMessage message) {
+    if (from != session) {
+      return;
+    }
+    switch (message) {
+      case SessionMessage.Welcome ignored -> onWelcome(from);
+      case SessionMessage.Redirect redirect -> {
+        leader = redirect.leaderAddress();
+        reconnect();
+      }
+      case Assignments change -> assigned(change);
+      case SessionMessage.LeaseGrant response -> onLeaseGrant(response);
+      case SessionMessage.ReportsAck ack -> {
+        outbox.acknowledged(ack.number());
+        sendReports();
+      }
+      default -> {}
+    }
+  }
+
+  private void onWelcome(SimConnection.Endpoint endpoint) {
+    if (!established) {
+      established = true;
+      lastContactAt = world.eventQueue().millis();
+      world.trace().log(host.name(), names -> "opened a session with " + endpoint.peer().name());
+      sendHeartbeat(endpoint);
+      sendReports();
+    }
+  }
+
+  private void sendHeartbeat(SimConnection.Endpoint endpoint) {
+    if (endpoint == session) {
+      long now = world.eventQueue().millis();
+      lastContactAt = endpoint.isPeerResponsive() ? now : lastContactAt;
+      if (now - lastContactAt > SESSION_TIMEOUT) {
+        onDisconnected(endpoint);
+        return;
+      }
+      endpoint.send(new SessionMessage.Heartbeat(0));
+      requestLeases(endpoint);
+      process.schedule(HEARTBEAT_INTERVAL, () -> sendHeartbeat(endpoint));
+    }
+  }
+
+  /**
+   * Requests leases for the tasks that need them. A lease is measured from the time of the request
+   * on this host's clock.
+   */
+  private void requestLeases(SimConnection.Endpoint endpoint) {
+    List<Id> leasedTasks =
+        tasks.entrySet().stream()
+            .filter(e -> e.getValue().needsLease())
+            .map(e -> e.getKey())
+            .toList();
+    if (!leasedTasks.isEmpty()) {
+      leaseRequestTimes.put(++leaseRequestSequence, host.watchdog().clock());
+      endpoint.send(new SessionMessage.LeaseRequest(leaseRequestSequence, leasedTasks));
+    }
+  }
+
+  private void onLeaseGrant(SessionMessage.LeaseGrant response) {
+    @Nullable Long sent = leaseRequestTimes.remove(response.number());
+    if (sent == null) {
+      return;
+    }
+    lastConfirmedAt = Math.max(lastConfirmedAt, sent);
+    for (Id id : response.tasks()) {
+      @Nullable AgentTask task = tasks.get(id);
+      Duration lease = task == null ? null : task.assigned().spec().isolation().lease();
+      if (lease != null) {
+        host.watchdog().renew(id, sent + lease.toMillis());
+        world.onLeaseRenewed(id, host.watchdog().trueTime(sent));
+        advanceTask(id);
+      }
+    }
+  }
+
+  /**
+   * Stops the tasks whose isolation policy does not allow them to keep running without a manager.
+   */
+  private void stopDisconnectedTasks() {
+    for (AgentTask task : List.copyOf(tasks.values())) {
+      @Nullable Duration stopAfter = task.assigned().spec().isolation().stopAfter();
+      long disconnectedMillis =
+          host.watchdog().clock() - Math.max(lastConfirmedAt, task.assignedAt());
+      if (stopAfter != null && task.needsLease() && disconnectedMillis > stopAfter.toMillis()) {
+        task.markDisconnected();
+        advanceTask(task.assigned().id());
+      }
+    }
+    process.schedule(HEARTBEAT_INTERVAL, this::stopDisconnectedTasks);
+  }
+
+  private void assigned(Assignments change) {
+    if (change.number() <= assignmentSequence) {
+      return;
+    }
+    if (change.number() != assignmentSequence + 1) {
+      reconnect();
+      return;
+    }
+    assignmentSequence = change.number();
+    if (change.complete()) {
+      adopt();
+      List<Id> listed = change.put().stream().map(AssignedTask::id).toList();
+      tasks.entrySet().stream()
+          .filter(entry -> !listed.contains(entry.getKey()))
+          .forEach(entry -> entry.getValue().unassign());
+    }
+    change.removed().stream()
+        .flatMap(id -> Optional.ofNullable(tasks.get(id)).stream())
+        .forEach(AgentTask::unassign);
+    tasks.forEach((id, task) -> {
+      if (task.isUnassigned()) {
+        host.uncacheTask(id);
+      }
+    });
+    for (AssignedTask assigned : change.put()) {
+      host.cacheTask(assigned);
+      tasks.computeIfAbsent(assigned.id(), id -> task(assigned)).assign(assigned);
+    }
+    List.copyOf(tasks.keySet()).forEach(this::advanceTask);
+  }
+
+  private void advanceTask(Id id) {
+    if (!tasks.containsKey(id) && assignmentSequence > 0) {
+      // A previous agent process requested this container, and the engine finished creating it
+      // after the assignments arrived.
+      adopt().forEach(AgentTask::unassign);
+    }
+    @Nullable AgentTask task = tasks.get(id);
+    if (task != null) {
+      task.advance();
+      if (task.isCleanedUp()) {
+        tasks.remove(id);
+      }
+    }
+  }
+
+  private void report(Id task, Status status) {
+    world.trace().log(host.name(), names -> names.of(task) + " is " + status.state().wireName());
+    if (status.state().isTerminal()) {
+      host.uncacheTask(task);
+    }
+    outbox.put(task, status);
+    // As in the real agent, reports are sent asynchronously, so two state changes may be merged
+    // into one.
+    if (!sendScheduled) {
+      sendScheduled = true;
+      process.schedule(
+          0,
+          () -> {
+            sendScheduled = false;
+            sendReports();
+          });
+    }
+  }
+
+  private void sendReports() {
+    if (established) {
+      outbox.next().ifPresent(this::send);
+    }
+  }
+
+  private void send(Reports reports) {
+    SimConnection.@Nullable Endpoint to = session;
+    if (to != null) {
+      to.send(reports);
+      process.schedule(
+          RESEND_INTERVAL,
+          () -> {
+            if (to == session && outbox.isInFlight(reports.number())) {
+              send(outbox.resend());
+            }
+          });
+    }
+  }
+}

@@ -1,0 +1,290 @@
+package dev.skep.simulation;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Task;
+import dev.skep.api.wire.agent.AssignedTask;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A simulated container engine. It is the ground truth for what is running on a host. */
+final class SimEngine {
+  private static final long MAX_CREATE_TIME = 6_000;
+  private static final long STALL_POLL_INTERVAL = 5_000;
+
+  /** Time in milliseconds after which the agent cancels an image pull that makes no progress. */
+  private static final long PULL_STALL_TIMEOUT = 120_000;
+
+  private static final long MAX_START_TIME = 1_500;
+  private static final long MAX_STOP_TIME = 10_000;
+  private static final long MAX_TIME_TO_EARLY_EXIT = 90_000;
+  private static final long MAX_JOB_DURATION = 12_000;
+  private static final int KILLED_EXIT_CODE = 137;
+
+  private final SimWorld world;
+  private final TreeMap<Id, Container> containers = new TreeMap<>();
+  private final Set<Id> stalledPulls = new HashSet<>();
+  private Consumer<Id> listener = task -> {};
+  private int boots;
+
+  SimEngine(SimWorld world) {
+    this.world = world;
+  }
+
+  /** The lifecycle phase of a container. */
+  enum Phase {
+    CREATED,
+    STARTING,
+    RUNNING,
+    EXITED
+  }
+
+  /** A simulated container and the task that it belongs to. */
+  static final class Container {
+    private final AssignedTask task;
+    private Phase phase = Phase.CREATED;
+    private int exitCode;
+    private boolean stopping;
+    private boolean job;
+
+    private Container(AssignedTask task) {
+      this.task = task;
+    }
+
+    AssignedTask task() {
+      return task;
+    }
+
+    Phase phase() {
+      return phase;
+    }
+
+    int exitCode() {
+      return exitCode;
+    }
+  }
+
+  /** Sets the listener that is notified of every container change, replacing the previous one. */
+  void listener(Consumer<Id> changed) {
+    listener = changed;
+  }
+
+  Collection<Container> containers() {
+    return containers.values();
+  }
+
+  Optional<Container> container(Id task) {
+    return Optional.ofNullable(containers.get(task));
+  }
+
+  /**
+   * Pulls the image and creates the container. {@code done} receives an error message, or an empty
+   * string on success.
+   */
+  void create(AssignedTask task, Consumer<String> done) {
+    boolean fails = world.random().withProbability(world.faultSettings().startFailureRate);
+    if (world.random().withProbability(world.faultSettings().pullStallRate)) {
+      stalledPulls.add(task.id());
+      stallPull(task, done, world.eventQueue().millis() + PULL_STALL_TIMEOUT);
+      return;
+    }
+    schedule(
+        world.random().between(5, MAX_CREATE_TIME),
+        () -> {
+          if (!fails) {
+            containers.putIfAbsent(task.id(), new Container(task));
+          }
+          done.accept(fails ? "No such image: " + task.spec().container().image() : "");
+          listener.accept(task.id());
+        });
+  }
+
+  /**
+   * Simulates a pull from an unresponsive registry. The pull stays stalled even after fault
+   * injection stops, but a new attempt can succeed.
+   */
+  private void stallPull(AssignedTask task, Consumer<String> done, long deadline) {
+    schedule(
+        STALL_POLL_INTERVAL,
+        () -> {
+          boolean desired =
+              world.consensus().state().task(task.id()).filter(Task::shouldRun).isPresent();
+          if (desired && world.eventQueue().millis() < deadline) {
+            stallPull(task, done, deadline);
+            return;
+          }
+          stalledPulls.remove(task.id());
+          if (desired) {
+            done.accept("the registry is not responding");
+            listener.accept(task.id());
+          } else {
+            create(task, done);
+          }
+        });
+  }
+
+  /** Returns whether an image pull is stalled. */
+  boolean hasStalledPull() {
+    return !stalledPulls.isEmpty();
+  }
+
+  /**
+   * Starts a created container, which then either runs or fails immediately.
+   *
+   * @param job whether the container runs to completion
+   */
+  void start(Id task, boolean job) {
+    Container container = requireContainer(task);
+    container.job = job;
+    container.phase = Phase.STARTING;
+    String image = container.task.spec().container().image();
+    boolean fails =
+        world.random().withProbability(world.faultSettings().startFailureRate)
+            || image.equals(world.faultSettings().brokenImage);
+    schedule(
+        world.random().between(5, MAX_START_TIME),
+        () -> {
+          if (container.phase != Phase.STARTING) {
+            return;
+          }
+          if (fails) {
+            exit(container, 127);
+          } else {
+            container.phase = Phase.RUNNING;
+            world.onContainerStarted();
+            scheduleExit(container);
+            listener.accept(task);
+          }
+        });
+  }
+
+  private void scheduleExit(Container container) {
+    if (container.job) {
+      scheduleCompletion(container);
+      return;
+    }
+    if (world.random().withProbability(world.faultSettings().earlyExitRate)) {
+      int exitCode = world.random().below(2);
+      long lifetime = world.random().between(10, MAX_TIME_TO_EARLY_EXIT);
+      schedule(
+          lifetime,
+          () -> {
+            if (container.phase == Phase.RUNNING && !world.isFaultFree()) {
+              exit(container, exitCode);
+            }
+          });
+    }
+  }
+
+  /**
+   * Schedules the exit of a job container. After fault injection has stopped, jobs always exit
+   * successfully.
+   */
+  private void scheduleCompletion(Container container) {
+    boolean fails = world.random().withProbability(world.faultSettings().earlyExitRate);
+    schedule(
+        world.random().between(10, MAX_JOB_DURATION),
+        () -> {
+          if (container.phase == Phase.RUNNING) {
+            exit(container, fails && !world.isFaultFree() ? 1 : 0);
+          }
+        });
+  }
+
+  /** Stops a running container, which exits within its grace period. */
+  void stop(Id task) {
+    Container container = requireContainer(task);
+    if (!container.stopping) {
+      container.stopping = true;
+      world.onContainerStop(container.task);
+      schedule(
+          world.random().between(5, MAX_STOP_TIME),
+          () -> {
+            if (container.phase == Phase.RUNNING) {
+              exit(container, 143);
+            }
+          });
+    }
+  }
+
+  /** Kills a container immediately on behalf of the watchdog. */
+  void kill(Id task) {
+    container(task)
+        .filter(found -> found.phase == Phase.RUNNING || found.phase == Phase.STARTING)
+        .ifPresent(found -> {
+          world.trace().log("watchdog", names -> "kills " + names.of(task));
+          exit(found, KILLED_EXIT_CODE);
+        });
+  }
+
+  void remove(Id task) {
+    containers.remove(task);
+  }
+
+  private void exit(Container container, int exitCode) {
+    container.phase = Phase.EXITED;
+    container.exitCode = exitCode;
+    listener.accept(container.task.id());
+  }
+
+  private Container requireContainer(Id task) {
+    @Nullable Container container = containers.get(task);
+    if (container == null) {
+      throw new IllegalStateException("no container for task " + task);
+    }
+    return container;
+  }
+
+  /** Simulates a host crash. All containers stop, and they are optionally deleted as well. */
+  void crash(boolean losesContainers) {
+    boots++;
+    stalledPulls.clear();
+    listener = task -> {};
+    if (losesContainers) {
+      containers.clear();
+    }
+    for (Iterator<Container> all = containers.values().iterator(); all.hasNext(); ) {
+      Container container = all.next();
+      container.stopping = false;
+      if (container.phase == Phase.RUNNING || container.phase == Phase.STARTING) {
+        container.phase = Phase.EXITED;
+        container.exitCode = KILLED_EXIT_CODE;
+      }
+    }
+  }
+
+  /** Restarts a container that was stopped by a host crash. */
+  void restartAfterCrash(Id task) {
+    container(task)
+        .filter(
+            container -> container.phase == Phase.EXITED && container.exitCode == KILLED_EXIT_CODE)
+        .ifPresent(container -> start(task, container.job));
+  }
+
+  /** Removes all containers, as happens when the node leaves the cluster. */
+  void wipe() {
+    boots++;
+    stalledPulls.clear();
+    listener = task -> {};
+    containers.clear();
+  }
+
+  /** Schedules an action that is canceled if the host crashes first. */
+  private void schedule(long millis, Runnable action) {
+    int boot = boots;
+    world
+        .eventQueue()
+        .schedule(
+            millis,
+            () -> {
+              if (boot == boots) {
+                action.run();
+              }
+            });
+  }
+}

@@ -1,0 +1,160 @@
+package dev.skep.simulation;
+
+import dev.skep.api.state.ClusterState;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Runs one seed through three phases: fault injection, convergence without faults, and a steady
+ * state in which nothing may change.
+ */
+final class Simulation {
+  /** Minimum virtual duration of a run in milliseconds, including the fault-free phases. */
+  static final long MIN_DURATION = 600_000;
+
+  /**
+   * Minimum number of operations per run. The fault injection phase is extended until this number
+   * is reached.
+   */
+  static final int MIN_OPERATIONS = 50;
+
+  private static final long FAULT_PHASE_DURATION = 265_000;
+  private static final long FAULT_PHASE_EXTENSION = 5_000;
+
+  /**
+   * Time limit for convergence, in milliseconds. It allows one minute for a task that does not
+   * stop, one minute for the next full resync, and the restart, backoff and stop delays in between.
+   */
+  private static final long CONVERGENCE_TIMEOUT = 240_000;
+
+  /**
+   * Maximum time without a commit while the cluster has not converged, in milliseconds. It is
+   * longer than any stop, restart delay or backoff, but shorter than the resync interval.
+   */
+  private static final long MAX_IDLE_TIME = 25_000;
+
+  /**
+   * Minimum duration of the steady-state phase, in milliseconds. It is longer than the resync
+   * interval.
+   */
+  private static final long STEADY_STATE_DURATION = 75_000;
+
+  private static final long POLL_INTERVAL = 3_000;
+
+  private static final long MAX_FREEZE_DURATION = 12_000;
+
+  private Simulation() {}
+
+  /**
+   * The result of running one seed.
+   *
+   * @param hosts the number of hosts
+   * @param managers the initial number of managers
+   * @param problem the violation message with IDs replaced by names, or empty if the seed passed
+   * @param convergedAfter the virtual time from the end of fault injection to convergence, in
+   *     milliseconds
+   * @param trace the event trace, which may be truncated to its last lines
+   */
+  record Result(
+      long seed,
+      int hosts,
+      int managers,
+      Optional<InvariantViolation> violation,
+      String problem,
+      long virtualMillis,
+      long events,
+      long commits,
+      long operations,
+      long faults,
+      long terms,
+      long convergedAfter,
+      String trace) {}
+
+  static Result run(long seed, int traceLines) {
+    SimWorld world = new SimWorld(seed, traceLines);
+    int managers = world.managers().size();
+    Optional<InvariantViolation> violation = Optional.empty();
+    long convergedAfter = 0;
+    try {
+      world.start();
+      world.runUntil(FAULT_PHASE_DURATION);
+      while (world.operations() < MIN_OPERATIONS) {
+        world.runUntil(world.eventQueue().millis() + FAULT_PHASE_EXTENSION);
+      }
+      world.stopFaults();
+      convergedAfter = converge(world);
+      checkSteadyState(world);
+    } catch (InvariantViolation found) {
+      violation = Optional.of(found);
+    }
+    return new Result(
+        seed,
+        world.hosts().size(),
+        managers,
+        violation,
+        violation
+            .map(InvariantViolation::getMessage)
+            .map(world.trace().labels()::replaceIds)
+            .orElse(""),
+        world.eventQueue().millis(),
+        world.eventQueue().eventCount(),
+        world.commits(),
+        world.operations(),
+        world.faults(),
+        world.consensus().term(),
+        convergedAfter,
+        violation.isPresent() || traceLines > Trace.DEFAULT_LIMIT ? world.trace().text() : "");
+  }
+
+  /**
+   * Runs the simulation until the cluster has stayed converged for longer than the maximum process
+   * freeze. Returns the time it took to converge, in milliseconds.
+   */
+  private static long converge(SimWorld world) {
+    long start = world.eventQueue().millis();
+    long convergedSince = start;
+    while (world.eventQueue().millis() - convergedSince < MAX_FREEZE_DURATION) {
+      world.runUntil(world.eventQueue().millis() + POLL_INTERVAL);
+      List<String> problems = ConvergenceCheck.problems(world);
+      if (!problems.isEmpty()) {
+        convergedSince = world.eventQueue().millis();
+      }
+      if (convergedSince - start > CONVERGENCE_TIMEOUT) {
+        throw new InvariantViolation("the cluster converges", String.join("\n  ", problems));
+      }
+      long idleMillis = world.eventQueue().millis() - Math.max(start, world.lastCommitAt());
+      if (!problems.isEmpty() && idleMillis > MAX_IDLE_TIME && !isDelayExpected(world)) {
+        throw new InvariantViolation(
+            "controllers make progress without waiting for a resync",
+            String.join("\n  ", problems));
+      }
+    }
+    return convergedSince - start;
+  }
+
+  /**
+   * Returns whether a flapping node or a stalled image pull justifies a longer period without
+   * commits.
+   */
+  private static boolean isDelayExpected(SimWorld world) {
+    ClusterState state = world.consensus().state();
+    return state.nodes().anyMatch(node -> node.status().heldUntil() != null)
+        || world.hosts().stream().anyMatch(host -> host.engine().hasStalledPull());
+  }
+
+  /** Checks that the cluster stays converged and that no further commits occur. */
+  private static void checkSteadyState(SimWorld world) {
+    long commits = world.commits();
+    world.runUntil(Math.max(MIN_DURATION, world.eventQueue().millis() + STEADY_STATE_DURATION));
+    List<String> problems = ConvergenceCheck.problems(world);
+    if (!problems.isEmpty()) {
+      throw new InvariantViolation("the cluster stays converged", String.join("\n  ", problems));
+    }
+    if (world.commits() != commits) {
+      throw new InvariantViolation(
+          "a converged cluster produces no commits",
+          (world.commits() - commits) + " commits after convergence");
+    }
+    world.invariants().checkState(world.consensus().state());
+  }
+}

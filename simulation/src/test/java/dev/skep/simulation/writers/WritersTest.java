@@ -1,0 +1,387 @@
+package dev.skep.simulation.writers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.admission.Admission;
+import dev.skep.admission.applyset.ApplyOptions;
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.node.NodeUpdate;
+import dev.skep.admission.payload.StagedPayloads;
+import dev.skep.api.Bytes;
+import dev.skep.api.Id;
+import dev.skep.api.intent.DesiredNetwork;
+import dev.skep.api.intent.DesiredObjects;
+import dev.skep.api.intent.DesiredPayload;
+import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.ApplySet;
+import dev.skep.api.model.ApplySet.Member;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.IsolationPolicy;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec;
+import dev.skep.api.model.TaskSpec.Amount;
+import dev.skep.api.model.TaskSpec.Placement;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
+import dev.skep.api.model.TaskSpec.RestartPolicy.Condition;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.value.TaskState;
+import dev.skep.controllers.gc.BlobGcController;
+import dev.skep.simulation.writers.WriterTable.Row;
+import java.lang.reflect.RecordComponent;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests that every system-managed field of every resource kind is written by exactly one
+ * controller.
+ */
+class WritersTest {
+  /**
+   * The only writer that is not a controller. Task status reports from nodes are committed as they
+   * arrive.
+   */
+  private static final String SESSION_WRITER = "its node's session";
+
+  /**
+   * Fields that hold the user-specified desired state. Admission writes them, except for
+   * bookkeeping values that are set at commit time.
+   */
+  private static final Set<String> SPEC_FIELDS =
+      Set.of(
+          "Cluster.spec",
+          "Cluster.trust",
+          "Cluster.lastAllocation",
+          "Cluster.logins",
+          "Node.role",
+          "Node.availability",
+          "Node.manager",
+          "Node.standby",
+          "Service.revision",
+          "Service.previousRevision",
+          "Service.number",
+          "Service.rollout",
+          "Service.changes",
+          "Service.removingSince",
+          "Service.logins",
+          "ServiceRevision.service",
+          "ServiceRevision.number",
+          "ServiceRevision.spec",
+          "ServiceRevision.cause",
+          "Network.spec",
+          "Secret.versions",
+          "Secret.templateDriver",
+          "Config.versions",
+          "Config.templateDriver",
+          "Policy.schema",
+          "Policy.message",
+          "Policy.enforce",
+          "Policy.appliesTo",
+          "Notification.spec",
+          "Notification.lastSentEvent",
+          "Notification.problem",
+          "Stack.manifest",
+          "Stack.revisions",
+          "Stack.removingSince",
+          "ApplySet.members",
+          "Stack.pruned",
+          "Blob.content");
+
+  /** Immutable fields that identify a task and its purpose. */
+  private static final Set<String> IDENTITY_FIELDS =
+      Set.of(
+          "Task.service",
+          "Task.revision",
+          "Task.slot",
+          "Task.slotNode",
+          "Task.partOfRollout",
+          "Task.abandonedInRevision",
+          // Written together with the desired state when the task is evicted.
+          "Task.eviction");
+
+  private static final String SHOP = "shop";
+  private static final Map<String, String> LABELS = Map.of(Stack.NAMESPACE_LABEL, SHOP);
+  private static final Member PRUNED_NETWORK =
+      new Member(Kind.NETWORK, Samples.id("left"), List.of(), true);
+  private static final Member PRUNED_SECRET =
+      new Member(Kind.SECRET, Samples.id("gone"), List.of(), true);
+  private static final Node N1 = Samples.node("n1");
+  private static final Node N2 = Samples.node("n2");
+
+  private final List<Row> table = WriterTable.read();
+
+  @Test
+  void findsTableInPackageDocumentation() {
+    assertThat(table).hasSizeGreaterThan(10);
+  }
+
+  @Test
+  void everyWriteCaseHasOneWriter() {
+    assertThat(table).extracting(Row::writeCase).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void everyResourceFieldIsUserSpecifiedOrListedInTable() {
+    Set<String> written =
+        table.stream()
+            .map(row -> row.writeCase().target())
+            .filter(target -> target.contains(".") && !target.endsWith(".waitingOn"))
+            .collect(Collectors.toSet());
+    Set<String> fields = fields().collect(Collectors.toSet());
+    Set<String> systemFields =
+        fields.stream().filter(f -> !SPEC_FIELDS.contains(f)).collect(Collectors.toSet());
+    assertThat(fields).containsAll(SPEC_FIELDS).containsAll(IDENTITY_FIELDS);
+    assertThat(systemFields.stream().filter(f -> !IDENTITY_FIELDS.contains(f)))
+        .hasSameElementsAs(written);
+  }
+
+  private static Stream<String> fields() {
+    return Arrays.stream(Resource.class.getPermittedSubclasses())
+        .flatMap(kind ->
+            kind.isSealed() ? Arrays.stream(kind.getPermittedSubclasses()) : Stream.of(kind))
+        .flatMap(kind ->
+            Arrays.stream(kind.getRecordComponents())
+                .map(RecordComponent::getName)
+                .filter(name -> !name.equals("meta"))
+                .map(name -> kind.getSimpleName() + "." + name));
+  }
+
+  @Test
+  void controllerWritesMatchTableExactly() {
+    Set<Row> controllerRows =
+        table.stream()
+            .filter(row -> !row.writer().equals(SESSION_WRITER))
+            .collect(Collectors.toSet());
+    assertThat(runScenario().recordedWrites()).hasSameElementsAs(controllerRows);
+  }
+
+  /**
+   * Runs a scenario in which every write in the table occurs, and returns the resulting cluster.
+   */
+  private static RecordingCluster runScenario() {
+    RecordingCluster cluster = new RecordingCluster();
+    cluster.commit(
+        List.of(
+            new Mutation.Put(Samples.cluster()),
+            new Mutation.Put(N1.withStatus(Node.Status.unknown())),
+            new Mutation.Put(N2.withDescription(Node.Description.unknown("n2")))));
+    cluster.observeNode(N1, Duration.ofDays(3));
+    cluster.observeNode(N2, Duration.ofMinutes(1));
+    exhaustNetwork(cluster);
+    PayloadVersion content = staged(cluster, "digest");
+    apply(
+        cluster,
+        staged(cluster, "earlier digest"),
+        web("web:1", 3),
+        unschedulableService(),
+        dependentService());
+    apply(cluster, content, web("web:2", 3), unschedulableService(), dependentService());
+    cluster.advanceTime(Duration.ofSeconds(10));
+    cluster.settle();
+    apply(
+        cluster,
+        content,
+        withRollbackOnFailure(web(RecordingCluster.BROKEN + ":1", 3)),
+        unschedulableService());
+    cluster.advanceTime(Duration.ofSeconds(10));
+    cluster.settle();
+    cluster.report(firstRunningTask(cluster), TaskState.FAILED);
+    cluster.settle();
+    cluster.commit(List.of(new Mutation.Put(nodeWithDiskLabel("ssd"))));
+    cluster.settle();
+    cluster.commit(List.of(new Mutation.Put(nodeWithDiskLabel("hdd"))));
+    cluster.settle();
+    cluster.advanceTime(Duration.ofMinutes(2));
+    cluster.settle();
+    cluster.advanceTime(Cluster.Spec.DEFAULT_ORPHAN_TIMEOUT);
+    cluster.settle();
+    for (int replicas = Stack.MAX_REVISIONS; replicas > 0; replicas--) {
+      apply(cluster, content, web("web:2", replicas));
+    }
+    runOtherModes(cluster, content);
+    cluster.request((state, request) -> Admission.removeStack(state, request, SHOP));
+    cluster.commit(
+        List.of(
+            new Mutation.Put(set(Member.of(Samples.cluster()), PRUNED_NETWORK, PRUNED_SECRET))));
+    cluster.settle();
+    cluster.commit(List.of(new Mutation.Put(set(PRUNED_NETWORK))));
+    cluster.settle();
+    cluster.advanceTime(BlobGcController.GRACE_PERIOD);
+    cluster.settle();
+    assertThat(Stream.of(Kind.TASK, Kind.SERVICE, Kind.SERVICE_REVISION, Kind.STACK, Kind.BLOB))
+        .allSatisfy(kind -> assertThat(cluster.count(kind)).isZero());
+    return cluster;
+  }
+
+  private static Node nodeWithDiskLabel(String disk) {
+    return N1.withMeta(N1.meta().withLabels(Map.of("disk", disk)));
+  }
+
+  /** Creates and then removes a service that has more tasks than its network has addresses. */
+  private static void exhaustNetwork(RecordingCluster cluster) {
+    Network.Spec small =
+        new Network.Spec("overlay", false, false, false, Map.of(), List.of("10.7.0.0/29"));
+    Network network = new Network(Metadata.of(Samples.id("small"), "small", Map.of()), small);
+    List<Mutation> mutations = new ArrayList<>(List.of(new Mutation.Put(network)));
+    mutations.addAll(
+        Samples.create(
+            SpecModifier.applyAll(
+                Samples.spec("crowd", 5),
+                SpecModifier.networks("small"),
+                SpecModifier.ports(SpecModifier.ingressPort(80, 0)))));
+    cluster.commit(mutations);
+    cluster.settle();
+    cluster.commit(
+        List.of(
+            new Mutation.Put(
+                cluster.state().service(Samples.id("crowd")).orElseThrow().markRemoving())));
+    cluster.settle();
+  }
+
+  /**
+   * Runs a service in each of the other modes, lets a job fail and restart, and drains and
+   * reactivates a node.
+   */
+  private static void runOtherModes(RecordingCluster cluster, PayloadVersion content) {
+    Placement anywhere = Placement.unconstrained();
+    ServiceSpec globalService =
+        service("shop_each", 1, "web:1", anywhere).withMode(new Mode.Global());
+    SpecModifier oversizedReservation =
+        SpecModifier.reservation(new Amount(Long.MAX_VALUE / 2, 0, 0, Map.of()));
+    ServiceSpec globalJob =
+        oversizedReservation.apply(
+            service("shop_all", 1, "web:1", anywhere).withMode(new Mode.GlobalJob()));
+    RestartPolicy retryOnce =
+        new RestartPolicy(Condition.ANY, Duration.ofSeconds(5), 1, Duration.ZERO);
+    ServiceSpec job =
+        service("shop_job", 1, RecordingCluster.BROKEN + ":1", anywhere)
+            .withMode(new Mode.ReplicatedJob(1, 2));
+    apply(cluster, content, globalService, globalJob, SpecModifier.restart(retryOnce).apply(job));
+    cluster.advanceTime(Duration.ofSeconds(10));
+    cluster.settle();
+    setAvailability(cluster, Node.Availability.DRAIN);
+    setAvailability(cluster, Node.Availability.ACTIVE);
+  }
+
+  private static void setAvailability(RecordingCluster cluster, Node.Availability availability) {
+    cluster.request((state, request) ->
+        Admission.updateNode(
+            state, request, N1.id().toString(), NodeUpdate.availability(availability)));
+    cluster.settle();
+  }
+
+  private static ApplySet set(Member... members) {
+    return new ApplySet(Metadata.of(Samples.id("set"), "set", Map.of()), List.of(members));
+  }
+
+  private static Task firstRunningTask(RecordingCluster cluster) {
+    return cluster
+        .state()
+        .tasks()
+        .filter(task -> task.state() == TaskState.RUNNING)
+        .min(Comparator.comparing(Task::id))
+        .orElseThrow();
+  }
+
+  private static PayloadVersion staged(RecordingCluster cluster, String digest) {
+    AdmittedRequest admitted =
+        cluster.request(
+            (state, request) -> Admission.stageBlob(request, Samples.encrypted("content")));
+    Id blob = Admission.blobId(admitted.transaction().id());
+    return new PayloadVersion(digest, blob, 7);
+  }
+
+  private static void apply(
+      RecordingCluster cluster, PayloadVersion content, ServiceSpec... services) {
+    Network.Spec overlay = new Network.Spec("overlay", false, false, false, Map.of(), List.of());
+    List<DesiredPayload> payload =
+        List.of(new DesiredPayload("shop_file", LABELS, false, Bytes.EMPTY));
+    DesiredStack desired =
+        new DesiredStack(
+            SHOP,
+            "",
+            List.of(services),
+            List.of(new DesiredNetwork("shop_net", LABELS, false, overlay)),
+            payload,
+            payload);
+    Map<String, PayloadVersion> staged = Map.of("shop_file", content);
+    cluster.request((state, request) ->
+        Admission.apply(
+            state,
+            request,
+            DesiredObjects.of(desired),
+            new StagedPayloads(staged, staged),
+            ApplyOptions.defaults()));
+    cluster.settle();
+  }
+
+  private static ServiceSpec web(String image, long replicas) {
+    return service("shop_web", replicas, image, TaskSpec.Placement.unconstrained());
+  }
+
+  private static ServiceSpec withRollbackOnFailure(ServiceSpec spec) {
+    return SpecModifier.onFailure(FailureAction.ROLLBACK, 0).apply(spec);
+  }
+
+  /** Returns a service whose constraint initially matches no node. */
+  private static ServiceSpec unschedulableService() {
+    List<String> constraints = List.of("node.labels.disk == ssd");
+    return service(
+        "shop_lost", 1, "web:1", new TaskSpec.Placement(constraints, List.of(), 0, List.of()));
+  }
+
+  /**
+   * Returns a service whose tasks are prepared but wait for the service from {@link
+   * #unschedulableService}.
+   */
+  private static ServiceSpec dependentService() {
+    ServiceSpec spec = service("shop_waits", 1, "web:1", TaskSpec.Placement.unconstrained());
+    return SpecModifier.dependsOn(
+            new ServiceSpec.Dependency(
+                "shop_lost", ServiceSpec.Dependency.Condition.SERVICE_STARTED, true, false))
+        .apply(spec);
+  }
+
+  private static ServiceSpec service(
+      String name, long replicas, String image, TaskSpec.Placement placement) {
+    ServiceSpec sample = Samples.spec(name, replicas);
+    TaskSpec task =
+        new TaskSpec(
+            ContainerSpec.of(image).build(),
+            TaskSpec.Resources.none(),
+            TaskSpec.RestartPolicy.defaults(),
+            placement,
+            List.of(),
+            0,
+            IsolationPolicy.keep());
+    return new ServiceSpec(
+        name,
+        LABELS,
+        task,
+        sample.mode(),
+        sample.update(),
+        sample.rollback(),
+        sample.endpoint(),
+        List.of());
+  }
+}
