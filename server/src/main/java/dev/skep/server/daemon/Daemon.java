@@ -1,5 +1,7 @@
 package dev.skep.server.daemon;
 
+import dev.skep.server.ops.NodeEndpoints;
+import dev.skep.server.ops.Operations;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.NodeEnvironment;
 import dev.skep.server.cluster.membership.lifecycle.NodeDaemon;
@@ -9,16 +11,14 @@ import dev.skep.server.dashboard.DashboardFiles;
 import dev.skep.server.dockerapi.DockerApi;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.NodeSockets;
-import dev.skep.server.ops.containers.ContainerApi;
 import dev.skep.server.ops.containers.HostTunnelTarget;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
-import dev.skep.server.ops.usage.UsageApi;
 import dev.skep.server.prometheus.MetricsHandler;
 import dev.skep.server.prometheus.NodeMetrics;
 import dev.skep.server.prometheus.ScrapeTargets;
 import dev.skep.server.rest.NativeApi;
-import dev.skep.server.rest.UnixListener;
+import dev.skep.server.http.UnixListener;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.netty.channel.EventLoopGroup;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -132,21 +132,20 @@ final class Daemon implements AutoCloseable {
               vertx,
               id -> engines.addressOf(id).thenApply(EngineAddress::toVertx),
               InstantSource.system());
-      this.router = new NativeApi(vertx, node, images, logs).router();
+      NodeEndpoints endpoints = new NodeEndpoints(engines::addressOf, daemons::addressOf, runtimes.engineAddress());
+Operations ops = Operations.of(vertx, node, images, logs, endpoints, InstantSource.system());
+NativeApi rest = new NativeApi(vertx, ops);
+resources.push(rest);
+this.router = rest.router();
       resources.push(
           new NodeMetrics(
-              metrics, node, settings.dataDir(), engineMonitor::imageDisk, Skepd.VERSION));
+              metrics, ops, settings.dataDir(), engineMonitor::imageDisk, Skepd.VERSION));
       MetricsHandler metricsHandler =
-          new MetricsHandler(vertx, metrics, ScrapeTargets.of(vertx, node));
+          new MetricsHandler(vertx, metrics, ScrapeTargets.of(vertx, ops));
       metricsHandler.addTo(router);
-      ContainerApi containers =
-          new ContainerApi(
-              vertx, node, engines::addressOf, daemons::addressOf, runtimes.engineAddress());
-      resources.push(containers);
-      containers.addTo(router);
-      new UsageApi(vertx, node, daemons::addressOf, InstantSource.system()).addTo(router);
+      
       new DashboardFiles().addTo(router);
-      DockerApi docker = new DockerApi(vertx, node, runtimes.engineAddress(), logs);
+      DockerApi docker = new DockerApi(vertx, ops, runtimes.engineAddress());
       resources.push(docker);
       docker.addTo(router);
       resume(node);

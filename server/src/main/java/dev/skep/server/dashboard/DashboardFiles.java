@@ -1,6 +1,7 @@
 package dev.skep.server.dashboard;
 
-import dev.skep.server.rest.NativeApi;
+import dev.skep.server.http.Authentication;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.Router;
@@ -35,8 +36,6 @@ public final class DashboardFiles {
           "js", "text/javascript; charset=utf-8",
           "svg", "image/svg+xml");
 
-  private static final int NOT_MODIFIED = 304;
-  private static final int NOT_FOUND = 404;
   private static final int ETAG_LENGTH = 16;
 
   private final Map<String, Optional<Asset>> files = new ConcurrentHashMap<>();
@@ -47,11 +46,11 @@ public final class DashboardFiles {
   public void addTo(Router router) {
     router
         .get("/")
-        .handler(NativeApi::requireManager)
+        .handler(Authentication::requireAccess)
         .handler(context -> send(context, "index.html"));
     router
         .getWithRegex("/dashboard/(?<file>[a-z-]+\\.(css|js|svg))")
-        .handler(NativeApi::requireManager)
+        .handler(Authentication::requireAccess)
         .handler(context -> send(context, context.pathParam("file")));
   }
 
@@ -59,7 +58,7 @@ public final class DashboardFiles {
     HttpServerResponse response = context.response();
     @Nullable Asset file = files.computeIfAbsent(name, DashboardFiles::read).orElse(null);
     if (file == null) {
-      response.setStatusCode(NOT_FOUND).end();
+      response.setStatusCode(HttpResponseStatus.NOT_FOUND.code()).end();
       return;
     }
     response
@@ -70,7 +69,7 @@ public final class DashboardFiles {
         .putHeader("Cache-Control", "no-cache")
         .putHeader("ETag", file.etag());
     if (file.etag().equals(context.request().getHeader("If-None-Match"))) {
-      response.setStatusCode(NOT_MODIFIED).end();
+      response.setStatusCode(HttpResponseStatus.NOT_MODIFIED.code()).end();
     } else {
       response.end(file.content());
     }

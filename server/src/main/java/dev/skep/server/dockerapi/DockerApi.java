@@ -1,17 +1,19 @@
 package dev.skep.server.dockerapi;
 
-import dev.skep.api.state.ClusterState;
-import dev.skep.api.store.Store;
+import dev.skep.server.http.Authentication;
+import dev.skep.server.ops.Authorizer;
+import dev.skep.server.ops.ClusterReader;
+import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.Permission;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.vertx.core.http.HttpServerRequest;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
-import dev.skep.server.cluster.membership.NodeLifecycle;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineProxy;
-import dev.skep.server.http.BufferedResponse;
-import dev.skep.server.ops.logs.ClusterLogs;
+import dev.skep.server.httpclient.BufferedResponse;
 import dev.skep.server.ops.logs.LogQuery;
-import dev.skep.server.rest.Caller;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
@@ -27,8 +29,7 @@ import java.util.function.Supplier;
 
 /** Serves the Docker Engine API for one daemon. */
 public final class DockerApi implements AutoCloseable {
-  private static final int OK = 200;
-  private static final int TOO_LARGE = 413;
+  
 
   /**
    * Maximum size of a request body that is handled on the event loop, in bytes. Larger bodies would
@@ -37,25 +38,24 @@ public final class DockerApi implements AutoCloseable {
   private static final int MAX_INLINE_BODY_BYTES = 16 * 1024;
 
   private final Vertx vertx;
-  private final NodeLifecycle lifecycle;
+  private final Operations ops;
   private final LocalEngine engine;
   private final EngineProxy proxy;
   private final ServiceJsonCache serviceJsonCache = new ServiceJsonCache();
-  private final LogHandlers logs;
+  
 
   /**
    * Creates the API for a node.
    *
    * @param engine the address of the node's container engine, or empty if it has none
-   * @param logs provides the logs of all tasks in the cluster
    */
   public DockerApi(
-      Vertx vertx, NodeLifecycle lifecycle, Optional<EngineAddress> engine, ClusterLogs logs) {
+      Vertx vertx, Operations ops, Optional<EngineAddress> engine) {
     this.vertx = vertx;
-    this.lifecycle = lifecycle;
+    this.ops = ops;
     this.engine = new LocalEngine(vertx, engine);
-    this.proxy = new EngineProxy(engine);
-    this.logs = new LogHandlers(logs);
+    this.proxy = new EngineProxy(Optional.empty());
+    
   }
 
   /**
@@ -77,24 +77,23 @@ public final class DockerApi implements AutoCloseable {
 
   /** Registers the API's routes with the daemon's router. */
   public void addTo(Router router) {
-    router.route().handler(this::checkAccess);
+    router.route().handler(this::checkAccess).failureHandler(this::handleFailure);
     router.routeWithRegex("(?:/v[0-9.]+)?/_ping").handler(this::ping);
     router
         .routeWithRegex(HttpMethod.GET, "(?:/v[0-9.]+)?/events")
         .handler(context ->
-            events(context, new DockerRequest(context, lifecycle, engine, serviceJsonCache)));
+            events(context, request(context)));
     router
         .routeWithRegex(HttpMethod.GET, LogHandlers.PATH)
         .handler(context ->
-            logs(context, new DockerRequest(context, lifecycle, engine, serviceJsonCache)));
+            logs(context, request(context)));
     for (DockerRoute route : routes()) {
       router
           .routeWithRegex(route.method(), route.pattern())
           .handler(BodyHandler.create(false).setBodyLimit(DockerRoute.MAX_BODY_BYTES))
-          .handler(context -> handle(context, route))
-          .failureHandler(this::handleFailure);
+          .handler(context -> handle(context, route));
     }
-    router.route().handler(context -> proxy.forward(context.request()));
+    router.route().handler(this::passThrough);
   }
 
   @Override
@@ -102,27 +101,22 @@ public final class DockerApi implements AutoCloseable {
     proxy.close();
   }
 
-  /**
-   * Checks authorization and the API version. Access to an engine requires permission to manage the
-   * cluster.
-   */
-  private void checkAccess(RoutingContext context) {
-    Optional<String> versionError =
-        ApiVersion.of(context.request().path()).flatMap(ApiVersion::unsupportedReason);
-    if (!Caller.of(context.request()).canManage()) {
-      fail(
-          context,
-          new DockerException(
-              403, "the Docker API is available only on the local socket and to managers"));
-    } else if (versionError.isPresent()) {
-      fail(context, DockerException.invalid(versionError.get()));
-    } else {
-      context.next();
-    }
-  }
+/** Checks that the client may use the API, and that its API version is supported. */
+private void checkAccess(RoutingContext context) {
+  Authorizer.require(Authentication.principalOf(context.request()), Permission.NODE_READ);
+  ApiVersion.of(context.request().path()).flatMap(ApiVersion::unsupportedReason).ifPresent(reason -> { throw DockerException.invalid(reason); });
+  context.next();
+}
+
+private DockerRequest request(RoutingContext context) { return new DockerRequest(context, ops, engine, serviceJsonCache); }
+
+private void passThrough(RoutingContext context) {
+  HttpServerRequest request = context.request();
+  proxy.forward(request, ops.containers().localEngine(Authentication.principalOf(request)), request.uri());
+}
 
   private void handle(RoutingContext context, DockerRoute route) {
-    DockerRequest request = new DockerRequest(context, lifecycle, engine, serviceJsonCache);
+    DockerRequest request = request(context);
     invokeHandler(
             request, route, context.body().length() <= MAX_INLINE_BODY_BYTES && route.inline())
         .compose(stage -> Future.fromCompletionStage(stage, vertx.getOrCreateContext()))
@@ -180,66 +174,37 @@ public final class DockerApi implements AutoCloseable {
     Throwable failure = context.failure();
     fail(
         context,
-        context.statusCode() == TOO_LARGE
-            ? new DockerException(TOO_LARGE, "request body is too large")
+        context.statusCode() == HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE.code()
+            ? new DockerException(context.statusCode(), "request body is too large")
             : failure == null ? DockerException.invalid("malformed request") : failure);
   }
 
   private void events(RoutingContext context, DockerRequest request) {
-    MergedEvents merged;
-    Optional<Store> store;
-    try {
-      store =
-          lifecycle.info().controlAvailable()
-              ? Optional.of(request.cluster().store())
-              : Optional.empty();
-      merged =
-          new MergedEvents(
-              vertx.getOrCreateContext(),
-              context.response(),
-              new ClusterEvents(DockerFilters.parse(request.query("filters"))),
-              MergedEvents.parseTime(request.query("since")),
-              MergedEvents.parseTime(request.query("until")));
-    } catch (RuntimeException e) {
-      fail(context, e);
-      return;
-    }
-    EngineProxy.disableIdleTimeout(context.request());
+    Authorizer.require(request.principal(), Permission.NODE_ENGINE);
+Optional<ClusterReader> reader = request.status().controlAvailable() ? Optional.of(request.reader()) : Optional.empty();
+MergedEvents merged = new MergedEvents(vertx.getOrCreateContext(), context.response(), new ClusterEvents(DockerFilters.parse(request.query("filters"))), MergedEvents.parseTime(request.query("since")), MergedEvents.parseTime(request.query("until")));
+EngineProxy.disableIdleTimeout(context.request());
     engine
         .openStream(context.request().uri())
         .onFailure(failure -> fail(context, failure))
         .onSuccess(response -> {
-          if (response.statusCode() != OK) {
+          if (response.statusCode() != HttpResponseStatus.OK.code()) {
             BufferedResponse.read(response)
                 .onSuccess(reply ->
                     send(context, reply.status(), Optional.of(reply.body().toString().strip())))
                 .onFailure(failure -> fail(context, failure));
             return;
           }
-          merged.start(response, store);
+          merged.start(response, reader);
         });
   }
 
-  private void logs(RoutingContext context, DockerRequest request) {
-    LogQuery query;
-    CompletionStage<ClusterState> latest;
-    try {
-      query = LogHandlers.query(request);
-      latest = request.latestState();
-    } catch (RuntimeException e) {
-      fail(context, e);
-      return;
-    }
-    Future.fromCompletionStage(latest, vertx.getOrCreateContext())
-        .onSuccess(state -> {
-          try {
-            logs.stream(context, request, query, state);
-          } catch (RuntimeException e) {
-            fail(context, e);
-          }
-        })
-        .onFailure(failure -> fail(context, failure));
-  }
+private void logs(RoutingContext context, DockerRequest request) {
+  LogQuery query = LogHandlers.query(request);
+  Future.fromCompletionStage(request.latestState(), vertx.getOrCreateContext())
+     .map(state -> { LogHandlers.stream(context, request, query, state); return state; })
+     .onFailure(failure -> fail(context, failure));
+}
 
   /**
    * Handles {@code /_ping}. The advertised API version is capped at the engine's version, because
@@ -265,7 +230,7 @@ public final class DockerApi implements AutoCloseable {
                 .putHeader("Api-Version", ApiVersion.MAX_SUPPORTED.toString())
                 .putHeader("Ostype", "linux");
           }
-          response.putHeader("Swarm", SystemHandlers.swarmHeader(lifecycle.info()));
+          response.putHeader("Swarm", SystemHandlers.swarmHeader(request(context).status()));
           response.end(context.request().method().equals(HttpMethod.HEAD) ? "" : "OK");
         });
   }

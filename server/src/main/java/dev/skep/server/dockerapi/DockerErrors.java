@@ -1,37 +1,35 @@
 package dev.skep.server.dockerapi;
 
-import dev.skep.admission.decision.RejectedException;
-import dev.skep.admission.decision.Rejection;
-import dev.skep.api.store.StoreException;
-import dev.skep.server.cluster.membership.LifecycleException;
-import dev.skep.server.cluster.tunnel.UnreachableException;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import dev.skep.api.util.Futures;
+import dev.skep.server.ops.OperationException;
 
 /** Maps all failures to the status codes and messages that the Docker Engine returns for them. */
 final class DockerErrors {
-  private static final Logger LOG = LoggerFactory.getLogger(DockerErrors.class);
-
   private DockerErrors() {}
 
   /** Converts a failure to the error response for the client. */
   static DockerException of(Throwable failure) {
-    return switch (failure) {
-      case CompletionException wrapper when wrapper.getCause() != null -> of(wrapper.getCause());
-      case ExecutionException wrapper when wrapper.getCause() != null -> of(wrapper.getCause());
-      case DockerException known -> known;
-      case RejectedException rejected -> fromRejection(rejected.rejection());
-      case StoreException store -> fromStoreFailure(store);
-      case LifecycleException lifecycle ->
-          new DockerException(status(lifecycle.reason()), lifecycle.dockerMessage());
-      case UnreachableException unreachable ->
-          new DockerException(503, String.valueOf(unreachable.getMessage()));
-      default -> {
-        LOG.error("unexpected error while handling a Docker API request", failure);
-        yield new DockerException(500, "internal error in skepd; see the daemon log for details");
-      }
+    if (Futures.unwrap(failure) instanceof DockerException own) {
+      return own;
+    }
+    OperationException cause = OperationException.of(failure);
+    String message = cause.dockerMessage();
+    return switch (cause.reason()) {
+      case AMBIGUOUS, BAD_ADDRESS, TOKEN_REJECTED -> DockerException.invalid(message);
+      case INVALID, INVALID_MANIFEST -> DockerException.invalid(rpc("InvalidArgument", message));
+      case FAILED_PRECONDITION -> DockerException.invalid(rpc("FailedPrecondition", message));
+      case DENIED -> new DockerException(403, message);
+      case NOT_FOUND -> DockerException.notFound(message);
+      // The Docker Engine checks for duplicate network names itself, so there is no gRPC prefix.
+      case NETWORK_EXISTS -> new DockerException(409, message);
+      case ALREADY_EXISTS -> new DockerException(409, rpc("AlreadyExists", message));
+      // SwarmKit does not set a gRPC status code for these errors.
+      case MALFORMED_CONSTRAINT, NO_QUORUM, CONFLICT -> new DockerException(500, rpc("Unknown", message));
+      case OUTCOME_UNKNOWN -> new DockerException(500, rpc("DeadlineExceeded", message));
+      case COMPACTED -> new DockerException(500, rpc("OutOfRange", message));
+      case BAD_TOKEN, CANNOT_SERVE, INTERNAL -> new DockerException(500, message);
+      case UNSUPPORTED -> new DockerException(501, rpc("Unimplemented", message));
+      case MEMBERSHIP, NOT_MANAGER, LOADING, LEAVE_REJECTED, TIMEOUT, NODE_UNREACHABLE -> new DockerException(503, message);
     };
   }
 
@@ -42,52 +40,4 @@ final class DockerErrors {
     return "rpc error: code = " + code + " desc = " + message;
   }
 
-  /**
-   * Returns whether the failure means that the latest state cannot be read because the cluster has
-   * no quorum.
-   */
-  static boolean isNoQuorum(Throwable failure) {
-    return failure instanceof CompletionException && failure.getCause() != null
-        ? isNoQuorum(failure.getCause())
-        : failure instanceof StoreException.NoQuorum;
-  }
-
-  private static DockerException fromRejection(Rejection rejection) {
-    String message = rejection.message();
-    return switch (rejection) {
-      case Rejection.NotFound _ -> DockerException.notFound(message);
-      case Rejection.Ambiguous _ -> DockerException.invalid(message);
-      // The Docker Engine checks for duplicate network names itself, so this error has no gRPC
-      // prefix.
-      case Rejection.NetworkExists _ -> new DockerException(409, message);
-      case Rejection.AlreadyExists _ -> new DockerException(409, rpc("AlreadyExists", message));
-      // SwarmKit does not set a gRPC status code for this error.
-      case Rejection.MalformedConstraint _ -> new DockerException(500, rpc("Unknown", message));
-      case Rejection.Invalid _ -> DockerException.invalid(rpc("InvalidArgument", message));
-      case Rejection.FailedPrecondition _, Rejection.Temporary _, Rejection.Forbidden _ ->
-          DockerException.invalid(rpc("FailedPrecondition", message));
-      case Rejection.Unsupported _ -> new DockerException(501, rpc("Unimplemented", message));
-    };
-  }
-
-  private static DockerException fromStoreFailure(StoreException failure) {
-    String message = String.valueOf(failure.getMessage());
-    return switch (failure) {
-      case StoreException.NoQuorum _, StoreException.NotLeader _ ->
-          new DockerException(500, rpc("Unknown", StoreException.NoQuorum.MESSAGE));
-      case StoreException.OutcomeUnknown _ ->
-          new DockerException(500, rpc("DeadlineExceeded", "context deadline exceeded"));
-      case StoreException.Conflict _ -> DockerException.outOfSequence();
-      case StoreException.Rejected _ -> DockerException.invalid(rpc("FailedPrecondition", message));
-      case StoreException.Compacted _ -> new DockerException(500, rpc("OutOfRange", message));
-    };
-  }
-
-  private static int status(LifecycleException.Reason reason) {
-    return switch (reason) {
-      case ALREADY_MEMBER, NOT_MEMBER, NOT_MANAGER, LOADING, LEAVE_REJECTED, TIMEOUT -> 503;
-      case BAD_ADDRESS, TOKEN_REJECTED -> 400;
-      case BAD_TOKEN, WRONG_CLUSTER, CANNOT_SERVE -> 500;
-    };
-  }
 }

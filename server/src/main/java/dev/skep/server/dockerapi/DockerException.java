@@ -22,13 +22,7 @@ final class DockerException extends RuntimeException {
     return new DockerException(404, message);
   }
 
-  /**
-   * Creates the error for an object that was modified after the client read it. Clients match this
-   * exact message.
-   */
-  static DockerException outOfSequence() {
-    return new DockerException(500, DockerErrors.rpc("Unknown", "update out of sequence"));
-  }
+
 
   int status() {
     return status;

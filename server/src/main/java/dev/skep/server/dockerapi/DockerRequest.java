@@ -1,24 +1,23 @@
 package dev.skep.server.dockerapi;
 
-import dev.skep.admission.decision.RejectedException;
+import dev.skep.server.cluster.membership.NodeInfo;
+import dev.skep.server.http.Authentication;
+import dev.skep.server.ops.Authorizer;
+import dev.skep.server.ops.ClusterReader;
+import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.Permission;
+import dev.skep.server.ops.Principal;
+import dev.skep.server.ops.ServiceOperations;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.value.ImageName;
-import dev.skep.api.value.RegistryName;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
-import dev.skep.server.cluster.membership.NodeLifecycle;
-import dev.skep.server.cluster.store.AdmissionFunction;
-import dev.skep.server.cluster.store.ClusterAccess;
-import dev.skep.server.cluster.store.RequestLogins;
-import dev.skep.server.cluster.store.SubmitResult;
 import dev.skep.server.engineproxy.EngineProxy;
-import dev.skep.server.http.BufferedResponse;
-import dev.skep.server.rest.Caller;
+import dev.skep.server.httpclient.BufferedResponse;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Objects;
@@ -29,27 +28,27 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** A Docker Engine API request, together with the dependencies that handlers need to process it. */
 final class DockerRequest {
-  private static final Logger LOG = LoggerFactory.getLogger(DockerRequest.class);
+  
   private static final long POLL_INTERVAL_MILLIS = 100;
   private static final Set<String> FALSE_VALUES = Set.of("", "0", "no", "false", "none");
 
   private final RoutingContext context;
-  private final NodeLifecycle lifecycle;
+  private final Operations ops;
+private final Principal principal;
   private final LocalEngine engine;
   private final ServiceJsonCache serviceJsonCache;
 
   DockerRequest(
       RoutingContext context,
-      NodeLifecycle lifecycle,
+      Operations ops,
       LocalEngine engine,
       ServiceJsonCache serviceJsonCache) {
     this.context = context;
-    this.lifecycle = lifecycle;
+    this.ops = ops;
+this.principal = Authentication.principalOf(context.request());
     this.engine = engine;
     this.serviceJsonCache = serviceJsonCache;
   }
@@ -72,6 +71,7 @@ final class DockerRequest {
 
   /** Forwards this request to the local engine. */
   CompletionStage<BufferedResponse> engine() {
+Authorizer.require(principal, Permission.NODE_ENGINE);
     Buffer body = Objects.requireNonNullElseGet(context.body().buffer(), Buffer::buffer);
     return engine.send(context.request().method(), context.request().uri(), body);
   }
@@ -83,66 +83,36 @@ final class DockerRequest {
    * @param body rewrites the request body
    */
   CompletionStage<BufferedResponse> engine(UnaryOperator<String> uri, UnaryOperator<Buffer> body) {
-    EngineProxy.disableIdleTimeout(context.request());
+    Authorizer.require(principal, Permission.NODE_ENGINE);
+EngineProxy.disableIdleTimeout(context.request());
     Buffer rawBody = Objects.requireNonNullElseGet(context.body().buffer(), Buffer::buffer);
     return engine.sendWithoutTimeout(
         context.request().method(), uri.apply(context.request().uri()), body.apply(rawBody));
   }
 
-  NodeLifecycle lifecycle() {
-    return lifecycle;
-  }
+Operations ops() { return ops; }
 
-  /**
-   * Returns the interface for reading and modifying the cluster state. Throws an exception if this
-   * node is not an active manager.
-   */
-  ClusterAccess cluster() {
-    return lifecycle.cluster();
-  }
+/** Returns read access to the cluster. Fails if this node is not an active manager. */
+ClusterReader reader() { return ops.reads().open(principal); }
+
+/** Returns this node's membership status. */
+NodeInfo status() { return ops.swarm().status(principal); }
+
+/** Returns the registry credentials that the client sent for an image. */
+ServiceOperations.ImageAuth imageAuth(String image) { return new ServiceOperations.ImageAuth(image, Objects.requireNonNullElse(context.request().getHeader("X-Registry-Auth"), "")); }
 
   /** Returns this node's ID, or empty if it is not in a cluster. */
   Optional<Id> localNodeId() {
-    return lifecycle.info().node();
+    return status().node();
   }
 
-  /** Runs an admission function against the latest state and commits the result. */
-  CompletionStage<SubmitResult> submit(AdmissionFunction admission) {
-    return cluster().submit(callerName(), admission);
-  }
 
-  /**
-   * Runs an admission function for a service and commits the result. Registry credentials sent with
-   * the request are stored for the service.
-   *
-   * @param image the service's image
-   */
-  CompletionStage<SubmitResult> submit(String image, AdmissionFunction admission) {
-    return parseRegistryAuth(ImageName.of(image).registry())
-        .stage(cluster(), callerName())
-        .thenCompose(logins ->
-            submit((state, request) ->
-                logins.applyToSingleService(state, admission.evaluate(state, request))));
-  }
 
-  /**
-   * Parses the X-Registry-Auth header. Like the Docker Engine, this ignores malformed credentials,
-   * because some clients rely on that.
-   */
-  private RequestLogins parseRegistryAuth(RegistryName registry) {
-    String header = Objects.requireNonNullElse(context.request().getHeader("X-Registry-Auth"), "");
-    try {
-      return RequestLogins.empty().add(registry, header);
-    } catch (RejectedException e) {
-      LOG.warn("ignoring invalid registry credentials from {}: {}", callerName(), e.getMessage());
-      return RequestLogins.empty();
-    }
-  }
 
-  /** Returns the caller's name, which is recorded in events. */
-  String callerName() {
-    return Caller.of(context.request()).name();
-  }
+
+
+
+Principal principal() { return principal; }
 
   /** Returns the object name or ID from the request path. */
   String ref() {
@@ -234,6 +204,6 @@ final class DockerRequest {
 
   /** Returns the latest cluster state, as confirmed by the leader. */
   CompletionStage<ClusterState> latestState() {
-    return cluster().store().latest();
+    return reader().latest();
   }
 }

@@ -1,10 +1,11 @@
 package dev.skep.server.dockerapi;
 
+import io.netty.handler.codec.http.HttpResponseStatus;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
-import dev.skep.server.http.BufferedResponse;
+import dev.skep.server.httpclient.BufferedResponse;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -15,8 +16,7 @@ import java.util.function.Supplier;
  *     response has no body
  */
 record DockerResponse(int status, Optional<Supplier<String>> body) {
-  private static final int CREATED = 201;
-  private static final int NO_CONTENT = 204;
+  
 
   static DockerResponse ok(Tree body) {
     return new DockerResponse(200, json(body));
@@ -55,18 +55,18 @@ record DockerResponse(int status, Optional<Supplier<String>> body) {
   }
 
   static DockerResponse noContent() {
-    return new DockerResponse(NO_CONTENT, Optional.empty());
+    return new DockerResponse(HttpResponseStatus.NO_CONTENT.code(), Optional.empty());
   }
 
   /**
    * Returns whether the body is small enough to serialize without dispatching to a worker thread.
    */
   boolean isSmall() {
-    return status == CREATED || body.isEmpty();
+    return status == HttpResponseStatus.CREATED.code() || body.isEmpty();
   }
 
   /** Creates a 201 response whose body identifies the new object. */
   static DockerResponse created(JsonObjectBuilder object) {
-    return new DockerResponse(CREATED, json(object.build()));
+    return new DockerResponse(HttpResponseStatus.CREATED.code(), json(object.build()));
   }
 }

@@ -1,7 +1,7 @@
 package dev.skep.server.dockerapi;
 
 import dev.skep.server.engineproxy.EngineAddress;
-import dev.skep.server.http.BufferedResponse;
+import dev.skep.server.httpclient.BufferedResponse;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;

@@ -21,13 +21,7 @@ final class LogHandlers {
   /** The first API version in which the Content-Type header specifies the stream format. */
   private static final ApiVersion CONTENT_TYPE_MIN_VERSION = new ApiVersion(1, 42);
 
-  private static final int INTERNAL_SERVER_ERROR = 500;
-
-  private final ClusterLogs logs;
-
-  LogHandlers(ClusterLogs logs) {
-    this.logs = logs;
-  }
+  private LogHandlers() {}
 
   /**
    * The tasks whose logs are read.
@@ -46,7 +40,7 @@ final class LogHandlers {
     boolean stderr = request.isSet("stderr");
     if (!stdout && !stderr) {
       throw new DockerException(
-          INTERNAL_SERVER_ERROR, "Bad parameters: you must choose at least one stream");
+          500, "Bad parameters: you must choose at least one stream");
     }
     return new LogQuery(
         stdout,
@@ -65,17 +59,17 @@ final class LogHandlers {
     try {
       long lines = Long.parseLong(text);
       if (lines < 0) {
-        throw new DockerException(INTERNAL_SERVER_ERROR, "negative tail values not supported");
+        throw new DockerException(500, "negative tail values not supported");
       }
       return OptionalLong.of(lines);
     } catch (NumberFormatException e) {
       throw new DockerException(
-          INTERNAL_SERVER_ERROR, "tail value must be a positive integer or \"all\"");
+          500, "tail value must be a positive integer or \"all\"");
     }
   }
 
   /** Streams the logs to the client. Must be called on the connection's event loop. */
-  void stream(RoutingContext context, DockerRequest request, LogQuery query, ClusterState state) {
+  static void stream(RoutingContext context, DockerRequest request, LogQuery query, ClusterState state) {
     LogTarget target =
         context.pathParam("kind").equals("tasks")
             ? task(state, TaskHandlers.task(state, request.ref()))
@@ -94,7 +88,7 @@ final class LogHandlers {
     }
     response.setChunked(true).writeHead();
     LogFrames frames = new LogFrames(response, query, !target.tty(), request.isSet("timestamps"));
-    LogSession session = logs.read(request.cluster().store(), target.tasks(), query, frames);
+    LogSession session = request.reader().logs( target.tasks(), query, frames);
     response.drainHandler(_ -> session.drain());
     response.closeHandler(_ -> session.close());
   }

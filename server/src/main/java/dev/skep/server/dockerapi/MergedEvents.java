@@ -1,8 +1,8 @@
 package dev.skep.server.dockerapi;
 
+import dev.skep.server.ops.ClusterReader;
 import dev.skep.api.state.Revision;
 import dev.skep.api.store.CommitResult;
-import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.store.Subscription;
 import dev.skep.api.wire.json.JsonReader;
@@ -86,7 +86,7 @@ final class MergedEvents {
   }
 
   /** Starts streaming, after the engine has accepted the request. */
-  void start(HttpClientResponse engine, Optional<Store> store) {
+  void start(HttpClientResponse engine, Optional<ClusterReader> reader) {
     this.engine = engine;
     if (response.closed()) {
       // The client disconnected before the engine responded.
@@ -100,7 +100,7 @@ final class MergedEvents {
     lines.handler(line -> onEngineEvent(line.toString()));
     lines.endHandler(_ -> engineEnded());
     lines.exceptionHandler(_ -> engineEnded());
-    store.ifPresent(this::watch);
+    reader.ifPresent(this::watch);
     // Send the headers now, because clients wait for them before they consider the subscription
     // active.
     response.writeHead();
@@ -116,22 +116,22 @@ final class MergedEvents {
     }
   }
 
-  private void watch(Store store) {
-    catchUpRevision = store.state().revision();
+  private void watch(ClusterReader reader) {
+    catchUpRevision = reader.state().revision();
     lastRevision = since.isPresent() ? Revision.ZERO : catchUpRevision;
-    watchFrom(store, lastRevision);
+    watchFrom(reader, lastRevision);
   }
 
   /**
    * Watches the store from a revision. As with the Docker Engine, events older than the retained
    * history are skipped.
    */
-  private void watchFrom(Store store, Revision after) {
+  private void watchFrom(ClusterReader reader, Revision after) {
     if (ended) {
       return;
     }
     Subscription newSubscription =
-        store.watch(after, commit -> loop.runOnContext(_ -> onCommit(commit)));
+        reader.watch(after, commit -> loop.runOnContext(_ -> onCommit(commit)));
     subscription = newSubscription;
     newSubscription
         .completion()
@@ -139,7 +139,7 @@ final class MergedEvents {
           if (failure instanceof StoreException.Compacted compacted) {
             loop.runOnContext(_ -> {
               lastRevision = compacted.oldest();
-              watchFrom(store, lastRevision);
+              watchFrom(reader, lastRevision);
               endIfCaughtUp();
             });
           }

@@ -1,23 +1,20 @@
 package dev.skep.server.dockerapi;
 
-import dev.skep.admission.Admission;
+import dev.skep.server.ops.OperationException;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.model.Network;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.store.Store;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.docker.NetworkResponse;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
-import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.ops.view.ObjectViews;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
@@ -46,19 +43,10 @@ final class NetworkHandlers {
    * state is returned so that standalone containers can still start.
    */
   static CompletionStage<Optional<ClusterState>> state(DockerRequest httpRequest) {
-    if (!httpRequest.lifecycle().info().controlAvailable()) {
+    if (!httpRequest.status().controlAvailable()) {
       return CompletableFuture.completedStage(Optional.empty());
     }
-    Store store = httpRequest.cluster().store();
-    return store
-        .latest()
-        .exceptionally(failure -> {
-          if (DockerErrors.isNoQuorum(failure)) {
-            return store.state();
-          }
-          throw new CompletionException(failure);
-        })
-        .thenApply(Optional::of);
+    return httpRequest.reader().latestOrLocal().thenApply(Optional::of);
   }
 
   private static CompletionStage<DockerResponse> list(DockerRequest httpRequest) {
@@ -100,9 +88,7 @@ final class NetworkHandlers {
             PredefinedNetworks.of(it)
                 .map(network -> NetworkResponse.of(ObjectViews.of(it, network))))
         .or(() ->
-            httpRequest
-                .lifecycle()
-                .info()
+            httpRequest.status()
                 .cluster()
                 .map(cluster -> PredefinedNetworks.onWorker(cluster, networkIds.managedNetworks())))
         .orElse(Stream.empty());
@@ -193,16 +179,8 @@ final class NetworkHandlers {
             body.at("Labels").stringMap(),
             false,
             spec(body, driver));
-    return httpRequest
-        .submit((state, request) -> Admission.createNetwork(state, request, desired))
-        .thenApply(result -> {
-          String id =
-              result
-                  .committed()
-                  .state()
-                  .idByName(Kind.NETWORK, desired.name())
-                  .orElseThrow()
-                  .toString();
+    return httpRequest.ops().resources().createNetwork(httpRequest.principal(), desired).thenApply(report -> {
+String id = report.changes().getFirst().id();
           return DockerResponse.created(
               new JsonObjectBuilder().put("Id", Tree.of(id)).put("Warning", Tree.of("")));
         });
@@ -214,10 +192,14 @@ final class NetworkHandlers {
    */
   private static void requireManager(DockerRequest httpRequest) {
     try {
-      httpRequest.cluster();
-    } catch (LifecycleException e) {
-      throw new DockerException(403, e.dockerMessage());
-    }
+      httpRequest.reader();
+} catch (RuntimeException e) {
+OperationException cause = OperationException.of(e);
+throw switch (cause.reason()) {
+case NOT_MANAGER, LOADING -> new DockerException(403, cause.dockerMessage());
+default -> cause;
+};
+}
   }
 
   private static Network.Spec spec(Mapping body, String driver) {
@@ -244,11 +226,7 @@ final class NetworkHandlers {
             (state, networkIds) -> state.flatMap(it -> find(it, networkIds, httpRequest.ref())))
         .thenCompose(found ->
             found.isPresent()
-                ? DeleteOperation.of(
-                    httpRequest,
-                    Kind.NETWORK,
-                    found.get().id().toString(),
-                    Admission::removeNetwork)
+                ? httpRequest.ops().resources().removeWhenReleased(httpRequest.principal(), Kind.NETWORK, found.get().id().toString()).thenApply(_ -> DockerResponse.noContent())
                 : httpRequest.engine().thenApply(DockerResponse::of));
   }
 }

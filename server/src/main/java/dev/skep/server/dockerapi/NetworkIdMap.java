@@ -2,7 +2,7 @@ package dev.skep.server.dockerapi;
 
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
-import dev.skep.server.http.BufferedResponse;
+import dev.skep.server.httpclient.BufferedResponse;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import java.util.ArrayList;

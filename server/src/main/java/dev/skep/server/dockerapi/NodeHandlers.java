@@ -1,8 +1,6 @@
 package dev.skep.server.dockerapi;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.decision.ObjectLookup;
-import dev.skep.admission.node.NodeUpdate;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.docker.NodeResponse;
@@ -13,10 +11,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Collectors;
 
 /** Handles the {@code /nodes} endpoints. */
 final class NodeHandlers {
@@ -62,22 +58,7 @@ final class NodeHandlers {
     Node.Availability availability =
         parseEnum("Availability", spec.text("Availability"), Node.Availability.values());
     Map<String, String> labels = spec.at("Labels").stringMap();
-    return httpRequest
-        .submit((state, request) -> {
-          Node node = ObjectLookup.node(state, httpRequest.ref());
-          if (node.meta().version() != version) {
-            throw DockerException.outOfSequence();
-          }
-          List<String> removedLabels =
-              node.meta().labels().keySet().stream()
-                  .filter(label -> !labels.containsKey(label))
-                  .collect(Collectors.toList());
-          return Admission.updateNode(
-              state,
-              request,
-              node.id().toString(),
-              new NodeUpdate(Optional.of(role), Optional.of(availability), labels, removedLabels));
-        })
+    return httpRequest.ops().nodes().replace(httpRequest.principal(), httpRequest.ref(), version, role, availability, labels)
         .thenApply(_ -> DockerResponse.ok());
   }
 
@@ -94,8 +75,7 @@ final class NodeHandlers {
 
   private static CompletionStage<DockerResponse> remove(DockerRequest httpRequest) {
     boolean force = httpRequest.isSet("force");
-    return httpRequest
-        .submit((state, request) -> Admission.removeNode(state, request, httpRequest.ref(), force))
+    return httpRequest.ops().nodes().remove(httpRequest.principal(), httpRequest.ref(), force)
         .thenApply(_ -> DockerResponse.ok());
   }
 }

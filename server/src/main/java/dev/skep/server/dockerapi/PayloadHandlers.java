@@ -1,20 +1,17 @@
 package dev.skep.server.dockerapi;
 
-import dev.skep.admission.Admission;
+import java.util.Optional;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.Config;
-import dev.skep.api.model.Resource;
 import dev.skep.api.model.Secret;
 import dev.skep.api.value.Kind;
-import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.wire.docker.PayloadResponse;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.server.ops.view.ObjectViews;
-import dev.skep.server.rest.CreatePayloadOperation;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -42,16 +39,7 @@ final class PayloadHandlers {
         create("/configs/create", Kind.CONFIG),
         update("/secrets/{ref}/update", Kind.SECRET),
         update("/configs/{ref}/update", Kind.CONFIG),
-        DockerRoute.delete(
-            "/secrets/{ref}",
-            httpRequest ->
-                DeleteOperation.of(
-                    httpRequest, Kind.SECRET, httpRequest.ref(), Admission::removeSecret)),
-        DockerRoute.delete(
-            "/configs/{ref}",
-            httpRequest ->
-                DeleteOperation.of(
-                    httpRequest, Kind.CONFIG, httpRequest.ref(), Admission::removeConfig)));
+        remove("/secrets/{ref}", Kind.SECRET), remove("/configs/{ref}", Kind.CONFIG));
   }
 
   private static DockerRoute list(String path, Kind kind) {
@@ -75,7 +63,7 @@ final class PayloadHandlers {
   }
 
   private static Mapping config(DockerRequest httpRequest, Config config) {
-    return PayloadResponse.of(ObjectViews.of(config, httpRequest.cluster()));
+    return PayloadResponse.of(httpRequest.reader().view(config));
   }
 
   private static DockerRoute create(String path, Kind kind) {
@@ -95,8 +83,7 @@ final class PayloadHandlers {
                   spec.at("Labels").stringMap(),
                   spec.mappingOrEmpty("Templating").text("Name"),
                   spec.text("Data"));
-          return new CreatePayloadOperation(httpRequest.cluster(), httpRequest.callerName(), kind)
-              .create(desired)
+          return httpRequest.ops().resources().createPayload(httpRequest.principal(), kind, desired)
               .thenApply(changes ->
                   DockerResponse.created(
                       new JsonObjectBuilder()
@@ -116,35 +103,13 @@ final class PayloadHandlers {
           Mapping spec =
               httpRequest.body("swarm." + (kind == Kind.SECRET ? "SecretSpec" : "ConfigSpec"));
           Map<String, String> labels = spec.at("Labels").stringMap();
-          return httpRequest
-              .submit((state, request) -> {
-                Resource payload =
-                    kind == Kind.SECRET
-                        ? ObjectLookup.secret(state, httpRequest.ref())
-                        : ObjectLookup.config(state, httpRequest.ref());
-                if (payload.meta().version() != version) {
-                  throw DockerException.outOfSequence();
-                }
-                if (changesMoreThanLabels(httpRequest, payload, spec)) {
-                  throw DockerException.invalid(
-                      DockerErrors.rpc("InvalidArgument", "only updates to Labels are allowed"));
-                }
-                return Admission.relabelPayload(state, request, payload, labels);
-              })
+          Optional<Bytes> content = Optional.of(spec.text("Data")).filter(data -> !data.isEmpty()).map(PayloadHandlers::decodeData);
+return httpRequest.ops().resources().relabelPayload(httpRequest.principal(), kind, httpRequest.ref(), version, spec.text("Name"), content, labels)
               .thenApply(_ -> DockerResponse.ok());
         });
   }
 
-  private static boolean changesMoreThanLabels(
-      DockerRequest httpRequest, Resource payload, Mapping spec) {
-    String data = spec.text("Data");
-    List<PayloadVersion> versions =
-        payload instanceof Config config ? config.versions() : ((Secret) payload).versions();
-    boolean sameData =
-        data.isEmpty()
-            || httpRequest.cluster().digest(decodeData(data)).equals(versions.getLast().digest());
-    return !spec.text("Name").equals(payload.meta().name()) || !sameData;
-  }
+private static DockerRoute remove(String path, Kind kind) { return DockerRoute.delete(path, httpRequest -> httpRequest.ops().resources().removeWhenReleased(httpRequest.principal(), kind, httpRequest.ref()).thenApply(_ -> DockerResponse.noContent())); }
 
   /**
    * Decodes base64 data. The error message must start like that of older Docker versions, because

@@ -1,13 +1,10 @@
 package dev.skep.server.dockerapi;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.value.ImageName;
-import dev.skep.api.value.Kind;
 import dev.skep.api.wire.docker.InvalidFieldListener;
 import dev.skep.api.wire.docker.ReferenceResolver;
 import dev.skep.api.wire.docker.ServiceCodec;
@@ -66,9 +63,7 @@ final class ServiceHandlers {
         DockerRoute.delete(
             "/services/{ref}",
             httpRequest ->
-                httpRequest
-                    .submit((state, request) ->
-                        Admission.removeService(state, request, httpRequest.ref()))
+                httpRequest.ops().services().remove(httpRequest.principal(), httpRequest.ref())
                     .thenApply(_ -> DockerResponse.ok())));
   }
 
@@ -186,26 +181,7 @@ final class ServiceHandlers {
     return NetworkIdMap.withClusterIds(httpRequest, readSpec(httpRequest))
         .thenApply(spec -> ServiceCodec.read(spec, REJECT_INVALID_FIELDS))
         .thenCompose(desired ->
-            httpRequest.submit(
-                desired.task().container().image(),
-                (state, request) ->
-                    Admission.createService(
-                        state,
-                        request,
-                        ReferenceResolver.toModel(state, desired, Optional.empty()))))
-        .thenApply(result -> {
-          String name =
-              result.admitted().changes().stream()
-                  .filter(change -> change.kind() == Kind.SERVICE)
-                  .findFirst()
-                  .orElseThrow()
-                  .name();
-          ClusterState state = result.committed().state();
-          return DockerResponse.created(
-              new JsonObjectBuilder()
-                  .put("ID", Tree.of(state.idByName(Kind.SERVICE, name).orElseThrow().toString()))
-                  .put("Warnings", Scalar.NULL_VALUE));
-        });
+            httpRequest.ops().services().createFromSpec(httpRequest.principal(), httpRequest.imageAuth(desired.task().container().image()), state -> ReferenceResolver.toModel(state, desired, Optional.empty()))).thenApply(id -> DockerResponse.created(new JsonObjectBuilder().put("ID", Tree.of(id.toString())).put("Warnings", Scalar.NULL_VALUE)));
   }
 
   /**
@@ -274,19 +250,7 @@ final class ServiceHandlers {
     Mapping spec = rollback ? Mapping.empty(Position.NONE) : readSpec(httpRequest);
     return NetworkIdMap.withClusterIds(httpRequest, spec)
         .thenCompose(desired ->
-            httpRequest.submit(
-                image(desired),
-                (state, request) -> {
-                  Service service = ObjectLookup.service(state, httpRequest.ref());
-                  if (service.meta().version() != version) {
-                    throw DockerException.outOfSequence();
-                  }
-                  String id = service.id().toString();
-                  return rollback
-                      ? Admission.rollbackService(state, request, id)
-                      : Admission.touchService(
-                          state, request, id, current -> toUpdatedSpec(state, desired, current));
-                }))
+            httpRequest.ops().services().replace(httpRequest.principal(), httpRequest.ref(), version, httpRequest.imageAuth(image(desired)), rollback ? Optional.empty() : Optional.of(state -> current -> toUpdatedSpec(state, desired, current))))
         .thenApply(_ ->
             DockerResponse.ok(new JsonObjectBuilder().put("Warnings", Scalar.NULL_VALUE).build()));
   }

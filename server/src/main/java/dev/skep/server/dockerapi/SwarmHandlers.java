@@ -1,6 +1,5 @@
 package dev.skep.server.dockerapi;
 
-import dev.skep.admission.Admission;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
@@ -12,7 +11,6 @@ import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
-import dev.skep.server.cluster.membership.NodeLifecycle;
 import dev.skep.server.ops.view.ObjectViews;
 import java.time.Duration;
 import java.util.List;
@@ -51,15 +49,13 @@ final class SwarmHandlers {
         DockerRoute.post(
             "/swarm/leave",
             httpRequest ->
-                httpRequest
-                    .lifecycle()
-                    .leave(httpRequest.isSet("force"))
+                httpRequest.ops().swarm().leave(httpRequest.principal(), httpRequest.isSet("force"))
                     .thenApply(_ -> DockerResponse.ok())),
         DockerRoute.post("/swarm/update", SwarmHandlers::update),
         DockerRoute.get(
             "/swarm/unlockkey",
             httpRequest -> {
-              httpRequest.cluster();
+              httpRequest.reader();
               // The unlock key is always empty because managers are never locked.
               return CompletableFuture.completedStage(
                   DockerResponse.ok(new JsonObjectBuilder().put("UnlockKey", Tree.of("")).build()));
@@ -69,20 +65,19 @@ final class SwarmHandlers {
   }
 
   private static CompletionStage<DockerResponse> inspect(DockerRequest httpRequest) {
-    NodeLifecycle lifecycle = httpRequest.lifecycle();
+    
     return httpRequest
         .latestState()
         .thenCompose(state ->
-            lifecycle
-                .joinToken(Node.Role.WORKER, false)
+            httpRequest.ops().swarm().joinToken(httpRequest.principal(), Node.Role.WORKER, false)
                 .thenCombine(
-                    lifecycle.joinToken(Node.Role.MANAGER, false),
+                    httpRequest.ops().swarm().joinToken(httpRequest.principal(), Node.Role.MANAGER, false),
                     (worker, manager) ->
                         DockerResponse.ok(
                             ClusterResponse.of(ObjectViews.of(cluster(state)))
                                 .put("TLSInfo", tlsInfo(state))
-                                .put("JoinTokens.Worker", Tree.of(worker))
-                                .put("JoinTokens.Manager", Tree.of(manager))
+                                .put("JoinTokens.Worker", Tree.of(worker.token()))
+                                .put("JoinTokens.Manager", Tree.of(manager.token()))
                                 .build())));
   }
 
@@ -118,9 +113,7 @@ final class SwarmHandlers {
             body.text("ForceNewCluster").equals("true"),
             availability(body),
             spec);
-    return httpRequest
-        .lifecycle()
-        .init(request)
+    return httpRequest.ops().swarm().init(httpRequest.principal(), request)
         .thenApply(node -> DockerResponse.ok(Tree.of(node.toString())));
   }
 
@@ -217,7 +210,7 @@ final class SwarmHandlers {
             body.text("ListenAddr"),
             body.text("DataPathAddr"),
             availability(body));
-    return httpRequest.lifecycle().join(request).thenApply(_ -> DockerResponse.ok());
+    return httpRequest.ops().swarm().join(httpRequest.principal(), request).thenApply(_ -> DockerResponse.ok());
   }
 
   private static CompletionStage<DockerResponse> update(DockerRequest httpRequest) {
@@ -227,19 +220,7 @@ final class SwarmHandlers {
       throw DockerException.invalid("swarm spec must be named \"default\"");
     }
     rejectUnsupported(body);
-    return httpRequest
-        .submit((state, request) -> {
-          if (cluster(state).meta().version() != version) {
-            throw DockerException.outOfSequence();
-          }
-          return Admission.updateCluster(
-              state,
-              request,
-              cluster ->
-                  cluster
-                      .withMeta(cluster.meta().withLabels(body.at("Labels").stringMap()))
-                      .withSpec(settings(body, cluster.spec())));
-        })
+    return httpRequest.ops().swarm().update(httpRequest.principal(), version, body.at("Labels").stringMap(), spec -> settings(body, spec))
         .thenCompose(
             _ -> rotateTokenIfRequested(httpRequest, "rotateWorkerToken", Node.Role.WORKER))
         .thenCompose(
@@ -247,10 +228,10 @@ final class SwarmHandlers {
         .thenApply(_ -> DockerResponse.ok());
   }
 
-  private static CompletionStage<String> rotateTokenIfRequested(
+  private static CompletionStage<?> rotateTokenIfRequested(
       DockerRequest httpRequest, String parameter, Node.Role role) {
     return httpRequest.isSet(parameter)
-        ? httpRequest.lifecycle().joinToken(role, true)
+        ? httpRequest.ops().swarm().joinToken(httpRequest.principal(), role, true)
         : CompletableFuture.completedStage("");
   }
 }

@@ -5,7 +5,6 @@ import dev.skep.api.wire.docker.ClusterResponse;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.cluster.membership.NodeInfo;
-import dev.skep.server.ops.view.InfoViews;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
@@ -43,14 +42,14 @@ final class SystemHandlers {
                 ? DockerResponse.ok(
                     info.with(
                         "Swarm",
-                        ClusterResponse.membership(InfoViews.forDockerApi(request.lifecycle()))
+                        ClusterResponse.membership(request.ops().swarm().info(request.principal(), NodeInfo::dockerError))
                             .mapValue("Cluster", cluster -> withTlsInfo(request, cluster))))
                 : DockerResponse.of(reply));
   }
 
   private static Tree withTlsInfo(DockerRequest request, Tree cluster) {
     return cluster.isPresent() && cluster instanceof Mapping settings
-        ? settings.with("TLSInfo", SwarmHandlers.tlsInfo(request.cluster().store().state()))
+        ? settings.with("TLSInfo", SwarmHandlers.tlsInfo(request.reader().state()))
         : cluster;
   }
 

@@ -1,6 +1,5 @@
 /**
- * Serves the Docker Engine API on skep's socket. Swarm endpoints are implemented with the cluster
- * state and admission operations. All other requests are proxied to the local container engine.
+ * Serves the Docker Engine API on skep's socket. Swarm endpoints are implemented with the use cases in {@code ops}. All other requests are proxied to the local container engine.
  * {@link dev.skep.server.dockerapi.DockerApi} is the entry point.
  *
  * <p>This package contains no business logic. Objects are encoded and decoded only by {@link

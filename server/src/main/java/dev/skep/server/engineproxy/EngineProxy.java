@@ -62,25 +62,16 @@ public final class EngineProxy implements AutoCloseable {
     forward(request, engine, request.uri());
   }
 
-  /**
-   * Forwards a request to the engine with a different URI.
-   *
-   * @param uri the URI to send instead of the request's own
-   */
-  public void forward(HttpServerRequest request, String uri) {
-    forward(request, engine, uri);
-  }
+
+
+
 
   /**
-   * Forwards a request to another engine.
-   *
-   * @param uri the URI to send instead of the request's own
-   */
-  public void forward(HttpServerRequest request, EngineAddress target, String uri) {
-    forward(request, Optional.of(target), uri);
-  }
-
-  private void forward(HttpServerRequest request, Optional<EngineAddress> address, String uri) {
+ * Forwards a request to the given engine, or responds with status 503 if there is none.
+ *
+ * @param uri the URI to send instead of the request's own
+ */
+public void forward(HttpServerRequest request, Optional<EngineAddress> address, String uri) {
     request.pause();
     ChannelHandlerContext client =
         ((HttpServerConnection) request.connection()).channelHandlerContext();

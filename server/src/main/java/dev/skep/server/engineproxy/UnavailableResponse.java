@@ -1,5 +1,6 @@
 package dev.skep.server.engineproxy;
 
+import io.netty.handler.codec.http.HttpResponseStatus;
 import dev.skep.api.wire.codec.ApiCodec;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
@@ -9,7 +10,6 @@ import io.vertx.core.http.HttpServerRequest;
  * API's error format.
  */
 record UnavailableResponse(String message) {
-  private static final int UNAVAILABLE = 503;
 
   /**
    * Responds with status 503 and discards the request body. The response must not have been started
@@ -19,7 +19,7 @@ record UnavailableResponse(String message) {
     if (!request.response().closed()) {
       request
           .response()
-          .setStatusCode(UNAVAILABLE)
+          .setStatusCode(HttpResponseStatus.SERVICE_UNAVAILABLE.code())
           .putHeader(HttpHeaders.CONTENT_TYPE, "application/json")
           .end(ApiCodec.encode(new UnavailableResponse(message)));
     }

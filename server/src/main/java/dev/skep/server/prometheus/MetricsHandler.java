@@ -1,6 +1,7 @@
 package dev.skep.server.prometheus;
 
-import dev.skep.server.rest.NativeApi;
+import dev.skep.server.http.Authentication;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import dev.skep.store.atomix.transport.UnauthenticatedConnections;
 import io.prometheus.metrics.config.EscapingScheme;
 import io.prometheus.metrics.expositionformats.ExpositionFormatWriter;
@@ -39,8 +40,6 @@ public final class MetricsHandler {
   public static final String PATH = "/metrics";
 
   private static final String GZIP = "gzip";
-  private static final int NOT_FOUND = 404;
-  private static final int INTERNAL_SERVER_ERROR = 500;
 
   /**
    * Idle timeout. Prometheus keeps its connection open between scrapes, which are at most a minute
@@ -86,7 +85,7 @@ public final class MetricsHandler {
   public void addTo(Router router) {
     router
         .get(PATH)
-        .handler(NativeApi::requireManager)
+        .handler(Authentication::requireAccess)
         .handler(context -> handle(context.request()));
   }
 
@@ -139,7 +138,7 @@ public final class MetricsHandler {
             case null, default ->
                 request
                     .response()
-                    .setStatusCode(NOT_FOUND)
+                    .setStatusCode(HttpResponseStatus.NOT_FOUND.code())
                     .end(
                         "not found: only GET "
                             + PATH
@@ -167,7 +166,7 @@ public final class MetricsHandler {
         .onFailure(failure ->
             request
                 .response()
-                .setStatusCode(INTERNAL_SERVER_ERROR)
+                .setStatusCode(HttpResponseStatus.INTERNAL_SERVER_ERROR.code())
                 .end("failed to collect metrics: " + failure.getMessage() + "\n"));
   }
 

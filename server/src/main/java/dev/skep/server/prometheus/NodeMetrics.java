@@ -1,10 +1,9 @@
 package dev.skep.server.prometheus;
 
+import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.Principal;
 import dev.skep.agent.runtime.ImageStore.DiskUsage;
-import dev.skep.api.store.StoreException;
-import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.NodeInfo;
-import dev.skep.server.cluster.membership.NodeLifecycle;
 import dev.skep.server.metrics.GaugeBuilder;
 import dev.skep.server.metrics.MetricGroup;
 import dev.skep.server.ops.view.NodeViews;
@@ -27,7 +26,7 @@ public final class NodeMetrics implements AutoCloseable {
   private static final String STATUS_LINE = "VmRSS:";
   private static final long BYTES_PER_KIB = 1024;
 
-  private final NodeLifecycle lifecycle;
+  private final Operations ops;
   private final Path data;
   private final Supplier<Optional<DiskUsage>> images;
   private final String version;
@@ -42,11 +41,11 @@ public final class NodeMetrics implements AutoCloseable {
    */
   public NodeMetrics(
       PrometheusRegistry registry,
-      NodeLifecycle lifecycle,
+      Operations ops,
       Path data,
       Supplier<Optional<DiskUsage>> images,
       String version) {
-    this.lifecycle = lifecycle;
+    this.ops = ops;
     this.data = data;
     this.images = images;
     this.version = version;
@@ -95,7 +94,7 @@ public final class NodeMetrics implements AutoCloseable {
   }
 
   private Stream<MetricSnapshot> hostMetrics() {
-    NodeInfo info = lifecycle.info();
+    NodeInfo info = ops.swarm().status(Principal.METRICS);
     GaugeBuilder node =
         new GaugeBuilder(
             "skep_node_info",
@@ -124,16 +123,7 @@ public final class NodeMetrics implements AutoCloseable {
     free.addSeries(disk.free(), name);
   }
 
-  private Stream<GaugeSnapshot> clusterMetrics() {
-    try {
-      return lifecycle.info().leader()
-          ? ClusterMetrics.of(lifecycle.cluster().store().state()).stream()
-          : Stream.empty();
-    } catch (LifecycleException | StoreException e) {
-      // This node has just lost leadership, and the new leader exports these metrics.
-      return Stream.empty();
-    }
-  }
+private Stream<GaugeSnapshot> clusterMetrics() { return ops.swarm().status(Principal.METRICS).leader() ? ops.reads().stateIfAvailable(Principal.METRICS).map(ClusterMetrics::of).orElse(List.of()).stream() : Stream.empty(); }
 
   @Override
   public void close() {

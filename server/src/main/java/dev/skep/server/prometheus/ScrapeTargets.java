@@ -1,12 +1,12 @@
 package dev.skep.server.prometheus;
 
+import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.Principal;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.store.StoreException;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
-import dev.skep.server.cluster.membership.LifecycleException;
-import dev.skep.server.cluster.membership.NodeLifecycle;
 import dev.skep.server.ops.view.NodeViews;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -36,9 +36,6 @@ public final class ScrapeTargets {
 
   private static final Pattern PORT_NUMBER = Pattern.compile("[1-9]\\d{0,4}");
   private static final int MAX_PORT = 65_535;
-  private static final int BAD_REQUEST = 400;
-  private static final int INTERNAL_SERVER_ERROR = 500;
-  private static final int UNAVAILABLE = 503;
 
   /**
    * Maximum number of cached responses, one per target port. With 5,000 nodes, each takes about 1
@@ -67,19 +64,8 @@ public final class ScrapeTargets {
     this.manager = manager;
   }
 
-  /** Creates the endpoint for the cluster that this node belongs to. */
-  public static ScrapeTargets of(Vertx vertx, NodeLifecycle lifecycle) {
-    return new ScrapeTargets(
-        vertx,
-        () -> {
-          try {
-            return Optional.of(lifecycle.cluster().store().state());
-          } catch (LifecycleException | StoreException e) {
-            return Optional.empty();
-          }
-        },
-        () -> lifecycle.info().role().equals(Optional.of(Node.Role.MANAGER)));
-  }
+/** Creates the endpoint for the cluster that this node belongs to. */
+public static ScrapeTargets of(Vertx vertx, Operations ops) { return new ScrapeTargets(vertx, () -> ops.reads().stateIfAvailable(Principal.METRICS), () -> ops.swarm().status(Principal.METRICS).role().equals(Optional.of(Node.Role.MANAGER))); }
 
   /**
    * Handles a request. On an error response, Prometheus keeps its last known targets.
@@ -93,7 +79,7 @@ public final class ScrapeTargets {
         || Integer.parseInt(requestedPort) > MAX_PORT) {
       request
           .response()
-          .setStatusCode(BAD_REQUEST)
+          .setStatusCode(HttpResponseStatus.BAD_REQUEST.code())
           .end("invalid 'port': must be a number from 1 to 65535\n");
       return;
     }
@@ -101,7 +87,7 @@ public final class ScrapeTargets {
         .get()
         .ifPresentOrElse(
             clusterState -> respond(request, clusterState, requestedPort),
-            () -> request.response().setStatusCode(UNAVAILABLE).end(unavailableMessage()));
+            () -> request.response().setStatusCode(HttpResponseStatus.SERVICE_UNAVAILABLE.code()).end(unavailableMessage()));
   }
 
   private String unavailableMessage() {
@@ -123,7 +109,7 @@ public final class ScrapeTargets {
         .onFailure(failure ->
             request
                 .response()
-                .setStatusCode(INTERNAL_SERVER_ERROR)
+                .setStatusCode(HttpResponseStatus.INTERNAL_SERVER_ERROR.code())
                 .end("failed to list nodes: " + failure.getMessage() + "\n"));
   }
 

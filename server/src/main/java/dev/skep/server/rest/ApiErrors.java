@@ -1,23 +1,11 @@
 package dev.skep.server.rest;
 
-import dev.skep.admission.decision.RejectedException;
-import dev.skep.admission.decision.Rejection;
-import dev.skep.api.store.StoreException;
+import dev.skep.api.util.Futures;
 import dev.skep.api.wire.rest.ErrorResponse;
-import dev.skep.server.cluster.membership.LifecycleException;
-import dev.skep.server.cluster.tunnel.UnreachableException;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import dev.skep.server.ops.OperationException;
 
-/**
- * Maps exceptions to HTTP error responses. Any exception that is not listed here is treated as an
- * internal error: it is logged in full, and the client receives only a generic message.
- */
+/** Maps failures to the status codes and error codes of the native API. */
 final class ApiErrors {
-  private static final Logger LOG = LoggerFactory.getLogger(ApiErrors.class);
-
   private ApiErrors() {}
 
   /** An HTTP status code and its error body. */
@@ -25,81 +13,34 @@ final class ApiErrors {
 
   /** Returns the error response for a failure. */
   static HttpError of(Throwable failure) {
-    return switch (unwrap(failure)) {
-      case ApiException apiError -> new HttpError(apiError.status(), apiError.body());
-      case RejectedException rejected -> fromRejection(rejected.rejection());
-      case StoreException store -> fromStoreFailure(store);
-      case LifecycleException lifecycle -> fromLifecycleFailure(lifecycle);
-      case UnreachableException unreachable ->
-          error(503, ErrorResponse.NODE_UNREACHABLE, String.valueOf(unreachable.getMessage()));
-      case Throwable unexpected -> {
-        LOG.error("request failed with an internal error", unexpected);
-        yield error(500, ErrorResponse.INTERNAL, "internal error; see the skepd log for details");
-      }
-    };
+    if (Futures.unwrap(failure) instanceof ApiException own) {
+      return new HttpError(own.status(), own.body());
+    }
+    OperationException cause = OperationException.of(failure);
+    return switch (cause.reason()) {
+case INVALID,MALFORMED_CONSTRAINT,BAD_ADDRESS,BAD_TOKEN -> error(400, ErrorResponse.INVALID, cause);
+case AMBIGUOUS -> error(400, ErrorResponse.AMBIGUOUS, cause);
+case DENIED,TOKEN_REJECTED -> error(403, ErrorResponse.REJECTED, cause);
+case NOT_FOUND -> error(404, ErrorResponse.NOT_FOUND, cause);
+case ALREADY_EXISTS,NETWORK_EXISTS -> error(409, ErrorResponse.ALREADY_EXISTS, cause);
+case FAILED_PRECONDITION,LEAVE_REJECTED -> error(409, ErrorResponse.REJECTED, cause);
+case CONFLICT -> error(409, ErrorResponse.CONFLICT, cause);
+case MEMBERSHIP -> error(409, ErrorResponse.MEMBERSHIP, cause);
+case COMPACTED -> error(410, ErrorResponse.COMPACTED, cause);
+case INVALID_MANIFEST -> error(422, ErrorResponse.INVALID_MANIFEST, cause);
+case CANNOT_SERVE -> error(500, ErrorResponse.REJECTED, cause);
+case INTERNAL -> error(500, ErrorResponse.INTERNAL, cause);
+case UNSUPPORTED -> error(501, ErrorResponse.UNSUPPORTED, cause);
+case NO_QUORUM -> error(503, ErrorResponse.NO_QUORUM, cause);
+case NOT_MANAGER -> error(503, ErrorResponse.NOT_MANAGER, cause);
+case LOADING -> error(503, ErrorResponse.LOADING, cause);
+case NODE_UNREACHABLE -> error(503, ErrorResponse.NODE_UNREACHABLE, cause);
+case OUTCOME_UNKNOWN -> error(504, ErrorResponse.OUTCOME_UNKNOWN, cause);
+case TIMEOUT -> error(504, ErrorResponse.TIMEOUT, cause);
+};
   }
 
-  private static HttpError fromRejection(Rejection rejection) {
-    String hint = rejection.hint();
-    String message = rejection.message() + (hint.isEmpty() ? "" : "\n" + hint);
-    return switch (rejection) {
-      case Rejection.NotFound ignored -> error(404, ErrorResponse.NOT_FOUND, message);
-      case Rejection.Ambiguous ignored -> error(400, ErrorResponse.AMBIGUOUS, message);
-      case Rejection.AlreadyExists _, Rejection.NetworkExists _ ->
-          error(409, ErrorResponse.ALREADY_EXISTS, message);
-      case Rejection.Invalid _, Rejection.MalformedConstraint _ ->
-          error(400, ErrorResponse.INVALID, message);
-      case Rejection.FailedPrecondition _, Rejection.Temporary _, Rejection.Forbidden _ ->
-          error(409, ErrorResponse.REJECTED, message);
-      case Rejection.Unsupported ignored -> error(501, ErrorResponse.UNSUPPORTED, message);
-    };
-  }
-
-  private static HttpError fromStoreFailure(StoreException failure) {
-    String message = String.valueOf(failure.getMessage());
-    return switch (failure) {
-      case StoreException.Conflict ignored ->
-          error(
-              409,
-              ErrorResponse.CONFLICT,
-              message + "; the object is being modified concurrently, try again");
-      case StoreException.Rejected ignored -> error(409, ErrorResponse.REJECTED, message);
-      case StoreException.NotLeader ignored ->
-          error(503, ErrorResponse.NO_QUORUM, StoreException.NoQuorum.MESSAGE);
-      case StoreException.NoQuorum ignored -> error(503, ErrorResponse.NO_QUORUM, message);
-      case StoreException.OutcomeUnknown ignored ->
-          error(
-              504,
-              ErrorResponse.OUTCOME_UNKNOWN,
-              message + "; the change may have been applied; check before retrying");
-      case StoreException.Compacted ignored -> error(410, ErrorResponse.COMPACTED, message);
-    };
-  }
-
-  private static HttpError fromLifecycleFailure(LifecycleException failure) {
-    String message = String.valueOf(failure.getMessage());
-    return switch (failure.reason()) {
-      case ALREADY_MEMBER, NOT_MEMBER -> error(409, ErrorResponse.MEMBERSHIP, message);
-      case NOT_MANAGER -> error(503, ErrorResponse.NOT_MANAGER, message);
-      case LOADING -> error(503, ErrorResponse.LOADING, message);
-      case BAD_ADDRESS, BAD_TOKEN, WRONG_CLUSTER -> error(400, ErrorResponse.INVALID, message);
-      case TOKEN_REJECTED -> error(403, ErrorResponse.REJECTED, message);
-      case LEAVE_REJECTED -> error(409, ErrorResponse.REJECTED, message);
-      case TIMEOUT -> error(504, ErrorResponse.TIMEOUT, message);
-      case CANNOT_SERVE -> error(500, ErrorResponse.REJECTED, message);
-    };
-  }
-
-  private static HttpError error(int status, String code, String message) {
-    return new HttpError(status, ErrorResponse.of(code, message));
-  }
-
-  /** Returns the underlying cause of a failure, without the wrappers added by futures. */
-  static Throwable unwrap(Throwable failure) {
-    Throwable cause = failure.getCause();
-    return (failure instanceof CompletionException || failure instanceof ExecutionException)
-            && cause != null
-        ? unwrap(cause)
-        : failure;
+  private static HttpError error(int status, String code, OperationException cause) {
+    return new HttpError(status, new ErrorResponse(code, String.valueOf(cause.getMessage()), cause.problems()));
   }
 }

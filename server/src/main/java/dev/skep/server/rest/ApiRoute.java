@@ -1,14 +1,10 @@
 package dev.skep.server.rest;
 
-import dev.skep.admission.decision.AdmissionResult;
-import dev.skep.admission.decision.Request;
+import java.util.function.BiConsumer;
+import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.api.state.ClusterState;
-import dev.skep.server.cluster.membership.NodeLifecycle;
-import dev.skep.server.ops.logs.ClusterLogs;
-import dev.skep.server.ops.watch.ObjectFeed;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
-import io.vertx.ext.web.RoutingContext;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -46,58 +42,26 @@ sealed interface ApiRoute {
       return new Command(method, path, NativeApi.MAX_BODY_BYTES, action);
     }
 
-    /**
-     * Creates a route that takes no body and modifies the object identified by the {@code {ref}}
-     * path parameter.
-     */
-    static Command forObject(HttpMethod method, String path, ObjectOperation operation) {
-      return of(
-          method,
-          path,
-          context -> {
-            String ref = context.pathParam("ref");
-            return ChangeRequest.commit(
-                context, (state, request) -> operation.evaluate(state, request, ref));
-          });
-    }
+
   }
 
-  /**
-   * A route that responds with a stream of server-sent events, or with a WebSocket that carries the
-   * same events.
-   */
-  record Stream(String path, StreamOpener opener) implements ApiRoute {
-    @Override
-    public HttpMethod method() {
-      return HttpMethod.GET;
-    }
-  }
+/**
+ * A route whose handler writes the response itself, as an event stream or a relayed connection.
+ *
+ * @param maxBodyBytes the maximum size of the body, which is read before the handler is called; 0
+ *     if the handler reads the body itself
+ * @param handler called on the connection's event loop
+ */
+record Stream(HttpMethod method, String path, long maxBodyBytes, BiConsumer<Sources, RequestContext> handler) implements ApiRoute {
+  Stream(HttpMethod method, String path, BiConsumer<Sources, RequestContext> handler) { this(method, path, 0, handler); }
+}
 
-  /** Starts a streaming response. Called on the connection's event loop. */
-  @FunctionalInterface
-  interface StreamOpener {
-    void open(Sources sources, RoutingContext request);
-  }
 
-  /**
-   * The data sources available to streaming routes.
-   *
-   * @param logs the logs of all tasks
-   * @param watchEvents commits as human-readable watch events
-   * @param objects commits as full objects, for clients that keep a local copy
-   */
-  record Sources(
-      Vertx vertx,
-      NodeLifecycle lifecycle,
-      ClusterLogs logs,
-      WatchEventCache watchEvents,
-      ObjectFeed objects) {}
 
-  /** An admission operation on an object identified by name or ID. */
-  @FunctionalInterface
-  interface ObjectOperation {
-    AdmissionResult evaluate(ClusterState state, Request request, String ref);
-  }
+/** The shared objects that streaming routes use. */
+record Sources(Vertx vertx, WatchEventCache watchEvents, EngineProxy proxy, BrowserTerminal terminals) {}
+
+
 
   /** Builds a response from the cluster state. Called on a worker thread. */
   @FunctionalInterface

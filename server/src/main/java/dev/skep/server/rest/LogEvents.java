@@ -1,9 +1,10 @@
 package dev.skep.server.rest;
 
+import dev.skep.server.http.EventStreams;
+import dev.skep.server.ops.ClusterReader;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.store.Store;
 import dev.skep.api.wire.rest.TaskLogLine;
 import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.logs.LogGap;
@@ -51,18 +52,19 @@ final class LogEvents implements LogSink {
   }
 
   /** Responds to a request with a log stream. */
-  static void open(ApiRoute.Sources sources, RoutingContext request) {
-    if (EventSink.isWebSocketRequest(request.request())) {
+  static void open(ApiRoute.Sources sources, RequestContext context) {
+RoutingContext request = context.routing();
+if (EventStreams.isWebSocketRequest(request.request())) {
       request
           .request()
           .pause(); // A request can only be upgraded to a WebSocket before it has ended.
     }
     try {
       LogQuery query = query(request);
-      Store store = sources.lifecycle().cluster().store();
-      Future.fromCompletionStage(store.latest(), sources.vertx().getOrCreateContext())
+      ClusterReader reader = context.reader();
+      Future.fromCompletionStage(reader.latest(), sources.vertx().getOrCreateContext())
           .map(state -> selection(request, state))
-          .onSuccess(tasks -> stream(sources, request, store, tasks, query))
+          .onSuccess(tasks -> stream(sources, request, reader, tasks, query))
           .onFailure(failure -> NativeApi.fail(request, failure));
     } catch (RuntimeException e) {
       NativeApi.fail(request, e);
@@ -72,17 +74,17 @@ final class LogEvents implements LogSink {
   private static void stream(
       ApiRoute.Sources sources,
       RoutingContext request,
-      Store store,
+      ClusterReader reader,
       ClusterLogs.Selection tasks,
       LogQuery query) {
     if (request.response().closed()) {
       return;
     }
-    EventSink.open(request.request(), Map.of())
+    EventStreams.open(request.request(), Map.of())
         .onFailure(request::fail)
         .onSuccess(sink -> {
           LogEvents events = new LogEvents(sink);
-          LogSession session = sources.logs().read(store, tasks, query, events);
+          LogSession session = reader.logs( tasks, query, events);
           long ping = sources.vertx().setPeriodic(PING_INTERVAL_MILLIS, _ -> events.ping());
           sink.onDrain(session::drain);
           sink.onClose(() -> {

@@ -1,14 +1,17 @@
 package dev.skep.server.rest;
 
+import dev.skep.server.engineproxy.EngineProxy;
+import dev.skep.server.http.Authentication;
+import dev.skep.server.http.EventStreams;
+import dev.skep.server.http.HttpExchanges;
+import dev.skep.server.ops.ClusterReader;
+import dev.skep.server.ops.Operations;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.vertx.core.http.HttpMethod;
+import java.util.Optional;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.store.Store;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.rest.ErrorResponse;
-import dev.skep.server.cluster.membership.NodeLifecycle;
-import dev.skep.server.ops.images.ImageLookup;
-import dev.skep.server.ops.logs.ClusterLogs;
-import dev.skep.server.ops.watch.EventSink;
-import dev.skep.server.ops.watch.ObjectFeed;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerResponse;
@@ -19,7 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The daemon's native HTTP API. */
-public final class NativeApi {
+public final class NativeApi implements AutoCloseable {
   /** The path prefix of all routes. */
   public static final String PREFIX = "/skep/v1";
 
@@ -32,26 +35,21 @@ public final class NativeApi {
   /** Default limit for request bodies. It is ample for any request that does not contain files. */
   static final long MAX_BODY_BYTES = 64 * 1024;
 
-  private static final int TOO_LARGE = 413;
+
 
   private final Vertx vertx;
-  private final NodeLifecycle lifecycle;
-  private final ImageLookup images;
+  private final Operations ops;
   private final ApiRoute.Sources sources;
 
-  /**
-   * Creates the API for a node.
-   *
-   * @param images resolves the images referenced by requests
-   * @param logs provides the logs of all tasks
-   */
-  public NativeApi(Vertx vertx, NodeLifecycle lifecycle, ImageLookup images, ClusterLogs logs) {
-    this.vertx = vertx;
-    this.lifecycle = lifecycle;
-    this.images = images;
-    this.sources =
-        new ApiRoute.Sources(vertx, lifecycle, logs, new WatchEventCache(), new ObjectFeed(vertx));
-  }
+/** Creates the API for a node. */
+public NativeApi(Vertx vertx, Operations ops) {
+ this.vertx = vertx; this.ops = ops;
+ this.sources = new ApiRoute.Sources(vertx, new WatchEventCache(), new EngineProxy(Optional.empty()), new BrowserTerminal(vertx));
+}
+
+/** Closes the connections that are being relayed. */
+@Override
+public void close() { sources.proxy().close(); }
 
   /** Returns all routes. */
   static List<ApiRoute> routes() {
@@ -62,9 +60,11 @@ public final class NativeApi {
     routes.addAll(NodeRoutes.all());
     routes.addAll(ApplySetRoutes.all());
     routes.addAll(ObjectRoutes.all());
+routes.addAll(ContainerRoutes.all());
+routes.addAll(UsageRoutes.all());
     routes.add(new ApiRoute.Read("/events", EventViews::of));
-    routes.add(new ApiRoute.Stream("/watch", WatchStream::open));
-    routes.add(new ApiRoute.Stream("/logs", LogEvents::open));
+    routes.add(new ApiRoute.Stream(HttpMethod.GET, "/watch", WatchStream::open));
+    routes.add(new ApiRoute.Stream(HttpMethod.GET, "/logs", LogEvents::open));
     return List.copyOf(routes);
   }
 
@@ -74,7 +74,7 @@ public final class NativeApi {
    */
   public Router router() {
     Router api = Router.router(vertx);
-    api.route().handler(NativeApi::requireManager);
+    api.route().handler(Authentication::requireAccess);
     for (ApiRoute route : routes()) {
       var mounted =
           api.route(route.method(), route.path().replaceAll("\\{(\\w+)}", ":$1"))
@@ -85,10 +85,10 @@ public final class NativeApi {
             mounted
                 .handler(BodyHandler.create(false).setBodyLimit(command.maxBodyBytes()))
                 .handler(context -> execute(context, command.action()));
-        case ApiRoute.Stream stream ->
-            mounted
-                .handler(NativeApi::requireSameOrigin)
-                .handler(context -> stream.opener().open(sources, context));
+        case ApiRoute.Stream stream -> {
+ if (stream.maxBodyBytes() > 0) { mounted.handler(BodyHandler.create(false).setBodyLimit(stream.maxBodyBytes())); }
+ mounted.handler(NativeApi::requireSameOrigin).handler(context -> stream.handler().accept(sources, new RequestContext(context, ops)));
+}
       }
     }
     api.route().handler(NativeApi::noSuchRoute);
@@ -97,20 +97,12 @@ public final class NativeApi {
     return router;
   }
 
-  /** Rejects callers that are not allowed to manage the cluster. */
-  public static void requireManager(RoutingContext context) {
-    if (Caller.of(context.request()).canManage()) {
-      context.next();
-    } else {
-      String message = "this endpoint is only available on the local socket and to managers";
-      fail(context, new ApiException(403, ErrorResponse.of(ErrorResponse.REJECTED, message)));
-    }
-  }
+
 
   /** Rejects cross-origin WebSocket requests, which browsers do not block. */
   private static void requireSameOrigin(RoutingContext context) {
-    if (!EventSink.isWebSocketRequest(context.request())
-        || Caller.isSameOrigin(context.request())) {
+    if (!EventStreams.isWebSocketRequest(context.request())
+        || Authentication.isSameOrigin(context.request())) {
       context.next();
     } else {
       String message =
@@ -126,36 +118,33 @@ public final class NativeApi {
     fail(context, new ApiException(404, ErrorResponse.of(ErrorResponse.NO_SUCH_ROUTE, message)));
   }
 
-  private void read(RoutingContext context, ApiRoute.View view) {
-    RequestContext requestContext = new RequestContext(context, lifecycle, images);
-    onWorker(() -> lifecycle.cluster().store())
-        .compose(store ->
-            readState(store, requestContext.isSet("fresh") || isBehind(store, requestContext)))
-        .compose(state ->
-            onWorker(() -> ApiCodec.encode(view.render(state, requestContext)))
-                .onSuccess(json -> {
-                  context.response().putHeader(REVISION_HEADER, state.revision().toString());
-                  send(context.response(), json);
-                }))
+private void read(RoutingContext context, ApiRoute.View view) {
+    RequestContext request = new RequestContext(context, ops);
+    onWorker(request::reader)
+        .compose(reader -> readState(reader, request))
+        .compose(state -> onWorker(() -> ApiCodec.encode(view.render(state, request)))
+                .onSuccess(json -> send(context.response().putHeader(REVISION_HEADER, state.revision().toString()), json)))
         .onFailure(failure -> fail(context, failure));
   }
 
-  /**
-   * Returns whether the local state does not yet include the commit that the request refers to.
-   * Such a request must not be served from the local state.
-   */
-  private static boolean isBehind(Store store, RequestContext requestContext) {
-    return requestContext.changeRevision().orElse(0) > store.state().revision().value();
+  /** Returns the local state, unless the request needs the latest state or a commit that is missing locally. */
+  private Future<ClusterState> readState(ClusterReader reader, RequestContext request) {
+    ClusterState local = reader.state();
+    return request.isSet("fresh") || request.changeRevision().orElse(0) > local.revision().value()
+        ? Future.fromCompletionStage(reader.latest(), vertx.getOrCreateContext()) : Future.succeededFuture(local);
   }
 
-  private Future<ClusterState> readState(Store store, boolean fresh) {
-    return fresh
-        ? Future.fromCompletionStage(store.latest(), vertx.getOrCreateContext())
-        : Future.succeededFuture(store.state());
+  /** Sends a successful response. */
+  static void send(HttpServerResponse response, String json) {
+    HttpExchanges.sendJson(response, HttpResponseStatus.OK.code(), json);
   }
+
+
+
+
 
   private void execute(RoutingContext context, ApiRoute.Action action) {
-    RequestContext requestContext = new RequestContext(context, lifecycle, images);
+    RequestContext requestContext = new RequestContext(context, ops);
     onWorker(() -> action.handle(requestContext))
         .compose(stage -> Future.fromCompletionStage(stage, vertx.getOrCreateContext()))
         .compose(result -> onWorker(() -> ApiCodec.encode(result)))
@@ -167,22 +156,18 @@ public final class NativeApi {
     return vertx.executeBlocking(work, false);
   }
 
-  private static void send(HttpServerResponse response, String json) {
-    if (!response.closed()) {
-      response.putHeader("Content-Type", "application/json").end(json + "\n");
-    }
-  }
+
 
   /**
    * Sends the error response for a failed request. A request rejected by the router itself has a
    * status code but no exception.
    */
-  public static void handleFailure(RoutingContext context) {
+  private static void handleFailure(RoutingContext context) {
     Throwable failure = context.failure();
-    if (context.statusCode() == TOO_LARGE) {
+    if (context.statusCode() == HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE.code()) {
       String message = "request body is too large for this route";
       fail(
-          context, new ApiException(TOO_LARGE, ErrorResponse.of(ErrorResponse.TOO_LARGE, message)));
+          context, new ApiException(context.statusCode(), ErrorResponse.of(ErrorResponse.TOO_LARGE, message)));
     } else if (failure == null) {
       fail(context, ApiException.invalid("request rejected with status " + context.statusCode()));
     } else {
@@ -191,12 +176,8 @@ public final class NativeApi {
   }
 
   /** Sends the error response that {@link ApiErrors} defines for the failure. */
-  public static void fail(RoutingContext context, Throwable failure) {
+  static void fail(RoutingContext context, Throwable failure) {
     ApiErrors.HttpError error = ApiErrors.of(failure);
-    HttpServerResponse response = context.response();
-    if (!response.headWritten() && !response.closed()) {
-      response.setStatusCode(error.status());
-      send(response, ApiCodec.encode(error.body()));
-    }
+    HttpExchanges.sendJson(context.response(), error.status(), ApiCodec.encode(error.body()));
   }
 }

@@ -1,8 +1,6 @@
 package dev.skep.server.rest;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.decision.ObjectLookup;
-import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.node.NodeUpdate;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
@@ -26,11 +24,11 @@ final class NodeRoutes {
             (state, context) ->
                 NodeViews.detail(
                     state,
-                    node(state, context, context.pathParam("ref")),
+                    node(state, context, context.ref()),
                     context.self(),
                     context.alarms())),
         ApiRoute.Command.of(HttpMethod.PATCH, "/nodes/{ref}", NodeRoutes::update),
-        ApiRoute.Command.of(HttpMethod.DELETE, "/nodes/{ref}", NodeRoutes::remove));
+        ApiRoute.Command.of(HttpMethod.DELETE, "/nodes/{ref}", context -> context.ops().nodes().remove(context.principal(), context.nodeRef(context.ref()), context.isSet("force"))));
   }
 
   /** Resolves a node reference from a request to a node. */
@@ -39,7 +37,7 @@ final class NodeRoutes {
   }
 
   private static CompletionStage<?> update(RequestContext context) {
-    String ref = context.nodeRef(context.pathParam("ref"));
+    String ref = context.nodeRef(context.ref());
     NodeView.Patch patch = context.body(NodeView.Patch.class);
     NodeUpdate update =
         new NodeUpdate(
@@ -47,37 +45,10 @@ final class NodeRoutes {
             Optional.ofNullable(patch.availability()).map(EnumParser::parseAvailability),
             patch.labelsAdd(),
             patch.labelsRemove());
-    return context
-        .cluster()
-        .submit(
-            context.actor(),
-            (state, request) -> {
-              requireLabels(ObjectLookup.node(state, ref), patch.labelsRemove());
-              return Admission.updateNode(state, request, ref, update);
-            })
-        .thenApply(result -> {
-          ClusterState state = result.committed().state();
-          Node node = ObjectLookup.node(state, ref);
-          return NodeViews.of(state, node, context.self(), context.alarms());
-        });
+    return context.ops().nodes().update(context.principal(), ref, update);
   }
 
-  /**
-   * Rejects the removal of a label that does not exist, as Docker Swarm does, because it is most
-   * likely a typo.
-   */
-  private static void requireLabels(Node node, List<String> keys) {
-    for (String key : keys) {
-      if (!node.meta().labels().containsKey(key)) {
-        throw Rejection.invalid("key " + key + " doesn't exist in node's labels");
-      }
-    }
-  }
 
-  private static CompletionStage<?> remove(RequestContext context) {
-    String ref = context.nodeRef(context.pathParam("ref"));
-    boolean force = context.isSet("force");
-    return ChangeRequest.commit(
-        context, (state, request) -> Admission.removeNode(state, request, ref, force));
-  }
+
+
 }

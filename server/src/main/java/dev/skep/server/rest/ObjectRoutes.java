@@ -1,8 +1,7 @@
 package dev.skep.server.rest;
 
-import dev.skep.admission.Admission;
+import dev.skep.server.ops.ClusterReader;
 import dev.skep.admission.decision.ObjectLookup;
-import dev.skep.admission.policy.SchemaValidator;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Config;
@@ -12,11 +11,9 @@ import dev.skep.api.model.Policy;
 import dev.skep.api.model.Secret;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
-import dev.skep.api.value.RegistryName;
 import dev.skep.api.wire.rest.NetworkView;
 import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.api.wire.rest.RegistryView;
-import dev.skep.server.cluster.store.RequestLogins;
 import dev.skep.server.ops.view.ObjectViews;
 import io.vertx.core.http.HttpMethod;
 import java.util.List;
@@ -40,28 +37,25 @@ final class ObjectRoutes {
         new ApiRoute.Read(
             "/networks/{ref}",
             (state, context) ->
-                ObjectViews.of(state, ObjectLookup.network(state, context.pathParam("ref")))),
+                ObjectViews.of(state, ObjectLookup.network(state, context.ref()))),
         ApiRoute.Command.of(HttpMethod.POST, "/networks", ObjectRoutes::createNetwork),
-        ApiRoute.Command.forObject(HttpMethod.DELETE, "/networks/{ref}", Admission::removeNetwork),
+        ApiRoute.Command.of(HttpMethod.DELETE, "/networks/{ref}", context -> context.ops().resources().remove(context.principal(), Kind.NETWORK, context.ref())),
         new ApiRoute.Read(
             "/secrets",
             (state, context) -> ObjectViews.all(state, Kind.SECRET, Secret.class, ObjectViews::of)),
         new ApiRoute.Read(
             "/secrets/{ref}",
             (state, context) ->
-                ObjectViews.of(ObjectLookup.secret(state, context.pathParam("ref")))),
+                ObjectViews.of(ObjectLookup.secret(state, context.ref()))),
         new ApiRoute.Read(
             "/configs",
             (state, context) -> ObjectViews.all(state, Kind.CONFIG, Config.class, ObjectViews::of)),
-        new ApiRoute.Read("/configs/{ref}", ObjectRoutes::config),
+        new ApiRoute.Read("/configs/{ref}", (state, context) -> context.reader().view(ObjectLookup.config(state, context.ref()))),
         new ApiRoute.Read("/policies", ObjectRoutes::policies),
         new ApiRoute.Read(
             "/policies/{ref}",
             (state, context) ->
-                ObjectViews.of(
-                    state,
-                    ObjectLookup.policy(state, context.pathParam("ref")),
-                    context.cluster().schemaValidator())),
+                context.reader().view(state, ObjectLookup.policy(state, context.ref()))),
         new ApiRoute.Read(
             "/notifications",
             (state, context) ->
@@ -69,18 +63,17 @@ final class ObjectRoutes {
         new ApiRoute.Read(
             "/notifications/{ref}",
             (state, context) ->
-                ObjectViews.of(ObjectLookup.notification(state, context.pathParam("ref")))),
+                ObjectViews.of(ObjectLookup.notification(state, context.ref()))),
         new ApiRoute.Read("/registries", (state, context) -> ObjectViews.logins(state)),
-        ApiRoute.Command.of(HttpMethod.POST, "/registries", ObjectRoutes::login),
-        ApiRoute.Command.forObject(
+        ApiRoute.Command.of(HttpMethod.POST, "/registries", context -> context.ops().resources().logIn(context.principal(), context.body(RegistryView.Login.class))),
+        ApiRoute.Command.of(
             HttpMethod.DELETE,
             "/registries/{ref}",
-            (state, request, registry) ->
-                Admission.logOutOfRegistry(state, request, RegistryName.of(registry))),
+            context -> context.ops().resources().logOut(context.principal(), context.ref())),
         create("/secrets", Kind.SECRET),
         create("/configs", Kind.CONFIG),
-        ApiRoute.Command.forObject(HttpMethod.DELETE, "/secrets/{ref}", Admission::removeSecret),
-        ApiRoute.Command.forObject(HttpMethod.DELETE, "/configs/{ref}", Admission::removeConfig));
+        ApiRoute.Command.of(HttpMethod.DELETE, "/secrets/{ref}", context -> context.ops().resources().remove(context.principal(), Kind.SECRET, context.ref())),
+        ApiRoute.Command.of(HttpMethod.DELETE, "/configs/{ref}", context -> context.ops().resources().remove(context.principal(), Kind.CONFIG, context.ref())));
   }
 
   private static ApiRoute create(String path, Kind kind) {
@@ -89,20 +82,10 @@ final class ObjectRoutes {
         path,
         MAX_PAYLOAD_BYTES,
         context ->
-            new CreatePayloadOperation(context.cluster(), context.actor(), kind)
-                .create(context.body(PayloadView.CreateRequest.class)));
+            context.ops().resources().createPayload(context.principal(), kind, context.body(PayloadView.CreateRequest.class)));
   }
 
-  private static CompletionStage<?> login(RequestContext context) {
-    RegistryView.Login body = context.body(RegistryView.Login.class);
-    RegistryName registry = RegistryName.of(body.registry());
-    return RequestLogins.of(List.of(body))
-        .stage(context.cluster(), context.actor())
-        .thenCompose(staged ->
-            ChangeRequest.commit(
-                context,
-                (state, request) -> Admission.logInToRegistry(state, request, registry, staged)));
-  }
+
 
   private static CompletionStage<?> createNetwork(RequestContext context) {
     NetworkView.CreateRequest body = context.body(NetworkView.CreateRequest.class);
@@ -117,14 +100,13 @@ final class ObjectRoutes {
             body.gateways(),
             body.ranges());
     DesiredNetwork desired = new DesiredNetwork(body.name(), body.labels(), false, spec);
-    return ChangeRequest.commit(
-        context, (state, request) -> Admission.createNetwork(state, request, desired));
+    return context.ops().resources().createNetwork(context.principal(), desired);
   }
 
   private static Object policies(ClusterState state, RequestContext context) {
-    SchemaValidator schemas = context.cluster().schemaValidator();
+    ClusterReader reader = context.reader();
     return ObjectViews.all(
-        state, Kind.POLICY, Policy.class, policy -> ObjectViews.of(state, policy, schemas));
+        state, Kind.POLICY, Policy.class, policy -> reader.view(state, policy));
   }
 
   private static Cluster cluster(ClusterState state) {
@@ -133,7 +115,5 @@ final class ObjectRoutes {
         .orElseThrow(() -> ApiException.notFound("the cluster has not been initialized yet"));
   }
 
-  private static PayloadView.Config config(ClusterState state, RequestContext context) {
-    return ObjectViews.of(ObjectLookup.config(state, context.pathParam("ref")), context.cluster());
-  }
+
 }

@@ -1,12 +1,13 @@
 package dev.skep.server.rest;
 
+import dev.skep.server.http.Authentication;
+import dev.skep.server.ops.ClusterReader;
+import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.Principal;
 import dev.skep.api.Id;
 import dev.skep.api.model.ChangeOutcome;
 import dev.skep.api.model.Service;
 import dev.skep.api.wire.codec.ApiCodec;
-import dev.skep.server.cluster.membership.NodeLifecycle;
-import dev.skep.server.cluster.store.ClusterAccess;
-import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.store.atomix.ManagerAlarm;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
@@ -18,36 +19,21 @@ import org.jspecify.annotations.Nullable;
 /** An API request, together with the dependencies that a route needs to handle it. */
 final class RequestContext {
   private final RoutingContext context;
-  private final NodeLifecycle lifecycle;
-  private final ImageLookup images;
+  private final Operations ops;
 
-  RequestContext(RoutingContext context, NodeLifecycle lifecycle, ImageLookup images) {
-    this.context = context;
-    this.lifecycle = lifecycle;
-    this.images = images;
-  }
+RequestContext(RoutingContext context, Operations ops) { this.context = context; this.ops = ops; }
 
-  /** Returns the lookup that resolves the images referenced by the request. */
-  ImageLookup images() {
-    return images;
-  }
+RoutingContext routing() { return context; }
 
-  NodeLifecycle lifecycle() {
-    return lifecycle;
-  }
+Operations ops() { return ops; }
 
-  /**
-   * Returns the interface for reading and modifying the cluster state. Throws an exception if this
-   * node is not an active manager.
-   */
-  ClusterAccess cluster() {
-    return lifecycle.cluster();
-  }
+Principal principal() { return Authentication.principalOf(context.request()); }
 
-  /** Returns the actor to record in events. */
-  String actor() {
-    return Caller.of(context.request()).name();
-  }
+/** Returns read access to the cluster. Fails if this node is not an active manager. */
+ClusterReader reader() { return ops.reads().open(principal()); }
+
+/** Returns the object name or ID from the request path. */
+String ref() { return pathParam("ref"); }
 
   /** Returns the value of a path parameter. */
   String pathParam(String name) {
@@ -64,12 +50,12 @@ final class RequestContext {
 
   /** Returns this node's ID. */
   Optional<Id> self() {
-    return lifecycle.info().node();
+    return ops.swarm().status(principal()).node();
   }
 
   /** Returns the manager alarms known to this node. */
   List<ManagerAlarm> alarms() {
-    return lifecycle.info().alarms();
+    return ops.swarm().status(principal()).alarms();
   }
 
   /** Returns the value of a query parameter, or empty if it is missing or has no value. */

@@ -1,18 +1,15 @@
 package dev.skep.server.rest;
 
-import dev.skep.admission.Admission;
+import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.StackView;
-import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.ops.view.ServiceViews;
 import dev.skep.server.ops.view.StackViews;
 import dev.skep.server.ops.view.TaskViews;
 import io.vertx.core.http.HttpMethod;
 import java.util.List;
-import java.util.OptionalLong;
-import java.util.concurrent.CompletionStage;
 
 /** API routes for stacks. */
 final class StackRoutes {
@@ -34,12 +31,12 @@ final class StackRoutes {
             HttpMethod.POST,
             "/stacks/{name}",
             MAX_APPLY_BYTES,
-            context -> ApplyOperation.execute(context, context.pathParam("name"), "")),
-        ApiRoute.Command.of(HttpMethod.DELETE, "/stacks/{name}", StackRoutes::remove),
+            context -> context.ops().stacks().apply(context.principal(), context.pathParam("name"), context.body(ApplyRequest.class))),
+        ApiRoute.Command.of(HttpMethod.DELETE, "/stacks/{name}", context -> context.ops().stacks().remove(context.principal(), context.pathParam("name"))),
         new ApiRoute.Read(
             "/stacks/{name}/revisions",
             (state, context) -> StackViews.revisions(stack(state, context))),
-        ApiRoute.Command.of(HttpMethod.POST, "/stacks/{name}/rollback", StackRoutes::rollback),
+        ApiRoute.Command.of(HttpMethod.POST, "/stacks/{name}/rollback", context -> context.ops().stacks().rollback(context.principal(), context.pathParam("name"), context.body(StackView.RollbackRequest.class))),
         new ApiRoute.Read(
             "/stacks/{name}/services",
             (state, context) ->
@@ -58,26 +55,9 @@ final class StackRoutes {
     return ObjectLookup.stack(state, context.pathParam("name"));
   }
 
-  private static CompletionStage<?> remove(RequestContext context) {
-    String name = context.pathParam("name");
-    return commitOrPreview(
-        context, false, (state, request) -> Admission.removeStack(state, request, name));
-  }
 
-  private static CompletionStage<?> rollback(RequestContext context) {
-    String name = context.pathParam("name");
-    StackView.RollbackRequest body = context.body(StackView.RollbackRequest.class);
-    OptionalLong targetRevision =
-        body.to() == 0 ? OptionalLong.empty() : OptionalLong.of(body.to());
-    return commitOrPreview(
-        context,
-        body.dryRun(),
-        (state, request) -> Admission.rollbackStack(state, request, name, targetRevision));
-  }
 
-  private static CompletionStage<?> commitOrPreview(
-      RequestContext context, boolean dryRun, AdmissionFunction admission) {
-    return new ChangeRequest(context.cluster(), context.actor(), context.pathParam("name"), "")
-        .commitOrPreview(dryRun, admission, List.of());
-  }
+
+
+
 }

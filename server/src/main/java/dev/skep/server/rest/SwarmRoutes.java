@@ -2,7 +2,6 @@ package dev.skep.server.rest;
 
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
-import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.rest.JoinToken;
 import dev.skep.api.wire.rest.SwarmInitRequest;
 import dev.skep.api.wire.rest.SwarmJoinRequest;
@@ -10,8 +9,6 @@ import dev.skep.api.wire.rest.SwarmLeaveRequest;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
 import dev.skep.server.cluster.membership.NodeInfo;
-import dev.skep.server.cluster.membership.NodeLifecycle;
-import dev.skep.server.ops.view.InfoViews;
 import dev.skep.server.ops.view.NodeViews;
 import io.vertx.core.http.HttpMethod;
 import java.util.List;
@@ -28,7 +25,7 @@ final class SwarmRoutes {
         ApiRoute.Command.of(
             HttpMethod.GET,
             "/info",
-            context -> CompletableFuture.completedStage(InfoViews.of(context.lifecycle()))),
+            context -> CompletableFuture.completedStage(context.ops().swarm().info(context.principal(), NodeInfo::error))),
         ApiRoute.Command.of(HttpMethod.POST, "/swarm/init", SwarmRoutes::init),
         ApiRoute.Command.of(HttpMethod.POST, "/swarm/join", SwarmRoutes::join),
         ApiRoute.Command.of(HttpMethod.POST, "/swarm/leave", SwarmRoutes::leave),
@@ -36,23 +33,21 @@ final class SwarmRoutes {
             HttpMethod.GET,
             "/swarm/join-token",
             context ->
-                token(
-                    context.lifecycle(),
+                token(context,
                     EnumParser.parseRole(context.queryParam("role").orElse("worker")),
                     false)),
         ApiRoute.Command.of(
             HttpMethod.POST,
             "/swarm/join-token",
             context ->
-                token(
-                    context.lifecycle(),
+                token(context,
                     EnumParser.parseRole(context.body(JoinToken.RotateRequest.class).role()),
                     true)));
   }
 
   private static CompletionStage<?> init(RequestContext context) {
     SwarmInitRequest body = context.body(SwarmInitRequest.class);
-    NodeLifecycle lifecycle = context.lifecycle();
+    
     InitRequest request =
         new InitRequest(
             body.advertiseAddress(),
@@ -61,10 +56,9 @@ final class SwarmRoutes {
             body.forceNewCluster(),
             EnumParser.parseAvailability(body.availability()),
             spec(body));
-    return lifecycle
-        .init(request)
+    return context.ops().swarm().init(context.principal(), request)
         .thenCompose(node ->
-            token(lifecycle, Node.Role.WORKER, false)
+            token(context, Node.Role.WORKER, false)
                 .thenApply(token -> new SwarmInitRequest.Response(node.toString(), token)));
   }
 
@@ -94,31 +88,16 @@ final class SwarmRoutes {
             body.listenAddress(),
             body.dataPathAddress(),
             EnumParser.parseAvailability(body.availability()));
-    return context
-        .lifecycle()
-        .join(request)
+    return context.ops().swarm().join(context.principal(), request)
         .thenApply(role -> new SwarmJoinRequest.Response(NodeViews.apiName(role)));
   }
 
   private static CompletionStage<?> leave(RequestContext context) {
     boolean force = context.body(SwarmLeaveRequest.class).force();
-    return context.lifecycle().leave(force).thenApply(ignored -> Map.of());
+    return context.ops().swarm().leave(context.principal(), force).thenApply(ignored -> Map.of());
   }
 
-  private static CompletionStage<JoinToken> token(
-      NodeLifecycle lifecycle, Node.Role role, boolean rotate) {
-    return lifecycle
-        .joinToken(role, rotate)
-        .thenApply(
-            token -> new JoinToken(NodeViews.apiName(role), token, address(lifecycle.info())));
-  }
+private static CompletionStage<JoinToken> token(RequestContext context, Node.Role role, boolean rotate) { return context.ops().swarm().joinToken(context.principal(), role, rotate); }
 
-  /** Returns the address at which this manager accepts agent sessions. */
-  private static String address(NodeInfo info) {
-    return info.managers().stream()
-        .filter(manager -> info.node().filter(manager.node()::equals).isPresent())
-        .map(ManagerAddress::address)
-        .findFirst()
-        .orElse(info.address());
-  }
+
 }

@@ -1,8 +1,10 @@
 package dev.skep.server.rest;
 
+import dev.skep.api.util.Futures;
+import dev.skep.server.http.EventStreams;
+import dev.skep.server.ops.ClusterReader;
 import dev.skep.api.state.Revision;
 import dev.skep.api.store.CommitResult;
-import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.store.Subscription;
 import dev.skep.server.ops.watch.EventSink;
@@ -11,7 +13,6 @@ import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
-import io.vertx.ext.web.RoutingContext;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
@@ -62,34 +63,27 @@ final class WatchStream {
   }
 
   /** Responds to a request with a watch stream. */
-  static void open(ApiRoute.Sources sources, RoutingContext context) {
-    HttpServerRequest request = context.request();
-    Store store;
-    Revision after;
-    try {
-      store = sources.lifecycle().cluster().store();
-      after = after(request).orElseGet(() -> store.state().revision());
-    } catch (RuntimeException e) {
-      NativeApi.fail(context, e);
-      return;
-    }
-    boolean objects = Boolean.parseBoolean(request.getParam("objects"));
-    EventSink.open(request, Map.of(NativeApi.REVISION_HEADER, after.toString()))
-        .onFailure(context::fail)
+  static void open(ApiRoute.Sources sources, RequestContext context) {
+HttpServerRequest request = context.routing().request();
+ClusterReader reader = context.reader();
+Revision after = after(request).orElseGet(() -> reader.state().revision());
+boolean objects = Boolean.parseBoolean(request.getParam("objects"));
+    EventStreams.open(request, Map.of(NativeApi.REVISION_HEADER, after.toString()))
+        .onFailure(context.routing()::fail)
         .onSuccess(sink -> {
           if (objects) {
-            sources.objects().subscribe(store, after, sink);
+            reader.watchObjects( after, sink);
           } else {
-            startStream(sources, store, after, sink);
+            startStream(sources, reader, after, sink);
           }
         });
   }
 
   private static void startStream(
-      ApiRoute.Sources sources, Store store, Revision after, EventSink sink) {
+      ApiRoute.Sources sources, ClusterReader reader, Revision after, EventSink sink) {
     Vertx vertx = sources.vertx();
     WatchStream stream = new WatchStream(vertx.getOrCreateContext(), sink, sources.watchEvents());
-    Subscription subscription = store.watch(after, stream::onCommit);
+    Subscription subscription = reader.watch(after, stream::onCommit);
     long ping = vertx.setPeriodic(PING_INTERVAL_MILLIS, timer -> stream.ping());
     sink.onDrain(stream::drain);
     sink.onClose(() -> {
@@ -157,7 +151,7 @@ final class WatchStream {
     }
     drain();
     ended = true;
-    switch (failure == null ? null : ApiErrors.unwrap(failure)) {
+    switch (failure == null ? null : Futures.unwrap(failure)) {
       case null -> {
         // The store was closed.
       }

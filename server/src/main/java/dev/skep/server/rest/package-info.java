@@ -1,13 +1,11 @@
 /**
  * The native HTTP API under {@code /skep/v1}, specified by {@code skep.yaml} in the {@code api}
- * module. {@link dev.skep.server.rest.NativeApi} is the entry point, and {@link
- * dev.skep.server.rest.UnixListener} opens the local socket.
+ * module. {@link dev.skep.server.rest.NativeApi} is the entry point.
  *
  * <p>The package follows these rules:
  *
  * <ul>
- *   <li>Routes contain no business logic. They translate requests into admission or node lifecycle
- *       operations, and cluster state into views.
+ *   <li>Routes contain no business logic. They translate requests into calls to {@code ops}, and cluster state into views.
  *   <li>Decoding and encoding run on worker threads, never on an event loop.
  *   <li>Only {@link dev.skep.server.rest.ApiErrors} maps failures to status codes and messages.
  *       Stack traces are never sent to clients.

@@ -1,7 +1,7 @@
 package dev.skep.server.dockerapi;
 
 import dev.skep.server.e2e.RealCluster;
-import dev.skep.server.http.BufferedResponse;
+import dev.skep.server.httpclient.BufferedResponse;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.TestBed;

@@ -6,7 +6,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Task;
 import dev.skep.api.value.TaskState;
 import dev.skep.server.cluster.membership.InitRequest;
-import dev.skep.server.http.BufferedResponse;
+import dev.skep.server.httpclient.BufferedResponse;
 import dev.skep.server.rest.InMemoryManager;
 import io.vertx.core.buffer.Buffer;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package dev.skep.server.engineproxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.server.rest.UnixListener;
+import dev.skep.server.http.UnixListener;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.TestBed;
 import dev.skep.testbed.process.Command;

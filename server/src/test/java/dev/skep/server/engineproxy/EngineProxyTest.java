@@ -2,7 +2,7 @@ package dev.skep.server.engineproxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.server.rest.UnixListener;
+import dev.skep.server.http.UnixListener;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.nio.file.Files;

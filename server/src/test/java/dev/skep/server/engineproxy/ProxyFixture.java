@@ -1,6 +1,6 @@
 package dev.skep.server.engineproxy;
 
-import dev.skep.server.rest.UnixListener;
+import dev.skep.server.http.UnixListener;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.http.HttpServer;

@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import dev.skep.server.http.UnixListener;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.state.ClusterState;
@@ -7,7 +8,6 @@ import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.progress.ConvergenceWaiter;
 import dev.skep.server.cluster.membership.LifecycleException;
-import dev.skep.server.ops.images.ImageLookup;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import java.io.ByteArrayInputStream;
@@ -60,7 +60,7 @@ class CliEndToEndTest {
     UnixListener.listen(
             vertx,
             files.resolve("skep.sock"),
-            new NativeApi(vertx, manager, ImageLookup.none(), InMemoryManager.noLogs(vertx))
+            new NativeApi(vertx, manager.operations(vertx))
                     .router()
                 ::handle)
         .await();

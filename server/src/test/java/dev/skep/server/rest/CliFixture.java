@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import dev.skep.server.http.UnixListener;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -10,7 +11,6 @@ import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.logs.FakeLogsEngine;
-import dev.skep.server.ops.usage.UsageApi;
 import dev.skep.testbed.process.ExecResult;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -56,8 +56,7 @@ final class CliFixture implements AutoCloseable {
                 CompletableFuture.completedStage(
                     SocketAddress.domainSocketAddress(address.toString())),
             InstantSource.system());
-    Router router = new NativeApi(vertx, manager, images, logs).router();
-    new UsageApi(vertx, manager, this::daemon, InstantSource.system()).addTo(router);
+    Router router = new NativeApi(vertx, manager.operations(vertx, images, logs, this::daemon)).router();
     UnixListener.listen(vertx, socket(), router::handle).await();
     manager.init(InitRequest.defaults()).toCompletableFuture().join();
   }

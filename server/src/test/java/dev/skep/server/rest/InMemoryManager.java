@@ -1,5 +1,10 @@
 package dev.skep.server.rest;
 
+import dev.skep.server.cluster.tunnel.UnreachableException;
+import dev.skep.server.engineproxy.EngineAddressResolver;
+import dev.skep.server.ops.NodeEndpoints;
+import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.admission.Admission;
 import dev.skep.admission.node.NewNode;
 import dev.skep.agent.usage.UsageMeter;
@@ -60,7 +65,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   public static final Id SELF = new Id(7, 1);
   public static final Id OTHER = new Id(7, 2);
 
-  private static final RandomGenerator RANDOM = RandomGenerator.of("L64X128MixRandom");
+  private static final EngineAddressResolver UNREACHABLE = _ -> CompletableFuture.failedStage(new UnreachableException("node is down"));
+private static final RandomGenerator RANDOM = RandomGenerator.of("L64X128MixRandom");
 
   private final InstantSource clock = InstantSource.system();
   private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1);
@@ -122,7 +128,15 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         vertx, _ -> CompletableFuture.failedStage(new AssertionError()), InstantSource.system());
   }
 
-  public Store store() {
+  /** Returns the operations of this manager, which cannot reach any engine or other daemon. */
+public Operations operations(Vertx vertx) { return operations(vertx, ImageLookup.none(), noLogs(vertx), UNREACHABLE); }
+
+/** Returns the operations of this manager, with the given daemon addresses. */
+public Operations operations(Vertx vertx, ImageLookup images, ClusterLogs logs, EngineAddressResolver daemons) {
+ return Operations.of(vertx, this, images, logs, new NodeEndpoints(UNREACHABLE, daemons, Optional.empty()), clock);
+}
+
+public Store store() {
     return store;
   }
 

@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import dev.skep.server.http.UnixListener;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Task;
@@ -16,8 +17,7 @@ import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.client.EventStream;
 import dev.skep.server.cluster.membership.InitRequest;
-import dev.skep.server.http.BufferedResponse;
-import dev.skep.server.ops.images.ImageLookup;
+import dev.skep.server.httpclient.BufferedResponse;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.buffer.Buffer;
@@ -55,7 +55,7 @@ class NativeApiTest {
     UnixListener.listen(
             vertx,
             socket,
-            new NativeApi(vertx, manager, ImageLookup.none(), InMemoryManager.noLogs(vertx))
+            new NativeApi(vertx, manager.operations(vertx))
                     .router()
                 ::handle)
         .await();
@@ -147,7 +147,7 @@ class NativeApiTest {
   void emptyBodyNeverCausesInternalError() {
     init();
     for (ApiRoute route : NativeApi.routes()) {
-      if (!route.method().equals(HttpMethod.GET)) {
+      if (!List.of(HttpMethod.GET, HttpMethod.HEAD).contains(route.method())) {
         String path = NativeApi.PREFIX + route.path().replaceAll("\\{\\w+}", "x");
         for (String body : List.of("{}", "null")) {
           assertThat(send(route.method(), path, body).body().at("code").text())

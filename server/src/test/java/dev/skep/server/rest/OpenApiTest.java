@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import dev.skep.server.ops.containers.ContainerApi;
-import dev.skep.server.ops.usage.UsageApi;
 import java.io.IOException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -65,8 +63,6 @@ class OpenApiTest {
                     described.add(method.toString().toUpperCase(Locale.ROOT) + " " + path)));
     Set<String> routes = new TreeSet<>();
     NativeApi.routes().forEach(route -> routes.add(route.method() + " " + route.path()));
-    ContainerApi.routes().forEach(route -> routes.add(route.method() + " " + route.path()));
-    UsageApi.routes().forEach(route -> routes.add(route.method() + " " + route.path()));
     assertThat(described).isEqualTo(routes);
   }
 

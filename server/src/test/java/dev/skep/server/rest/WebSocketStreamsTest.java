@@ -1,11 +1,11 @@
 package dev.skep.server.rest;
 
+import dev.skep.server.http.UnixListener;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.HijackedConnection;
 import dev.skep.server.cluster.membership.InitRequest;
-import dev.skep.server.ops.images.ImageLookup;
 import io.vertx.core.Vertx;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -36,7 +36,7 @@ class WebSocketStreamsTest {
   @BeforeEach
   void start() {
     NativeApi api =
-        new NativeApi(vertx, manager, ImageLookup.none(), InMemoryManager.noLogs(vertx));
+        new NativeApi(vertx, manager.operations(vertx));
     UnixListener.listen(vertx, files.resolve("skep.sock"), api.router()).await();
     manager.init(InitRequest.defaults()).toCompletableFuture().join();
   }

@@ -10,7 +10,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.SealedValue;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
-import dev.skep.server.ops.policy.PolicySchemas;
+import dev.skep.server.cluster.policy.PolicySchemas;
 import java.time.InstantSource;
 import java.util.concurrent.CompletionStage;
 import java.util.random.RandomGenerator;

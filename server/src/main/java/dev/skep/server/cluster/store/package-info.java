@@ -1,5 +1,5 @@
 /**
- * Gives the API layers access to the cluster: reading its state, submitting user requests, and
+ * Gives the operations layer access to the cluster: reading its state, submitting user requests, and
  * staging secret and config content.
  *
  * <p>Each request is evaluated by a pure function against a single snapshot of the cluster state

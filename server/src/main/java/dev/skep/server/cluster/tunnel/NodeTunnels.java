@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.tunnel;
 
+import io.netty.handler.codec.http.HttpResponseStatus;
 import dev.skep.api.Id;
 import dev.skep.api.wire.agent.SessionMessage.ContainerPort;
 import dev.skep.api.wire.agent.SessionMessage.DaemonTunnelRequest;
@@ -61,8 +62,6 @@ public final class NodeTunnels implements AutoCloseable {
       "the node did not connect in time; it may be overloaded, unable to reach this manager, or"
           + " running an older version of skepd";
 
-  private static final int NO_CONTENT = 204;
-  private static final int FORBIDDEN = 403;
 
   private record PendingRequest(Id node, CompletableFuture<PendingTunnel> tunnel) {}
 
@@ -167,13 +166,13 @@ public final class NodeTunnels implements AutoCloseable {
     if (pending == null
         || !pending.node().equals(peer.node())
         || !pendingRequests.remove(token, pending)) {
-      request.response().setStatusCode(FORBIDDEN).end("unknown or expired tunnel token");
+      request.response().setStatusCode(HttpResponseStatus.FORBIDDEN.code()).end("unknown or expired tunnel token");
       return;
     }
     @Nullable String error = request.getHeader(PROBLEM_HEADER);
     if (error != null) {
       pending.tunnel().completeExceptionally(new UnreachableException(decodeError(error)));
-      request.response().setStatusCode(NO_CONTENT).end();
+      request.response().setStatusCode(HttpResponseStatus.NO_CONTENT.code()).end();
       return;
     }
     request.pause();

@@ -9,7 +9,7 @@ import dev.skep.api.wire.rest.ExecRequest;
 import dev.skep.api.wire.rest.ExecView;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
-import dev.skep.server.http.BufferedResponse;
+import dev.skep.server.httpclient.BufferedResponse;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientAgent;
@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
 /** A client for the exec endpoints of the Docker Engine API. */
-final class EngineExecClient {
+public final class EngineExecClient {
   /** Timeout for engine requests. A busy engine can take several seconds to respond. */
   private static final long REQUEST_TIMEOUT_MILLIS = 30_000;
 
@@ -27,13 +27,13 @@ final class EngineExecClient {
   private final Vertx vertx;
   private final HttpClientAgent client;
 
-  EngineExecClient(Vertx vertx) {
+  public EngineExecClient(Vertx vertx) {
     this.vertx = vertx;
     this.client = vertx.createHttpClient();
   }
 
   /** Creates an exec instance. The command does not run until a client connects to start it. */
-  CompletionStage<ExecView> createExec(
+  public CompletionStage<ExecView> createExec(
       EngineAddress engine, String containerId, ExecRequest request) {
     Map<String, Object> body =
         Map.of(
@@ -51,7 +51,7 @@ final class EngineExecClient {
   }
 
   /** Returns the status of an exec instance. */
-  CompletionStage<ExecView> inspectExec(EngineAddress engine, String execId) {
+  public CompletionStage<ExecView> inspectExec(EngineAddress engine, String execId) {
     return send(engine, HttpMethod.GET, "/exec/" + execId + "/json", "")
         .thenApply(response ->
             new ExecView(

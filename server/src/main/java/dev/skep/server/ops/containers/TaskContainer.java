@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
  * @param node the ID of the node that the container is on
  * @param id the engine's container ID
  */
-record TaskContainer(Id task, String name, Id node, String id) {
+public record TaskContainer(Id task, String name, Id node, String id) {
   /**
    * Looks up the container of a task.
    *
    * @param task the full task ID
    * @throws RejectedException if the task does not exist or has no container
    */
-  static TaskContainer of(ClusterState state, String task) {
+  public static TaskContainer of(ClusterState state, String task) {
     Task found =
         parse(task)
             .flatMap(state::task)

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * the exec process and to the foreground process group, such as an editor. Processes that do not
  * exit then receive SIGKILL. Background processes started with {@code nohup} keep running.
  */
-final class TerminalHangup {
+public final class TerminalHangup {
   private static final Logger LOG = LoggerFactory.getLogger(TerminalHangup.class);
 
   /** Grace period between SIGHUP and SIGKILL, which gives an editor time to save its buffers. */
@@ -36,7 +36,7 @@ final class TerminalHangup {
   private final EngineExecClient execClient;
   private final Path proc;
 
-  TerminalHangup(Vertx vertx, EngineExecClient execClient) {
+  public TerminalHangup(Vertx vertx, EngineExecClient execClient) {
     this(vertx, execClient, Path.of("/proc"));
   }
 
@@ -57,7 +57,7 @@ final class TerminalHangup {
   /**
    * Handles a client's disconnection from an exec instance. The process may already have exited.
    */
-  void onDisconnect(EngineAddress engine, String command) {
+  public void onDisconnect(EngineAddress engine, String command) {
     execClient
         .inspectExecProcess(engine, command)
         .thenAccept(found -> {

@@ -1,7 +1,7 @@
 package dev.skep.server.ops.logs;
 
 import dev.skep.api.wire.json.JsonReader;
-import dev.skep.server.http.BufferedResponse;
+import dev.skep.server.httpclient.BufferedResponse;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;

@@ -1,5 +1,6 @@
 package dev.skep.server.ops.usage;
 
+import dev.skep.server.engineproxy.EngineAddressResolver;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.api.Id;
@@ -12,8 +13,7 @@ import dev.skep.api.wire.rest.TaskUsageView;
 import dev.skep.api.wire.rest.UsageView;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
-import dev.skep.server.http.BufferedResponse;
-import dev.skep.server.rest.NativeApi;
+import dev.skep.server.httpclient.BufferedResponse;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientAgent;
@@ -33,7 +33,7 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** Collects resource usage from the nodes. Thread-safe and non-blocking. */
-final class ClusterUsage {
+public final class ClusterUsage {
   /**
    * Timeout for a node's response. The data is served from memory, but the node has to connect
    * first and may be busy.
@@ -48,11 +48,11 @@ final class ClusterUsage {
 
   private final Vertx vertx;
   private final HttpClientAgent client;
-  private final DaemonAddressResolver daemons;
+  private final EngineAddressResolver daemons;
   private final InstantSource clock;
   private @Nullable CachedUsage cached;
 
-  ClusterUsage(Vertx vertx, DaemonAddressResolver daemons, InstantSource clock) {
+  public ClusterUsage(Vertx vertx, EngineAddressResolver daemons, InstantSource clock) {
     this.vertx = vertx;
     this.client =
         vertx.createHttpClient(
@@ -70,7 +70,7 @@ final class ClusterUsage {
    * Returns the resource usage of all nodes. A node that cannot be queried is reported as missing
    * and does not cause the call to fail.
    */
-  synchronized CompletionStage<UsageView> collect(ClusterState state) {
+  public synchronized CompletionStage<UsageView> collect(ClusterState state) {
     Instant now = clock.instant();
     @Nullable CachedUsage entry = cached;
     if (entry == null || Duration.between(entry.at(), now).abs().compareTo(CACHE_TTL) >= 0) {
@@ -117,7 +117,7 @@ final class ClusterUsage {
    *
    * @throws RejectedException if the task does not exist
    */
-  CompletionStage<TaskUsageView> taskHistory(ClusterState state, String task) {
+  public CompletionStage<TaskUsageView> taskHistory(ClusterState state, String task) {
     Task found = state.task(parseTaskId(task)).orElseThrow(() -> notFound(task));
     @Nullable Id node = found.node();
     return node == null
@@ -126,7 +126,7 @@ final class ClusterUsage {
   }
 
   /** Parses a task ID from a request. An invalid ID is reported as not found. */
-  static Id parseTaskId(String task) {
+  public static Id parseTaskId(String task) {
     try {
       return Id.parse(task);
     } catch (IllegalArgumentException e) {
@@ -141,7 +141,7 @@ final class ClusterUsage {
   private <T extends Record> CompletionStage<T> query(Id node, String path, Class<T> type) {
     return daemons
         .addressOf(node)
-        .thenCompose(daemon -> query(daemon, NativeApi.PREFIX + path))
+        .thenCompose(daemon -> query(daemon, "/skep/v1" + path))
         .thenApply(reply -> decode(reply, type))
         .toCompletableFuture()
         .orTimeout(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)

@@ -15,14 +15,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Converts resource usage measurements to their API views. */
-final class UsageViews {
+public final class UsageViews {
   /** CPU usage is rounded to a thousandth of a core, because finer values are noise. */
   private static final double PRECISION = 1000;
 
   private UsageViews() {}
 
   /** Returns the API view of the local node's resource usage. */
-  static UsageView.Node node(String id, String name, NodeUsage usage) {
+  public static UsageView.Node node(String id, String name, NodeUsage usage) {
     return new UsageView.Node(
         id,
         name,
@@ -38,7 +38,7 @@ final class UsageViews {
   }
 
   /** Returns a copy of the view without the per-task resource usage. */
-  static UsageView withoutTasks(UsageView all) {
+  public static UsageView withoutTasks(UsageView all) {
     return new UsageView(
         all.nodes().stream()
             .map(node ->
@@ -85,7 +85,7 @@ final class UsageViews {
   }
 
   /** Returns the API view of a task's resource usage over the last hour. */
-  static TaskUsageView history(String task, List<UsageSample> samples) {
+  public static TaskUsageView history(String task, List<UsageSample> samples) {
     return new TaskUsageView(
         task,
         (int) UsageMeter.SAMPLE_INTERVAL.toSeconds(),

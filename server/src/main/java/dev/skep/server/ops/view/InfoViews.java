@@ -6,7 +6,6 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.server.cluster.membership.NodeInfo;
-import dev.skep.server.cluster.membership.NodeLifecycle;
 import dev.skep.store.atomix.ManagerAlarm;
 import dev.skep.store.atomix.log.RaftSettings;
 import java.util.Optional;
@@ -20,23 +19,8 @@ public final class InfoViews {
 
   private InfoViews() {}
 
-  /** Returns the status of the node that serves the request. */
-  public static DaemonInfo of(NodeLifecycle lifecycle) {
-    NodeInfo info = lifecycle.info();
-    return of(lifecycle, info, info.error());
-  }
-
-  /** Returns the status of the node that serves the request, with Docker's error message. */
-  public static DaemonInfo forDockerApi(NodeLifecycle lifecycle) {
-    NodeInfo info = lifecycle.info();
-    return of(lifecycle, info, info.dockerError());
-  }
-
-  private static DaemonInfo of(NodeLifecycle lifecycle, NodeInfo info, String error) {
-    Optional<ClusterState> state =
-        info.controlAvailable()
-            ? Optional.of(lifecycle.cluster().store().state())
-            : Optional.empty();
+  /** Returns a node's status. The state is empty unless the node is an active manager. */
+public static DaemonInfo of(NodeInfo info, String error, Optional<ClusterState> state) {
     return new DaemonInfo(
         info.host().skepVersion(),
         info.state().apiName(),

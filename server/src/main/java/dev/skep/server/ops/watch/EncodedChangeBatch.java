@@ -18,7 +18,7 @@ import java.util.zip.Deflater;
  *     is nothing to send
  * @param compressed the events compressed with DEFLATE (RFC 1951)
  */
-record EncodedChangeBatch(Revision lastRevision, Buffer text, Buffer compressed) {
+public record EncodedChangeBatch(Revision lastRevision, Buffer text, Buffer compressed) {
   private static final int BLOCK_BYTES = 16 * 1024;
 
   static EncodedChangeBatch of(ChangeBatch batch) {

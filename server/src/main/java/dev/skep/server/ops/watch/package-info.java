@@ -1,5 +1,5 @@
 /**
- * Server-sent event streams: their transports, and the feed for clients that keep a local copy of
+ * Server-sent event streams: their encoding, and the feed for clients that keep a local copy of
  * the cluster's objects.
  *
  * <p>For each client, the server keeps only a position in the commit history and at most one

@@ -2,7 +2,7 @@ package dev.skep.server.ops.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.server.rest.UnixListener;
+import dev.skep.server.http.UnixListener;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;

@@ -1,12 +1,13 @@
 package dev.skep.server.cluster.membership.enrollment;
 
+import io.netty.handler.codec.http.HttpResponseStatus;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.LifecycleException.Reason;
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.SwarmJoinToken;
-import dev.skep.server.http.BufferedResponse;
+import dev.skep.server.httpclient.BufferedResponse;
 import io.netty.channel.ConnectTimeoutException;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -45,9 +46,6 @@ public final class EnrollmentClient {
           + ")";
 
   private static final int MAX_REDIRECTS = 3;
-  private static final int OK = 200;
-  private static final int UNAVAILABLE = 503;
-  private static final int TOO_MANY_REQUESTS = 429;
 
   private final Vertx vertx;
 
@@ -164,12 +162,12 @@ public final class EnrollmentClient {
       throw new IOException("timed out waiting for a response from " + address, e);
     }
     try {
-      if (response.status() == OK) {
+      if (response.status() == HttpResponseStatus.OK.code()) {
         return ApiCodec.decode(response.body().toString(), EnrollmentProtocol.Response.class);
       }
       EnrollmentProtocol.ErrorResponse rejection =
           ApiCodec.decode(response.body().toString(), EnrollmentProtocol.ErrorResponse.class);
-      if (response.status() == UNAVAILABLE || response.status() == TOO_MANY_REQUESTS) {
+      if (response.status() == HttpResponseStatus.SERVICE_UNAVAILABLE.code() || response.status() == HttpResponseStatus.TOO_MANY_REQUESTS.code()) {
         throw new IOException(address + ": " + rejection.message());
       }
       throw new LifecycleException(

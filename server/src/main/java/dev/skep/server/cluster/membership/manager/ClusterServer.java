@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership.manager;
 
+import io.netty.handler.codec.http.HttpResponseStatus;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.api.model.Node;
 import dev.skep.api.store.Store;
@@ -39,11 +40,6 @@ import org.slf4j.LoggerFactory;
  * Everything except enrollment requires the certificate of a current member.
  */
 final class ClusterServer implements AutoCloseable {
-  private static final int FORBIDDEN = 403;
-  private static final int BAD_REQUEST = 400;
-  private static final int TOO_MANY_REQUESTS = 429;
-  private static final int INTERNAL_ERROR = 500;
-  private static final int UNAVAILABLE = 503;
 
   /**
    * Idle timeout for connections. It is longer than the heartbeat period, so active sessions never
@@ -148,7 +144,7 @@ final class ClusterServer implements AutoCloseable {
     if (!ready.getAsBoolean()) {
       // Agents try another manager and retry this one later.
       String message = String.valueOf(LifecycleException.loading().getMessage());
-      reject(request, UNAVAILABLE, Reason.TIMEOUT, message);
+      reject(request, HttpResponseStatus.SERVICE_UNAVAILABLE.code(), Reason.TIMEOUT, message);
       return;
     }
     Optional<NodeIdentity> peer =
@@ -174,7 +170,7 @@ final class ClusterServer implements AutoCloseable {
     } else {
       reject(
           request,
-          FORBIDDEN,
+          HttpResponseStatus.FORBIDDEN.code(),
           Reason.NOT_MEMBER,
           "this node has left the cluster or is not a manager; run the command on a manager");
     }
@@ -212,7 +208,7 @@ final class ClusterServer implements AutoCloseable {
     } else {
       reject(
           request,
-          TOO_MANY_REQUESTS,
+          HttpResponseStatus.TOO_MANY_REQUESTS.code(),
           Reason.TIMEOUT,
           "too many nodes are joining at the same time; try again");
     }
@@ -254,20 +250,20 @@ final class ClusterServer implements AutoCloseable {
           handler.handle(ApiCodec.decode(body, EnrollmentProtocol.Request.class));
       return request.response().end(ApiCodec.encode(response));
     } catch (LifecycleException e) {
-      int status = e.reason() == Reason.TIMEOUT ? UNAVAILABLE : BAD_REQUEST;
+      int status = e.reason() == Reason.TIMEOUT ? HttpResponseStatus.SERVICE_UNAVAILABLE.code() : HttpResponseStatus.BAD_REQUEST.code();
       return reject(request, status, e.reason(), String.valueOf(e.getMessage()), e.dockerMessage());
     } catch (RejectedException e) {
-      return reject(request, BAD_REQUEST, Reason.TOKEN_REJECTED, String.valueOf(e.getMessage()));
+      return reject(request, HttpResponseStatus.BAD_REQUEST.code(), Reason.TOKEN_REJECTED, String.valueOf(e.getMessage()));
     } catch (StoreException e) {
-      return reject(request, UNAVAILABLE, Reason.TIMEOUT, String.valueOf(e.getMessage()));
+      return reject(request, HttpResponseStatus.SERVICE_UNAVAILABLE.code(), Reason.TIMEOUT, String.valueOf(e.getMessage()));
     } catch (IllegalArgumentException e) {
       return reject(
-          request, BAD_REQUEST, Reason.TOKEN_REJECTED, "invalid request: " + e.getMessage());
+          request, HttpResponseStatus.BAD_REQUEST.code(), Reason.TOKEN_REJECTED, "invalid request: " + e.getMessage());
     } catch (RuntimeException e) {
       LOG.error("enrollment failed", e);
       return reject(
           request,
-          INTERNAL_ERROR,
+          HttpResponseStatus.INTERNAL_SERVER_ERROR.code(),
           Reason.TIMEOUT,
           "internal error on the manager; see its daemon log for details");
     }
@@ -276,7 +272,7 @@ final class ClusterServer implements AutoCloseable {
   private void forbid(HttpServerRequest request) {
     reject(
         request,
-        FORBIDDEN,
+        HttpResponseStatus.FORBIDDEN.code(),
         Reason.NOT_MEMBER,
         "a client certificate from a current cluster member is required");
   }
@@ -288,7 +284,7 @@ final class ClusterServer implements AutoCloseable {
 
   private Future<Void> reject(
       HttpServerRequest request, int status, Reason reason, String message, String dockerMessage) {
-    if (status < INTERNAL_ERROR) {
+    if (status < HttpResponseStatus.INTERNAL_SERVER_ERROR.code()) {
       rejections.record(String.valueOf(request.remoteAddress()), message);
     }
     return request

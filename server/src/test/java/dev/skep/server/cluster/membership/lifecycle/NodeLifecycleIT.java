@@ -29,7 +29,7 @@ import dev.skep.server.cluster.pki.Credentials;
 import dev.skep.server.cluster.pki.EcKeys;
 import dev.skep.server.cluster.pki.NodeIdentity;
 import dev.skep.server.cluster.pki.SigningRequest;
-import dev.skep.server.http.BufferedResponse;
+import dev.skep.server.httpclient.BufferedResponse;
 import dev.skep.store.atomix.transport.PeerException;
 import dev.skep.store.atomix.transport.PeerTransport;
 import dev.skep.store.atomix.transport.RejectionLogger;

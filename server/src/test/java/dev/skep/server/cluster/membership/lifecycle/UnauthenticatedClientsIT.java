@@ -9,7 +9,7 @@ import ch.qos.logback.core.read.ListAppender;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol;
 import dev.skep.server.cluster.membership.manager.HandshakeLimitingTransport;
-import dev.skep.server.http.BufferedResponse;
+import dev.skep.server.httpclient.BufferedResponse;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;

@@ -1,0 +1,225 @@
+package dev.skep.server.ops;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.PolicyViolation;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.diff.FieldChange;
+import dev.skep.admission.policy.PolicyReview;
+import dev.skep.api.Bytes;
+import dev.skep.api.Id;
+import dev.skep.api.intent.Problem;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.Stack;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Revision;
+import dev.skep.api.value.Kind;
+import dev.skep.api.wire.json.Position;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.ManifestProblem;
+import dev.skep.server.cluster.store.AdmissionFunction;
+import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.cluster.store.SubmitResult;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * A request that modifies the cluster. The response lists what changed or, for a dry run, what
+ * would change.
+ *
+ * @param actor the actor to record in events
+ * @param stack the name of the target stack, or empty if the request is not for a stack
+ * @param set the name of the target apply set, or empty if the request is not for an apply set
+ * @param locator maps a policy violation to its position in the user's files
+ */
+record ChangeRequest(
+    ClusterAccess cluster,
+    String actor,
+    String stack,
+    String set,
+    Function<PolicyViolation, Position> locator) {
+  /** Maximum number of policy violations to report, so that the list fits on one screen. */
+  private static final int MAX_VIOLATIONS = 20;
+
+  /**
+   * The object kinds included in the response, in the same order as in Docker's tools. Stacks are
+   * not listed themselves, only the objects that they contain.
+   */
+  private static final List<Kind> REPORTED_KINDS =
+      List.of(
+          Kind.CLUSTER,
+          Kind.NODE,
+          Kind.NETWORK,
+          Kind.SECRET,
+          Kind.CONFIG,
+          Kind.POLICY,
+          Kind.NOTIFICATION,
+          Kind.SERVICE);
+
+/** Returns a copy of this request for a stack or an apply set. One of the names is empty. */
+ChangeRequest withTarget(String newStack, String newSet) { return new ChangeRequest(cluster, actor, newStack, newSet, locator); }
+
+  /**
+   * Returns a copy of this request that uses the given function to map policy violations to file
+   * positions.
+   */
+  ChangeRequest withLocator(Function<PolicyViolation, Position> newLocator) {
+    return new ChangeRequest(cluster, actor, stack, set, newLocator);
+  }
+
+  /** Converts a policy violation to a problem that can be shown to the user. */
+  Problem toProblem(PolicyViolation violation) {
+    Position position = locator.apply(violation);
+    Problem.Severity severity =
+        violation.rejected() ? Problem.Severity.ERROR : Problem.Severity.WARNING;
+    return new Problem(
+        severity, position.file(), position.line(), position.column(), violation.describe());
+  }
+
+/** Runs an admission operation and commits the result, without building a report. */
+CompletionStage<SubmitResult> submit(AdmissionFunction admission) { return cluster.submit(actor, admission); }
+
+/** Returns the ID of the object of a kind that a request created. */
+static Id createdId(SubmitResult result, Kind kind) {
+ return result.admitted().changes().stream().filter(change -> change.kind() == kind).findFirst()
+   .flatMap(change -> result.committed().state().idByName(kind, change.name())).orElseThrow();
+}
+
+/** Runs an admission operation and commits the result. */
+CompletionStage<ChangeReport> commit(AdmissionFunction admission) { return commit(admission, _ -> List.of()); }
+
+  /**
+   * Runs an admission operation and commits the result, computing the warnings from the outcome.
+   */
+  CompletionStage<ChangeReport> commit(
+      AdmissionFunction admission, Function<SubmitResult, List<Problem>> warnings) {
+    return cluster
+        .submit(actor, admission)
+        .thenApply(result ->
+            toReport(
+                result.committed().revision(),
+                false,
+                result.admitted(),
+                result.committed().state(),
+                warnings.apply(result)));
+  }
+
+  /**
+   * Runs an admission operation and commits the result. For a dry run, only reports what the
+   * operation would change in the latest state.
+   */
+  CompletionStage<ChangeReport> commitOrPreview(
+      boolean dryRun, AdmissionFunction admission, List<Problem> warnings) {
+    return dryRun
+        ? cluster
+            .store()
+            .latest()
+            .thenApply(state ->
+                toReport(
+                    state.revision(),
+                    true,
+                    PolicyReview.of(
+                            state,
+                            admission.evaluate(state, dryRunRequest(state, actor)),
+                            cluster.schemaValidator())
+                        .orThrow(),
+                    state,
+                    warnings))
+        : commit(admission, result -> warnings);
+  }
+
+  /**
+   * Creates a placeholder request for a dry run. Its ID and time are irrelevant because nothing is
+   * committed.
+   */
+  private static Request dryRunRequest(ClusterState state, String actor) {
+    return new Request(new Id(0, 0), state.time(), actor);
+  }
+
+  private ChangeReport toReport(
+      Revision revision,
+      boolean dryRun,
+      AdmittedRequest admitted,
+      ClusterState state,
+      List<Problem> warnings) {
+    List<ChangeReport.ObjectChange> changes =
+        admitted.changes().stream()
+            .filter(change -> REPORTED_KINDS.contains(change.kind()))
+            .sorted(Comparator.comparingInt(change -> REPORTED_KINDS.indexOf(change.kind())))
+            .map(change -> toView(change, find(state, change)))
+            .toList();
+    return new ChangeReport(
+        stack,
+        set,
+        revision.value(),
+        dryRun,
+        changes,
+        Stream.concat(warnings.stream(), violations(admitted)).map(ManifestProblem::of).toList());
+  }
+
+  /**
+   * Returns the policy violations to report. The list is truncated because a new policy can affect
+   * thousands of services.
+   */
+  private Stream<Problem> violations(AdmittedRequest admitted) {
+    List<PolicyViolation> all = admitted.violations();
+    int omitted = all.size() - MAX_VIOLATIONS;
+    Stream<Problem> reported = all.stream().limit(MAX_VIOLATIONS).map(this::toProblem);
+    return omitted <= 0
+        ? reported
+        : Stream.concat(
+            reported,
+            Stream.of(
+                new Problem(
+                    Problem.Severity.WARNING,
+                    "",
+                    0,
+                    0,
+                    "policy violations not shown: "
+                        + omitted
+                        + "; run 'skep describe policy NAME' to list them")));
+  }
+
+  private ChangeReport.ObjectChange toView(
+      dev.skep.admission.decision.ObjectChange change, Optional<Metadata> object) {
+    return new ChangeReport.ObjectChange(
+        change.action().displayName(),
+        change.kind().displayName(),
+        change.name(),
+        object.map(meta -> meta.id().toString()).orElse(""),
+        object.map(meta -> meta.labels().get(Stack.NAMESPACE_LABEL)).orElse(""),
+        change.rolls(),
+        change.fields().stream().map(this::toView).toList());
+  }
+
+  private ChangeReport.FieldChange toView(FieldChange change) {
+    FieldChange field = change.redacted(value -> cluster.digest(Bytes.utf8(value)));
+    return new ChangeReport.FieldChange(field.path(), field.before(), field.after(), field.setBy());
+  }
+
+  /**
+   * Finds the metadata of a changed object. Node names are not unique, so the result is empty if
+   * several nodes have the name.
+   */
+  private static Optional<Metadata> find(
+      ClusterState state, dev.skep.admission.decision.ObjectChange change) {
+    if (change.kind() == Kind.NODE) {
+      List<Metadata> matches =
+          state
+              .nodes()
+              .map(Resource::meta)
+              .filter(meta -> meta.name().equals(change.name()))
+              .limit(2)
+              .toList();
+      return matches.size() == 1 ? Optional.of(matches.getFirst()) : Optional.empty();
+    }
+    return state
+        .idByName(change.kind(), change.name())
+        .flatMap(id -> state.resource(change.kind(), id))
+        .map(Resource::meta);
+  }
+}

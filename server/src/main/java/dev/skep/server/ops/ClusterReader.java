@@ -1,0 +1,80 @@
+package dev.skep.server.ops;
+
+import dev.skep.api.model.Config;
+import dev.skep.api.model.Policy;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Revision;
+import dev.skep.api.store.CommitResult;
+import dev.skep.api.store.StoreException;
+import dev.skep.api.store.Subscription;
+import dev.skep.api.util.Futures;
+import dev.skep.api.wire.rest.PayloadView;
+import dev.skep.api.wire.rest.PolicyView;
+import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.ops.logs.ClusterLogs;
+import dev.skep.server.ops.logs.LogQuery;
+import dev.skep.server.ops.logs.LogSession;
+import dev.skep.server.ops.logs.LogSink;
+import dev.skep.server.ops.view.ObjectViews;
+import dev.skep.server.ops.watch.EventSink;
+import dev.skep.server.ops.watch.ObjectFeed;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/**
+ * Read-only access to the cluster for an authorized principal. Adapters get every snapshot and
+ * stream from this class, and render them with the views in {@code ops.view}.
+ */
+public final class ClusterReader {
+  private final ClusterAccess cluster;
+  private final ClusterLogs logs;
+  private final ObjectFeed objects;
+
+  ClusterReader(ClusterAccess cluster, ClusterLogs logs, ObjectFeed objects) {
+    this.cluster = cluster;
+    this.logs = logs;
+    this.objects = objects;
+  }
+
+  /** Returns this manager's local state, which may be stale. */
+  public ClusterState state() {
+    return cluster.store().state();
+  }
+
+  /** Returns the latest state, as confirmed by the leader. */
+  public CompletionStage<ClusterState> latest() {
+    return cluster.store().latest();
+  }
+
+  /** Returns the latest state, or the local state if the cluster has no quorum. */
+  public CompletionStage<ClusterState> latestOrLocal() {
+    return latest().exceptionallyCompose(failure -> Futures.unwrap(failure) instanceof StoreException.NoQuorum
+        ? CompletableFuture.completedStage(state()) : CompletableFuture.failedStage(failure));
+  }
+
+  /** Returns the view of a config, including its decrypted content. */
+  public PayloadView.Config view(Config config) {
+    return ObjectViews.of(config, cluster);
+  }
+
+  /** Returns the view of a policy, including the services that violate it. */
+  public PolicyView view(ClusterState state, Policy policy) {
+    return ObjectViews.of(state, policy, cluster.schemaValidator());
+  }
+
+  /** Delivers the commits after a revision, on a store thread. */
+  public Subscription watch(Revision after, Consumer<CommitResult> listener) {
+    return cluster.store().watch(after, listener);
+  }
+
+  /** Streams the objects that change after a revision, until either side closes the stream. */
+  public void watchObjects(Revision after, EventSink sink) {
+    objects.subscribe(cluster.store(), after, sink);
+  }
+
+  /** Starts reading container logs, as described in {@link ClusterLogs#read}. */
+  public LogSession logs(ClusterLogs.Selection tasks, LogQuery query, LogSink sink) {
+    return logs.read(cluster.store(), tasks, query, sink);
+  }
+}

@@ -1,0 +1,109 @@
+package dev.skep.server.ops;
+
+import dev.skep.api.wire.agent.SessionMessage.ContainerPort;
+import dev.skep.api.wire.rest.ExecRequest;
+import dev.skep.api.wire.rest.ExecView;
+import dev.skep.server.cluster.tunnel.PendingTunnel;
+import dev.skep.server.cluster.tunnel.UnreachableException;
+import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.ops.containers.EngineExecClient;
+import dev.skep.server.ops.containers.TaskContainer;
+import dev.skep.server.ops.containers.TerminalHangup;
+import io.vertx.core.Vertx;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Provides exec, file copy and port forwarding for the containers of tasks, which are identified by
+ * their full ID. For byte streams, an operation returns the address to relay the client to.
+ *
+ * <p>Each action is written to the audit log. Environment variables and file contents are not.
+ */
+public final class ContainerOperations {
+  /** Maximum length of an action's description in the audit log, in characters. */
+  private static final int MAX_AUDIT_LENGTH = 500;
+
+  private static final Logger AUDIT = LoggerFactory.getLogger("dev.skep.server.Audit");
+
+  private final Authorizer authorizer;
+  private final NodeEndpoints endpoints;
+  private final EngineExecClient execClient;
+  private final TerminalHangup terminalHangup;
+
+  ContainerOperations(Authorizer authorizer, Vertx vertx, NodeEndpoints endpoints) {
+    this.authorizer = authorizer;
+    this.endpoints = endpoints;
+    this.execClient = new EngineExecClient(vertx);
+    this.terminalHangup = new TerminalHangup(vertx, execClient);
+  }
+
+  /** A container's ID, and the address of the engine that runs it. */
+  public record Location(String container, CompletionStage<EngineAddress> engine) {}
+
+  /** Creates an exec instance in a task's container. */
+  public CompletionStage<ExecView> createExec(Principal principal, String task, ExecRequest request) {
+    TaskContainer container = audited(principal, task, "exec " + String.join(" ", request.command()));
+    return engineOf(container).thenCompose(engine -> execClient.createExec(engine, container.id(), request));
+  }
+
+  /** Returns the status of an exec instance. */
+  public CompletionStage<ExecView> inspectExec(Principal principal, String task, String exec) {
+    return engineOf(container(principal, task)).thenCompose(engine -> execClient.inspectExec(engine, exec));
+  }
+
+  /** Returns the address of the daemon that starts a task's exec instances. */
+  public CompletionStage<EngineAddress> daemonOf(Principal principal, String task) {
+    return endpoints.daemons().addressOf(container(principal, task).node());
+  }
+
+  /** Locates a task's container, to resize a terminal or to read a file's metadata. */
+  public Location locate(Principal principal, String task) {
+    TaskContainer container = container(principal, task);
+    return new Location(container.id(), engineOf(container));
+  }
+
+  /** Locates a task's container, to read or write the files at a path. */
+  public Location copy(Principal principal, String task, String path, boolean write) {
+    TaskContainer container = audited(principal, task, (write ? "write " : "read ") + path);
+    return new Location(container.id(), engineOf(container));
+  }
+
+  /** Opens a tunnel to a port in a task's container. */
+  public CompletionStage<PendingTunnel> forwardPort(Principal principal, String task, int port) {
+    TaskContainer container = audited(principal, task, "connection to port " + port);
+    return authorizer.node(principal, Permission.CLUSTER_EXEC).tunnels().toPort(container.node(), new ContainerPort(container.id(), port))
+        .exceptionally(failure -> {
+          throw new UnreachableException(container.name() + ": " + failure.getMessage());
+        });
+  }
+
+  /** Authorizes a request to this host's engine, and returns its address, if the host has one. */
+  public Optional<EngineAddress> localEngine(Principal principal) {
+    Authorizer.require(principal, Permission.NODE_ENGINE);
+    return endpoints.localEngine();
+  }
+
+  /** Sends SIGHUP to the terminal of an exec instance on this host, after its client has disconnected. */
+  public void hangUp(Principal principal, String exec) {
+    localEngine(principal).ifPresent(engine -> terminalHangup.onDisconnect(engine, exec));
+  }
+
+  private CompletionStage<EngineAddress> engineOf(TaskContainer container) {
+    return endpoints.engines().addressOf(container.node());
+  }
+
+  private TaskContainer container(Principal principal, String task) {
+    return TaskContainer.of(authorizer.cluster(principal, Permission.CLUSTER_EXEC).store().state(), task);
+  }
+
+  private TaskContainer audited(Principal principal, String task, String action) {
+    TaskContainer container = container(principal, task);
+    // Replace control characters to prevent log injection.
+    String line = action.replaceAll("\\p{Cc}", " ");
+    AUDIT.atInfo().addKeyValue("by", principal.auditName().get()).addKeyValue("task", container.name()).addKeyValue("id", container.task())
+        .log("{}", line.length() > MAX_AUDIT_LENGTH ? line.substring(0, MAX_AUDIT_LENGTH) + "…" : line);
+    return container;
+  }
+}

@@ -1,0 +1,66 @@
+package dev.skep.server.ops;
+
+import dev.skep.admission.Admission;
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.node.NodeUpdate;
+import dev.skep.api.model.Node;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.NodeView;
+import dev.skep.server.cluster.membership.NodeInfo;
+import dev.skep.server.ops.view.NodeViews;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/** Changes the cluster's nodes, which are identified by ID, ID prefix or hostname. */
+public final class NodeOperations {
+private final Authorizer authorizer;
+
+NodeOperations(Authorizer authorizer) {
+this.authorizer = authorizer;
+}
+
+  /** Changes a node's role, availability or individual labels, and returns the updated node. */
+  public CompletionStage<NodeView> update(Principal principal, String ref, NodeUpdate update) {
+    return authorizer.change(principal).submit((state, request) -> {
+          requireLabels(ObjectLookup.node(state, ref), update.labelsToRemove());
+          return Admission.updateNode(state, request, ref, update);
+        })
+        .thenApply(result -> {
+          ClusterState state = result.committed().state();
+          NodeInfo self = authorizer.node(principal, Permission.NODE_READ).info();
+          return NodeViews.of(state, ObjectLookup.node(state, ref), self.node(), self.alarms());
+        });
+  }
+
+  /**
+   * Rejects the removal of a label that does not exist, as Docker Swarm does, because it is most
+   * likely a typo.
+   */
+  private static void requireLabels(Node node, List<String> keys) {
+    for (String key : keys) {
+      if (!node.meta().labels().containsKey(key)) {
+        throw Rejection.invalid("key " + key + " doesn't exist in node's labels");
+      }
+    }
+  }
+
+
+  /** Replaces a node's role, availability and labels, provided that it still has the given version. */
+  public CompletionStage<?> replace(Principal principal, String ref, long version, Node.Role role, Node.Availability availability, Map<String, String> labels) {
+    return authorizer.change(principal).submit((state, request) -> {
+      Node node = ObjectLookup.node(state, ref);
+      OperationException.requireVersion(node, version);
+      List<String> removed = node.meta().labels().keySet().stream().filter(label -> !labels.containsKey(label)).toList();
+      return Admission.updateNode(state, request, node.id().toString(), new NodeUpdate(Optional.of(role), Optional.of(availability), labels, removed));
+    });
+  }
+
+  /** Removes a node. Without {@code force}, the node must be down. */
+  public CompletionStage<ChangeReport> remove(Principal principal, String ref, boolean force) {
+    return authorizer.change(principal).commit((state, request) -> Admission.removeNode(state, request, ref, force));
+  }
+}

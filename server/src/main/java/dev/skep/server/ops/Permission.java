@@ -1,0 +1,19 @@
+package dev.skep.server.ops;
+
+/** The kinds of access that an operation can require. */
+public enum Permission {
+  /** Read this node's status, usage and metrics. Every API request requires this permission. */
+  NODE_READ,
+  /** Change this node's membership by creating, joining or leaving a cluster. */
+  NODE_WRITE,
+  /** Send requests to this node's Docker Engine, which is equivalent to root on the host. */
+  NODE_ENGINE,
+  /** Read the cluster's objects, events, usage and container logs. */
+  CLUSTER_READ,
+  /** Change the cluster's desired state. */
+  CLUSTER_WRITE,
+  /** Read or rotate the join tokens. */
+  CLUSTER_CREDENTIALS,
+  /** Run commands, copy files and open ports in the containers of tasks on any node. */
+  CLUSTER_EXEC
+}

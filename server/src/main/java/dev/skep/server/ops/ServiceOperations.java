@@ -1,0 +1,200 @@
+package dev.skep.server.ops;
+
+import dev.skep.admission.Admission;
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.service.ServiceEdit;
+import dev.skep.api.Id;
+import dev.skep.api.intent.Problem;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.ImageName;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.RegistryName;
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.controllers.images.ImagePinning;
+import dev.skep.controllers.images.ResolveImageMode;
+import dev.skep.manifests.flags.InvalidFlagException;
+import dev.skep.manifests.flags.ServiceChange;
+import dev.skep.manifests.support.ServiceWarnings;
+import dev.skep.server.cluster.store.AdmissionFunction;
+import dev.skep.server.cluster.store.RequestLogins;
+import dev.skep.server.cluster.store.SubmitResult;
+import dev.skep.server.ops.images.ImageLookup;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Changes services, which are identified by ID, ID prefix or name. */
+public final class ServiceOperations {
+private static final Logger LOG = LoggerFactory.getLogger(ServiceOperations.class);
+
+private final Authorizer authorizer;
+private final ImageLookup images;
+
+ServiceOperations(Authorizer authorizer, ImageLookup images) {
+this.authorizer = authorizer;
+this.images = images;
+}
+
+  /** Creates a service from command-line flags, and pins its image to a digest. */
+public CompletionStage<ChangeReport> create(Principal principal, ServiceView.CreateRequest body) {
+    ServiceSpec desired =
+        buildSpec(() -> ServiceChange.create(body.image(), body.args(), body.flags()));
+    return withImage(principal,
+        RequestLogins.of(body.logins()),
+        ServiceChange.imageToResolve(body.image(), body.flags()),
+        pinning -> {
+          ServiceSpec pinned = pinning.applyTo(desired, Optional.empty());
+          return (state, request) -> Admission.createService(state, request, pinned);
+        });
+  }
+
+  /**
+   * Updates a service. The flags are applied to the service spec that is current at commit time.
+   */
+  public CompletionStage<ChangeReport> update(Principal principal, String ref, ServiceView.UpdateRequest body) {
+    return withImage(principal,
+        RequestLogins.of(body.logins()),
+        ServiceChange.imageToResolve("", body.flags()),
+        pinning -> {
+          ServiceEdit edit =
+              current ->
+                  pinning.applyTo(
+                      buildSpec(() -> ServiceChange.update(current, body.flags())),
+                      Optional.of(current));
+          return (state, request) -> Admission.updateService(state, request, ref, edit);
+        });
+  }
+
+  /** Resolves the image, if there is one, and then runs the admission operation. */
+  private CompletionStage<ChangeReport> withImage(Principal principal,
+      RequestLogins logins,
+      Optional<String> image,
+      Function<ImagePinning, AdmissionFunction> admissionFactory) {
+    ChangeRequest change = authorizer.change(principal);
+    return image
+        .map(name ->
+            images
+                .find(
+                    Set.of(name),
+                    ResolveImageMode.ALWAYS,
+                    logins.withClusterFallback(change.cluster())))
+        .orElseGet(() -> CompletableFuture.completedStage(ImagePinning.none()))
+        .thenCompose(pinning ->
+            withLogins(change, logins, admissionFactory.apply(pinning)).thenCompose(admission -> change.commit(admission, result -> Stream.concat(pinning.warnings().stream(), specWarnings(result)).toList())));
+  }
+
+  /** Returns warnings about probable misconfigurations in a created or updated service. */
+  private static Stream<Problem> specWarnings(SubmitResult result) {
+    ClusterState state = result.committed().state();
+    return result.admitted().changes().stream()
+        .filter(change -> change.kind() == Kind.SERVICE)
+        .flatMap(change -> state.serviceByName(change.name()).stream())
+        .flatMap(service -> state.spec(service.id()).stream())
+        .flatMap(spec ->
+            Stream.concat(
+                spec.task().placement().constraints().stream()
+                    .flatMap(text -> ServiceWarnings.findConstraintWarning(text).stream()),
+                spec.task().restart().findWarning().stream()))
+        .map(warning -> new Problem(Problem.Severity.WARNING, "", 0, 0, warning));
+  }
+
+  /** Builds a service spec from command-line flags. */
+  @FunctionalInterface
+  private interface SpecBuilder {
+    ServiceSpec spec() throws InvalidFlagException;
+  }
+
+  private static ServiceSpec buildSpec(SpecBuilder builder) {
+    try {
+      return builder.spec();
+    } catch (InvalidFlagException e) {
+      throw e.isUnsupported() ? Rejection.unsupported(e.problem()) : Rejection.invalid(e.problem());
+    }
+  }
+
+  /** Sets the number of replicas of a replicated service. */
+public CompletionStage<ServiceView.ScaleResponse> scale(Principal principal, String ref, long replicas) {
+return authorizer.change(principal).submit( (state, request) -> Admission.scale(state, request, ref, replicas))
+        .thenApply(result -> {
+          Service service = ObjectLookup.service(result.committed().state(), ref);
+          return new ServiceView.ScaleResponse(
+              service.id().toString(),
+              service.meta().name(),
+              replicas,
+              result.committed().revision().value());
+        });
+  }
+
+
+  /** Restores a service's previous spec. */
+  public CompletionStage<ChangeReport> rollback(Principal principal, String ref) {
+    return authorizer.change(principal).commit((state, request) -> Admission.rollbackService(state, request, ref));
+  }
+
+  /** Removes a service. Its tasks stop afterward. */
+  public CompletionStage<ChangeReport> remove(Principal principal, String ref) {
+    return authorizer.change(principal).commit((state, request) -> Admission.removeService(state, request, ref));
+  }
+
+  /**
+   * Registry credentials for an image, encoded as in the {@code X-Registry-Auth} header. Like the
+   * Docker Engine, skep ignores malformed credentials, because some clients rely on that.
+   */
+  public record ImageAuth(String image, String credentials) {
+    @Override
+    public String toString() {
+      return "ImageAuth[" + image + "]";
+    }
+  }
+
+  /**
+   * Creates a service from a complete spec, without resolving its image, and returns its ID.
+   *
+   * @param spec computes the spec from the state at commit time; must be pure
+   */
+  public CompletionStage<Id> createFromSpec(Principal principal, ImageAuth auth, Function<ClusterState, ServiceSpec> spec) {
+    return submit(principal, auth, (state, request) -> Admission.createService(state, request, spec.apply(state)))
+        .thenApply(result -> ChangeRequest.createdId(result, Kind.SERVICE));
+  }
+
+  /**
+   * Replaces a service's spec, provided that the service still has the given version.
+   *
+   * @param edit computes the spec from the state at commit time; empty to restore the previous spec
+   */
+  public CompletionStage<?> replace(Principal principal, String ref, long version, ImageAuth auth, Optional<Function<ClusterState, ServiceEdit>> edit) {
+    return submit(principal, auth, (state, request) -> {
+      Service service = ObjectLookup.service(state, ref);
+      OperationException.requireVersion(service, version);
+      String id = service.id().toString();
+      return edit.isPresent() ? Admission.touchService(state, request, id, edit.get().apply(state)) : Admission.rollbackService(state, request, id);
+    });
+  }
+
+  private CompletionStage<SubmitResult> submit(Principal principal, ImageAuth auth, AdmissionFunction admission) {
+    ChangeRequest change = authorizer.change(principal);
+    RequestLogins logins = RequestLogins.empty();
+    try {
+      logins.add(RegistryName.of(ImageName.of(auth.image())), auth.credentials());
+    } catch (RejectedException e) {
+      LOG.warn("ignoring invalid registry credentials from {}: {}", principal.name(), e.getMessage());
+    }
+    return withLogins(change, logins, admission).thenCompose(change::submit);
+  }
+
+  /** Stages registry credentials, and returns an admission function that stores them in the service. */
+  private static CompletionStage<AdmissionFunction> withLogins(ChangeRequest change, RequestLogins logins, AdmissionFunction admission) {
+    return logins.stage(change.cluster(), change.actor())
+        .thenApply(staged -> (state, request) -> staged.applyToSingleService(state, admission.evaluate(state, request)));
+  }
+}

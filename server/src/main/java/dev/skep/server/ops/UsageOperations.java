@@ -1,0 +1,50 @@
+package dev.skep.server.ops;
+
+import dev.skep.api.Id;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.rest.TaskUsageView;
+import dev.skep.api.wire.rest.UsageView;
+import dev.skep.server.cluster.membership.NodeInfo;
+import dev.skep.server.cluster.membership.NodeLifecycle;
+import dev.skep.server.ops.usage.ClusterUsage;
+import dev.skep.server.ops.usage.UsageViews;
+import java.util.concurrent.CompletionStage;
+
+/** Reports the resource usage of nodes and tasks. */
+public final class UsageOperations {
+private final Authorizer authorizer;
+private final ClusterUsage usage;
+
+UsageOperations(Authorizer authorizer, ClusterUsage usage) {
+this.authorizer = authorizer;
+this.usage = usage;
+}
+
+  /** Returns the usage of all nodes, optionally without the potentially large per-task data. */
+  public CompletionStage<UsageView> ofCluster(Principal principal, boolean withTasks) {
+    return usage.collect(state(principal)).thenApply(all -> withTasks ? all : UsageViews.withoutTasks(all));
+  }
+
+  /** Returns the last hour's usage of a task on any node. */
+  public CompletionStage<TaskUsageView> ofTask(Principal principal, String task) {
+    return usage.taskHistory(state(principal), task);
+  }
+
+  private ClusterState state(Principal principal) {
+    return authorizer.cluster(principal, Permission.CLUSTER_READ).store().state();
+  }
+
+  /** Returns the usage of this node. May block while the meter reads its files. */
+  public UsageView.Node ofLocalNode(Principal principal) {
+    NodeLifecycle node = authorizer.node(principal, Permission.NODE_READ);
+    NodeInfo info = node.info();
+    return UsageViews.node(info.node().map(Id::toString).orElse(""), info.host().hostname(), node.usage().latest());
+  }
+
+  /** Returns the last hour's usage of a task on this node. May block. */
+  public TaskUsageView ofLocalTask(Principal principal, String task) {
+    NodeLifecycle node = authorizer.node(principal, Permission.NODE_READ);
+    Id id = ClusterUsage.parseTaskId(task);
+    return UsageViews.history(id.toString(), node.usage().samplesOf(id));
+  }
+}

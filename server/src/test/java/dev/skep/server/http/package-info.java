@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.server.http;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,182 @@
+package dev.skep.server.rest;
+
+import dev.skep.server.ops.NodeEndpoints;
+import dev.skep.server.ops.Operations;
+import java.util.Optional;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Task;
+import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.api.wire.rest.TaskUsageView;
+import dev.skep.api.wire.rest.UsageView;
+import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.client.DaemonException;
+import dev.skep.server.cluster.membership.InitRequest;
+import dev.skep.server.cluster.tunnel.UnreachableException;
+import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.ops.images.ImageLookup;
+import dev.skep.server.http.UnixListener;
+import io.vertx.core.Vertx;
+import io.vertx.ext.web.Router;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests the usage API with a manager that can reach itself but not the other node. Each node runs
+ * one task.
+ */
+class UsageApiTest {
+  private final Vertx vertx = Vertx.vertx();
+  private final InMemoryManager manager = new InMemoryManager();
+  private final AtomicInteger requestCount = new AtomicInteger();
+  private final Path socket;
+  private final DaemonClient client;
+  private final Path hangingSocket;
+  private boolean hangs;
+  private Instant now = Instant.now();
+
+  UsageApiTest(@TempDir Path files) {
+    socket = files.resolve("skep.sock");
+    hangingSocket = files.resolve("hanging.sock");
+    client = new DaemonClient(socket);
+  }
+
+  @BeforeEach
+  void start() {
+    NodeEndpoints endpoints = new NodeEndpoints(this::daemon, this::daemon, Optional.empty());
+Operations ops = Operations.of(vertx, manager, ImageLookup.none(), InMemoryManager.noLogs(vertx), endpoints, () -> now);
+Router router = new NativeApi(vertx, ops).router();
+    UnixListener.listen(vertx, socket, router).await();
+  }
+
+  @AfterEach
+  void stop() {
+    vertx.close().await();
+    manager.close();
+  }
+
+  private CompletionStage<EngineAddress> daemon(Id node) {
+    requestCount.incrementAndGet();
+    if (hangs && !node.equals(InMemoryManager.SELF)) {
+      return CompletableFuture.completedStage(EngineAddress.parse("unix://" + hangingSocket));
+    }
+    return node.equals(InMemoryManager.SELF)
+        ? CompletableFuture.completedStage(EngineAddress.parse("unix://" + socket))
+        : CompletableFuture.failedStage(new UnreachableException("node node-2 is unreachable"));
+  }
+
+  private void startGlobalService() {
+    manager.init(InitRequest.defaults()).toCompletableFuture().join();
+    client.post(
+        "/services",
+        new ServiceView.CreateRequest(
+            "web:1", List.of(), Map.of("mode", List.of("global")), List.of()));
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .until(() ->
+            manager
+                    .store()
+                    .state()
+                    .tasks()
+                    .filter(task -> task.status().container() != null)
+                    .count()
+                == 2);
+  }
+
+  private Task taskOn(Id node) {
+    return manager.store().state().tasksOnNode(node).findFirst().orElseThrow();
+  }
+
+  @Test
+  void reportsUsageAndListsUnreachableNodes() {
+    startGlobalService();
+    UsageView usage = client.get("/usage", UsageView.class);
+
+    assertThat(usage.nodes()).hasSize(1);
+    UsageView.Node node = usage.nodes().getFirst();
+    assertThat(node.name()).isEqualTo("node-1");
+    assertThat(node.cores()).isEqualTo(4);
+    assertThat(node.cpu()).isEqualTo(1);
+    assertThat(node.tasks())
+        .containsExactly(
+            new UsageView.Task(
+                taskOn(InMemoryManager.SELF).id().toString(), 0.25, 10_000_000, null, 1000, 0));
+    assertThat(usage.missing())
+        .containsExactly(
+            new UsageView.UnresponsiveNode(
+                InMemoryManager.OTHER.toString(), "node-2", "node node-2 is unreachable"));
+  }
+
+  @Test
+  void timesOutNodeThatStallsMidResponse() {
+    startGlobalService();
+    UnixListener.listen(
+            vertx,
+            hangingSocket,
+            request -> {
+              request.response().setChunked(true).write("{");
+              // Trickle data so that an idle timeout never fires.
+              vertx.setPeriodic(500, _ -> request.response().write(" "));
+            })
+        .await();
+    hangs = true;
+    UsageView usage = client.get("/usage", UsageView.class);
+    assertThat(usage.nodes()).extracting(UsageView.Node::name).containsExactly("node-1");
+    assertThat(usage.missing())
+        .extracting(UsageView.UnresponsiveNode::reason)
+        .containsExactly("the node did not report its resource usage within 5 s");
+  }
+
+  @Test
+  void cachesNodeUsageAcrossRequests() {
+    startGlobalService();
+    for (int i = 0; i < 10; i++) {
+      client.get("/usage", UsageView.class);
+    }
+    assertThat(requestCount).hasValue(2);
+    now = now.plusSeconds(5);
+    client.get("/usage", UsageView.class);
+    assertThat(requestCount).hasValue(4);
+  }
+
+  @Test
+  void fetchesTaskHistoryFromItsNode() {
+    startGlobalService();
+    client.get("/usage", UsageView.class);
+    String localTask = taskOn(InMemoryManager.SELF).id().toString();
+    TaskUsageView usage = client.get("/tasks/" + localTask + "/usage", TaskUsageView.class);
+    assertThat(usage.task()).isEqualTo(localTask);
+    assertThat(usage.intervalSeconds()).isEqualTo(10);
+    assertThat(usage.samples()).extracting(TaskUsageView.Sample::cpu).containsOnly(0.25);
+
+    assertError(
+        "/tasks/" + taskOn(InMemoryManager.OTHER).id() + "/usage", ErrorResponse.NODE_UNREACHABLE);
+    assertError("/tasks/x/usage", ErrorResponse.NOT_FOUND);
+  }
+
+  private void assertError(String path, String code) {
+    assertThatThrownBy(() -> client.get(path))
+        .isInstanceOfSatisfying(
+            DaemonException.class, failure -> assertThat(failure.error().code()).isEqualTo(code));
+  }
+
+  @Test
+  void rejectsUsageRequestsWhenNodeIsNotInCluster() {
+    assertError("/usage", ErrorResponse.NOT_MANAGER);
+    assertError("/node/usage", ErrorResponse.NOT_MANAGER);
+  }
+}
