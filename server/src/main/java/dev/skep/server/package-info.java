@@ -2,13 +2,15 @@
  * The {@code skepd} daemon. Each layer depends only on the layers listed after it.
  *
  * <ol>
- * <li>{@code daemon}: settings and wiring.
- * <li>{@code rest}, {@code dockerapi}, {@code dashboard}, {@code prometheus}: independent adapters that parse a request, call an operation and render the result.
- * <li>{@code http}: the local listener, authentication and event streams.
- * <li>{@code ops}: the use cases, and all authorization.
- * <li>{@code engineproxy}: byte-level access to the Docker Engine of any node.
- * <li>{@code cluster} and {@code leader}: membership, node-to-node communication, store access, and jobs that run only on the leader.
- * <li>{@code metrics} and {@code httpclient}: instrumentation and HTTP client utilities.
+ *   <li>{@code daemon}: settings and wiring.
+ *   <li>{@code rest}, {@code dockerapi}, {@code dashboard}, {@code prometheus}: independent
+ *       adapters that parse a request, call an operation and render the result.
+ *   <li>{@code http}: the local listener, authentication and event streams.
+ *   <li>{@code ops}: the use cases, and all authorization.
+ *   <li>{@code engineproxy}: byte-level access to the Docker Engine of any node.
+ *   <li>{@code cluster} and {@code leader}: membership, node-to-node communication, store access,
+ *       and jobs that run only on the leader.
+ *   <li>{@code metrics} and {@code httpclient}: instrumentation and HTTP client utilities.
  * </ol>
  */
 @NullMarked

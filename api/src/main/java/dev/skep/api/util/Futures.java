@@ -13,7 +13,8 @@ public final class Futures {
    */
   public static Throwable unwrap(Throwable failure) {
     Throwable cause = failure.getCause();
-    boolean wrapped = failure instanceof CompletionException || failure instanceof ExecutionException;
+    boolean wrapped =
+        failure instanceof CompletionException || failure instanceof ExecutionException;
     return wrapped && cause != null ? unwrap(cause) : failure;
   }
 }

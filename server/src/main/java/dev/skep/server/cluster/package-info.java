@@ -1,6 +1,4 @@
-/**
- * Cluster membership, certificates, store access, and the connections between nodes.
- */
+/** Cluster membership, certificates, store access, and the connections between nodes. */
 @NullMarked
 package dev.skep.server.cluster;
 

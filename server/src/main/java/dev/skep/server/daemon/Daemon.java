@@ -1,7 +1,5 @@
 package dev.skep.server.daemon;
 
-import dev.skep.server.ops.NodeEndpoints;
-import dev.skep.server.ops.Operations;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.NodeEnvironment;
 import dev.skep.server.cluster.membership.lifecycle.NodeDaemon;
@@ -11,6 +9,9 @@ import dev.skep.server.dashboard.DashboardFiles;
 import dev.skep.server.dockerapi.DockerApi;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.NodeSockets;
+import dev.skep.server.http.UnixListener;
+import dev.skep.server.ops.NodeEndpoints;
+import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.containers.HostTunnelTarget;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
@@ -18,7 +19,6 @@ import dev.skep.server.prometheus.MetricsHandler;
 import dev.skep.server.prometheus.NodeMetrics;
 import dev.skep.server.prometheus.ScrapeTargets;
 import dev.skep.server.rest.NativeApi;
-import dev.skep.server.http.UnixListener;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.netty.channel.EventLoopGroup;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -132,18 +132,19 @@ final class Daemon implements AutoCloseable {
               vertx,
               id -> engines.addressOf(id).thenApply(EngineAddress::toVertx),
               InstantSource.system());
-      NodeEndpoints endpoints = new NodeEndpoints(engines::addressOf, daemons::addressOf, runtimes.engineAddress());
-Operations ops = Operations.of(vertx, node, images, logs, endpoints, InstantSource.system());
-NativeApi rest = new NativeApi(vertx, ops);
-resources.push(rest);
-this.router = rest.router();
+      NodeEndpoints endpoints =
+          new NodeEndpoints(engines::addressOf, daemons::addressOf, runtimes.engineAddress());
+      Operations ops = Operations.of(vertx, node, images, logs, endpoints, InstantSource.system());
+      NativeApi rest = new NativeApi(vertx, ops);
+      resources.push(rest);
+      this.router = rest.router();
       resources.push(
           new NodeMetrics(
               metrics, ops, settings.dataDir(), engineMonitor::imageDisk, Skepd.VERSION));
       MetricsHandler metricsHandler =
           new MetricsHandler(vertx, metrics, ScrapeTargets.of(vertx, ops));
       metricsHandler.addTo(router);
-      
+
       new DashboardFiles().addTo(router);
       DockerApi docker = new DockerApi(vertx, ops, runtimes.engineAddress());
       resources.push(docker);

@@ -1,22 +1,22 @@
 package dev.skep.server.dockerapi;
 
-import dev.skep.server.http.Authentication;
-import dev.skep.server.ops.Authorizer;
-import dev.skep.server.ops.ClusterReader;
-import dev.skep.server.ops.Operations;
-import dev.skep.server.ops.Permission;
-import io.netty.handler.codec.http.HttpResponseStatus;
-import io.vertx.core.http.HttpServerRequest;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineProxy;
+import dev.skep.server.http.Authentication;
 import dev.skep.server.httpclient.BufferedResponse;
+import dev.skep.server.ops.Authorizer;
+import dev.skep.server.ops.ClusterReader;
+import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.Permission;
 import dev.skep.server.ops.logs.LogQuery;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
@@ -29,7 +29,6 @@ import java.util.function.Supplier;
 
 /** Serves the Docker Engine API for one daemon. */
 public final class DockerApi implements AutoCloseable {
-  
 
   /**
    * Maximum size of a request body that is handled on the event loop, in bytes. Larger bodies would
@@ -42,20 +41,17 @@ public final class DockerApi implements AutoCloseable {
   private final LocalEngine engine;
   private final EngineProxy proxy;
   private final ServiceJsonCache serviceJsonCache = new ServiceJsonCache();
-  
 
   /**
    * Creates the API for a node.
    *
    * @param engine the address of the node's container engine, or empty if it has none
    */
-  public DockerApi(
-      Vertx vertx, Operations ops, Optional<EngineAddress> engine) {
+  public DockerApi(Vertx vertx, Operations ops, Optional<EngineAddress> engine) {
     this.vertx = vertx;
     this.ops = ops;
     this.engine = new LocalEngine(vertx, engine);
     this.proxy = new EngineProxy(Optional.empty());
-    
   }
 
   /**
@@ -81,12 +77,10 @@ public final class DockerApi implements AutoCloseable {
     router.routeWithRegex("(?:/v[0-9.]+)?/_ping").handler(this::ping);
     router
         .routeWithRegex(HttpMethod.GET, "(?:/v[0-9.]+)?/events")
-        .handler(context ->
-            events(context, request(context)));
+        .handler(context -> events(context, request(context)));
     router
         .routeWithRegex(HttpMethod.GET, LogHandlers.PATH)
-        .handler(context ->
-            logs(context, request(context)));
+        .handler(context -> logs(context, request(context)));
     for (DockerRoute route : routes()) {
       router
           .routeWithRegex(route.method(), route.pattern())
@@ -101,19 +95,26 @@ public final class DockerApi implements AutoCloseable {
     proxy.close();
   }
 
-/** Checks that the client may use the API, and that its API version is supported. */
-private void checkAccess(RoutingContext context) {
-  Authorizer.require(Authentication.principalOf(context.request()), Permission.NODE_READ);
-  ApiVersion.of(context.request().path()).flatMap(ApiVersion::unsupportedReason).ifPresent(reason -> { throw DockerException.invalid(reason); });
-  context.next();
-}
+  /** Checks that the client may use the API, and that its API version is supported. */
+  private void checkAccess(RoutingContext context) {
+    Authorizer.require(Authentication.principalOf(context.request()), Permission.NODE_READ);
+    ApiVersion.of(context.request().path())
+        .flatMap(ApiVersion::unsupportedReason)
+        .ifPresent(reason -> {
+          throw DockerException.invalid(reason);
+        });
+    context.next();
+  }
 
-private DockerRequest request(RoutingContext context) { return new DockerRequest(context, ops, engine, serviceJsonCache); }
+  private DockerRequest request(RoutingContext context) {
+    return new DockerRequest(context, ops, engine, serviceJsonCache);
+  }
 
-private void passThrough(RoutingContext context) {
-  HttpServerRequest request = context.request();
-  proxy.forward(request, ops.containers().localEngine(Authentication.principalOf(request)), request.uri());
-}
+  private void passThrough(RoutingContext context) {
+    HttpServerRequest request = context.request();
+    proxy.forward(
+        request, ops.containers().localEngine(Authentication.principalOf(request)), request.uri());
+  }
 
   private void handle(RoutingContext context, DockerRoute route) {
     DockerRequest request = request(context);
@@ -181,9 +182,16 @@ private void passThrough(RoutingContext context) {
 
   private void events(RoutingContext context, DockerRequest request) {
     Authorizer.require(request.principal(), Permission.NODE_ENGINE);
-Optional<ClusterReader> reader = request.status().controlAvailable() ? Optional.of(request.reader()) : Optional.empty();
-MergedEvents merged = new MergedEvents(vertx.getOrCreateContext(), context.response(), new ClusterEvents(DockerFilters.parse(request.query("filters"))), MergedEvents.parseTime(request.query("since")), MergedEvents.parseTime(request.query("until")));
-EngineProxy.disableIdleTimeout(context.request());
+    Optional<ClusterReader> reader =
+        request.status().controlAvailable() ? Optional.of(request.reader()) : Optional.empty();
+    MergedEvents merged =
+        new MergedEvents(
+            vertx.getOrCreateContext(),
+            context.response(),
+            new ClusterEvents(DockerFilters.parse(request.query("filters"))),
+            MergedEvents.parseTime(request.query("since")),
+            MergedEvents.parseTime(request.query("until")));
+    EngineProxy.disableIdleTimeout(context.request());
     engine
         .openStream(context.request().uri())
         .onFailure(failure -> fail(context, failure))
@@ -199,12 +207,15 @@ EngineProxy.disableIdleTimeout(context.request());
         });
   }
 
-private void logs(RoutingContext context, DockerRequest request) {
-  LogQuery query = LogHandlers.query(request);
-  Future.fromCompletionStage(request.latestState(), vertx.getOrCreateContext())
-     .map(state -> { LogHandlers.stream(context, request, query, state); return state; })
-     .onFailure(failure -> fail(context, failure));
-}
+  private void logs(RoutingContext context, DockerRequest request) {
+    LogQuery query = LogHandlers.query(request);
+    Future.fromCompletionStage(request.latestState(), vertx.getOrCreateContext())
+        .map(state -> {
+          LogHandlers.stream(context, request, query, state);
+          return state;
+        })
+        .onFailure(failure -> fail(context, failure));
+  }
 
   /**
    * Handles {@code /_ping}. The advertised API version is capped at the engine's version, because

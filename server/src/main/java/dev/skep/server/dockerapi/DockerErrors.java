@@ -24,12 +24,14 @@ final class DockerErrors {
       case NETWORK_EXISTS -> new DockerException(409, message);
       case ALREADY_EXISTS -> new DockerException(409, rpc("AlreadyExists", message));
       // SwarmKit does not set a gRPC status code for these errors.
-      case MALFORMED_CONSTRAINT, NO_QUORUM, CONFLICT -> new DockerException(500, rpc("Unknown", message));
+      case MALFORMED_CONSTRAINT, NO_QUORUM, CONFLICT ->
+          new DockerException(500, rpc("Unknown", message));
       case OUTCOME_UNKNOWN -> new DockerException(500, rpc("DeadlineExceeded", message));
       case COMPACTED -> new DockerException(500, rpc("OutOfRange", message));
       case BAD_TOKEN, CANNOT_SERVE, INTERNAL -> new DockerException(500, message);
       case UNSUPPORTED -> new DockerException(501, rpc("Unimplemented", message));
-      case MEMBERSHIP, NOT_MANAGER, LOADING, LEAVE_REJECTED, TIMEOUT, NODE_UNREACHABLE -> new DockerException(503, message);
+      case MEMBERSHIP, NOT_MANAGER, LOADING, LEAVE_REJECTED, TIMEOUT, NODE_UNREACHABLE ->
+          new DockerException(503, message);
     };
   }
 
@@ -39,5 +41,4 @@ final class DockerErrors {
   static String rpc(String code, String message) {
     return "rpc error: code = " + code + " desc = " + message;
   }
-
 }

@@ -22,8 +22,6 @@ final class DockerException extends RuntimeException {
     return new DockerException(404, message);
   }
 
-
-
   int status() {
     return status;
   }

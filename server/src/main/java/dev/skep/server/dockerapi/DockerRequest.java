@@ -1,13 +1,5 @@
 package dev.skep.server.dockerapi;
 
-import dev.skep.server.cluster.membership.NodeInfo;
-import dev.skep.server.http.Authentication;
-import dev.skep.server.ops.Authorizer;
-import dev.skep.server.ops.ClusterReader;
-import dev.skep.server.ops.Operations;
-import dev.skep.server.ops.Permission;
-import dev.skep.server.ops.Principal;
-import dev.skep.server.ops.ServiceOperations;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.json.JsonReader;
@@ -16,8 +8,16 @@ import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.engineproxy.EngineProxy;
+import dev.skep.server.http.Authentication;
 import dev.skep.server.httpclient.BufferedResponse;
+import dev.skep.server.ops.Authorizer;
+import dev.skep.server.ops.ClusterReader;
+import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.Permission;
+import dev.skep.server.ops.Principal;
+import dev.skep.server.ops.ServiceOperations;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Objects;
@@ -31,13 +31,13 @@ import org.jspecify.annotations.Nullable;
 
 /** A Docker Engine API request, together with the dependencies that handlers need to process it. */
 final class DockerRequest {
-  
+
   private static final long POLL_INTERVAL_MILLIS = 100;
   private static final Set<String> FALSE_VALUES = Set.of("", "0", "no", "false", "none");
 
   private final RoutingContext context;
   private final Operations ops;
-private final Principal principal;
+  private final Principal principal;
   private final LocalEngine engine;
   private final ServiceJsonCache serviceJsonCache;
 
@@ -48,7 +48,7 @@ private final Principal principal;
       ServiceJsonCache serviceJsonCache) {
     this.context = context;
     this.ops = ops;
-this.principal = Authentication.principalOf(context.request());
+    this.principal = Authentication.principalOf(context.request());
     this.engine = engine;
     this.serviceJsonCache = serviceJsonCache;
   }
@@ -71,7 +71,7 @@ this.principal = Authentication.principalOf(context.request());
 
   /** Forwards this request to the local engine. */
   CompletionStage<BufferedResponse> engine() {
-Authorizer.require(principal, Permission.NODE_ENGINE);
+    Authorizer.require(principal, Permission.NODE_ENGINE);
     Buffer body = Objects.requireNonNullElseGet(context.body().buffer(), Buffer::buffer);
     return engine.send(context.request().method(), context.request().uri(), body);
   }
@@ -84,35 +84,40 @@ Authorizer.require(principal, Permission.NODE_ENGINE);
    */
   CompletionStage<BufferedResponse> engine(UnaryOperator<String> uri, UnaryOperator<Buffer> body) {
     Authorizer.require(principal, Permission.NODE_ENGINE);
-EngineProxy.disableIdleTimeout(context.request());
+    EngineProxy.disableIdleTimeout(context.request());
     Buffer rawBody = Objects.requireNonNullElseGet(context.body().buffer(), Buffer::buffer);
     return engine.sendWithoutTimeout(
         context.request().method(), uri.apply(context.request().uri()), body.apply(rawBody));
   }
 
-Operations ops() { return ops; }
+  Operations ops() {
+    return ops;
+  }
 
-/** Returns read access to the cluster. Fails if this node is not an active manager. */
-ClusterReader reader() { return ops.reads().open(principal); }
+  /** Returns read access to the cluster. Fails if this node is not an active manager. */
+  ClusterReader reader() {
+    return ops.reads().open(principal);
+  }
 
-/** Returns this node's membership status. */
-NodeInfo status() { return ops.swarm().status(principal); }
+  /** Returns this node's membership status. */
+  NodeInfo status() {
+    return ops.swarm().status(principal);
+  }
 
-/** Returns the registry credentials that the client sent for an image. */
-ServiceOperations.ImageAuth imageAuth(String image) { return new ServiceOperations.ImageAuth(image, Objects.requireNonNullElse(context.request().getHeader("X-Registry-Auth"), "")); }
+  /** Returns the registry credentials that the client sent for an image. */
+  ServiceOperations.ImageAuth imageAuth(String image) {
+    return new ServiceOperations.ImageAuth(
+        image, Objects.requireNonNullElse(context.request().getHeader("X-Registry-Auth"), ""));
+  }
 
   /** Returns this node's ID, or empty if it is not in a cluster. */
   Optional<Id> localNodeId() {
     return status().node();
   }
 
-
-
-
-
-
-
-Principal principal() { return principal; }
+  Principal principal() {
+    return principal;
+  }
 
   /** Returns the object name or ID from the request path. */
   String ref() {

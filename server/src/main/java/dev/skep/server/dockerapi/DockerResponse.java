@@ -1,11 +1,11 @@
 package dev.skep.server.dockerapi;
 
-import io.netty.handler.codec.http.HttpResponseStatus;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.httpclient.BufferedResponse;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -16,7 +16,6 @@ import java.util.function.Supplier;
  *     response has no body
  */
 record DockerResponse(int status, Optional<Supplier<String>> body) {
-  
 
   static DockerResponse ok(Tree body) {
     return new DockerResponse(200, json(body));

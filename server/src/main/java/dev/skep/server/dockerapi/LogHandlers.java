@@ -39,8 +39,7 @@ final class LogHandlers {
     boolean stdout = request.isSet("stdout");
     boolean stderr = request.isSet("stderr");
     if (!stdout && !stderr) {
-      throw new DockerException(
-          500, "Bad parameters: you must choose at least one stream");
+      throw new DockerException(500, "Bad parameters: you must choose at least one stream");
     }
     return new LogQuery(
         stdout,
@@ -63,13 +62,13 @@ final class LogHandlers {
       }
       return OptionalLong.of(lines);
     } catch (NumberFormatException e) {
-      throw new DockerException(
-          500, "tail value must be a positive integer or \"all\"");
+      throw new DockerException(500, "tail value must be a positive integer or \"all\"");
     }
   }
 
   /** Streams the logs to the client. Must be called on the connection's event loop. */
-  static void stream(RoutingContext context, DockerRequest request, LogQuery query, ClusterState state) {
+  static void stream(
+      RoutingContext context, DockerRequest request, LogQuery query, ClusterState state) {
     LogTarget target =
         context.pathParam("kind").equals("tasks")
             ? task(state, TaskHandlers.task(state, request.ref()))
@@ -88,7 +87,7 @@ final class LogHandlers {
     }
     response.setChunked(true).writeHead();
     LogFrames frames = new LogFrames(response, query, !target.tty(), request.isSet("timestamps"));
-    LogSession session = request.reader().logs( target.tasks(), query, frames);
+    LogSession session = request.reader().logs(target.tasks(), query, frames);
     response.drainHandler(_ -> session.drain());
     response.closeHandler(_ -> session.close());
   }

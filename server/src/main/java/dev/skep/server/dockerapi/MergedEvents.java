@@ -1,12 +1,12 @@
 package dev.skep.server.dockerapi;
 
-import dev.skep.server.ops.ClusterReader;
 import dev.skep.api.state.Revision;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.store.Subscription;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.server.ops.ClusterReader;
 import io.vertx.core.Context;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpServerResponse;

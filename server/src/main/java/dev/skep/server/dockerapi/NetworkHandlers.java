@@ -1,6 +1,5 @@
 package dev.skep.server.dockerapi;
 
-import dev.skep.server.ops.OperationException;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.model.Network;
 import dev.skep.api.state.ClusterState;
@@ -9,6 +8,7 @@ import dev.skep.api.wire.docker.NetworkResponse;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.server.ops.OperationException;
 import dev.skep.server.ops.view.ObjectViews;
 import java.util.ArrayList;
 import java.util.List;
@@ -88,7 +88,8 @@ final class NetworkHandlers {
             PredefinedNetworks.of(it)
                 .map(network -> NetworkResponse.of(ObjectViews.of(it, network))))
         .or(() ->
-            httpRequest.status()
+            httpRequest
+                .status()
                 .cluster()
                 .map(cluster -> PredefinedNetworks.onWorker(cluster, networkIds.managedNetworks())))
         .orElse(Stream.empty());
@@ -179,8 +180,12 @@ final class NetworkHandlers {
             body.at("Labels").stringMap(),
             false,
             spec(body, driver));
-    return httpRequest.ops().resources().createNetwork(httpRequest.principal(), desired).thenApply(report -> {
-String id = report.changes().getFirst().id();
+    return httpRequest
+        .ops()
+        .resources()
+        .createNetwork(httpRequest.principal(), desired)
+        .thenApply(report -> {
+          String id = report.changes().getFirst().id();
           return DockerResponse.created(
               new JsonObjectBuilder().put("Id", Tree.of(id)).put("Warning", Tree.of("")));
         });
@@ -193,13 +198,13 @@ String id = report.changes().getFirst().id();
   private static void requireManager(DockerRequest httpRequest) {
     try {
       httpRequest.reader();
-} catch (RuntimeException e) {
-OperationException cause = OperationException.of(e);
-throw switch (cause.reason()) {
-case NOT_MANAGER, LOADING -> new DockerException(403, cause.dockerMessage());
-default -> cause;
-};
-}
+    } catch (RuntimeException e) {
+      OperationException cause = OperationException.of(e);
+      throw switch (cause.reason()) {
+        case NOT_MANAGER, LOADING -> new DockerException(403, cause.dockerMessage());
+        default -> cause;
+      };
+    }
   }
 
   private static Network.Spec spec(Mapping body, String driver) {
@@ -226,7 +231,12 @@ default -> cause;
             (state, networkIds) -> state.flatMap(it -> find(it, networkIds, httpRequest.ref())))
         .thenCompose(found ->
             found.isPresent()
-                ? httpRequest.ops().resources().removeWhenReleased(httpRequest.principal(), Kind.NETWORK, found.get().id().toString()).thenApply(_ -> DockerResponse.noContent())
+                ? httpRequest
+                    .ops()
+                    .resources()
+                    .removeWhenReleased(
+                        httpRequest.principal(), Kind.NETWORK, found.get().id().toString())
+                    .thenApply(_ -> DockerResponse.noContent())
                 : httpRequest.engine().thenApply(DockerResponse::of));
   }
 }

@@ -58,7 +58,10 @@ final class NodeHandlers {
     Node.Availability availability =
         parseEnum("Availability", spec.text("Availability"), Node.Availability.values());
     Map<String, String> labels = spec.at("Labels").stringMap();
-    return httpRequest.ops().nodes().replace(httpRequest.principal(), httpRequest.ref(), version, role, availability, labels)
+    return httpRequest
+        .ops()
+        .nodes()
+        .replace(httpRequest.principal(), httpRequest.ref(), version, role, availability, labels)
         .thenApply(_ -> DockerResponse.ok());
   }
 
@@ -75,7 +78,10 @@ final class NodeHandlers {
 
   private static CompletionStage<DockerResponse> remove(DockerRequest httpRequest) {
     boolean force = httpRequest.isSet("force");
-    return httpRequest.ops().nodes().remove(httpRequest.principal(), httpRequest.ref(), force)
+    return httpRequest
+        .ops()
+        .nodes()
+        .remove(httpRequest.principal(), httpRequest.ref(), force)
         .thenApply(_ -> DockerResponse.ok());
   }
 }

@@ -1,6 +1,5 @@
 package dev.skep.server.dockerapi;
 
-import java.util.Optional;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.Config;
@@ -15,6 +14,7 @@ import dev.skep.server.ops.view.ObjectViews;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** Handles the {@code /secrets} and {@code /configs} endpoints. */
@@ -39,7 +39,8 @@ final class PayloadHandlers {
         create("/configs/create", Kind.CONFIG),
         update("/secrets/{ref}/update", Kind.SECRET),
         update("/configs/{ref}/update", Kind.CONFIG),
-        remove("/secrets/{ref}", Kind.SECRET), remove("/configs/{ref}", Kind.CONFIG));
+        remove("/secrets/{ref}", Kind.SECRET),
+        remove("/configs/{ref}", Kind.CONFIG));
   }
 
   private static DockerRoute list(String path, Kind kind) {
@@ -83,7 +84,10 @@ final class PayloadHandlers {
                   spec.at("Labels").stringMap(),
                   spec.mappingOrEmpty("Templating").text("Name"),
                   spec.text("Data"));
-          return httpRequest.ops().resources().createPayload(httpRequest.principal(), kind, desired)
+          return httpRequest
+              .ops()
+              .resources()
+              .createPayload(httpRequest.principal(), kind, desired)
               .thenApply(changes ->
                   DockerResponse.created(
                       new JsonObjectBuilder()
@@ -103,13 +107,35 @@ final class PayloadHandlers {
           Mapping spec =
               httpRequest.body("swarm." + (kind == Kind.SECRET ? "SecretSpec" : "ConfigSpec"));
           Map<String, String> labels = spec.at("Labels").stringMap();
-          Optional<Bytes> content = Optional.of(spec.text("Data")).filter(data -> !data.isEmpty()).map(PayloadHandlers::decodeData);
-return httpRequest.ops().resources().relabelPayload(httpRequest.principal(), kind, httpRequest.ref(), version, spec.text("Name"), content, labels)
+          Optional<Bytes> content =
+              Optional.of(spec.text("Data"))
+                  .filter(data -> !data.isEmpty())
+                  .map(PayloadHandlers::decodeData);
+          return httpRequest
+              .ops()
+              .resources()
+              .relabelPayload(
+                  httpRequest.principal(),
+                  kind,
+                  httpRequest.ref(),
+                  version,
+                  spec.text("Name"),
+                  content,
+                  labels)
               .thenApply(_ -> DockerResponse.ok());
         });
   }
 
-private static DockerRoute remove(String path, Kind kind) { return DockerRoute.delete(path, httpRequest -> httpRequest.ops().resources().removeWhenReleased(httpRequest.principal(), kind, httpRequest.ref()).thenApply(_ -> DockerResponse.noContent())); }
+  private static DockerRoute remove(String path, Kind kind) {
+    return DockerRoute.delete(
+        path,
+        httpRequest ->
+            httpRequest
+                .ops()
+                .resources()
+                .removeWhenReleased(httpRequest.principal(), kind, httpRequest.ref())
+                .thenApply(_ -> DockerResponse.noContent()));
+  }
 
   /**
    * Decodes base64 data. The error message must start like that of older Docker versions, because

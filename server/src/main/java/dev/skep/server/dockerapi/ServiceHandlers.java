@@ -63,7 +63,10 @@ final class ServiceHandlers {
         DockerRoute.delete(
             "/services/{ref}",
             httpRequest ->
-                httpRequest.ops().services().remove(httpRequest.principal(), httpRequest.ref())
+                httpRequest
+                    .ops()
+                    .services()
+                    .remove(httpRequest.principal(), httpRequest.ref())
                     .thenApply(_ -> DockerResponse.ok())));
   }
 
@@ -181,7 +184,18 @@ final class ServiceHandlers {
     return NetworkIdMap.withClusterIds(httpRequest, readSpec(httpRequest))
         .thenApply(spec -> ServiceCodec.read(spec, REJECT_INVALID_FIELDS))
         .thenCompose(desired ->
-            httpRequest.ops().services().createFromSpec(httpRequest.principal(), httpRequest.imageAuth(desired.task().container().image()), state -> ReferenceResolver.toModel(state, desired, Optional.empty()))).thenApply(id -> DockerResponse.created(new JsonObjectBuilder().put("ID", Tree.of(id.toString())).put("Warnings", Scalar.NULL_VALUE)));
+            httpRequest
+                .ops()
+                .services()
+                .createFromSpec(
+                    httpRequest.principal(),
+                    httpRequest.imageAuth(desired.task().container().image()),
+                    state -> ReferenceResolver.toModel(state, desired, Optional.empty())))
+        .thenApply(id ->
+            DockerResponse.created(
+                new JsonObjectBuilder()
+                    .put("ID", Tree.of(id.toString()))
+                    .put("Warnings", Scalar.NULL_VALUE)));
   }
 
   /**
@@ -250,7 +264,17 @@ final class ServiceHandlers {
     Mapping spec = rollback ? Mapping.empty(Position.NONE) : readSpec(httpRequest);
     return NetworkIdMap.withClusterIds(httpRequest, spec)
         .thenCompose(desired ->
-            httpRequest.ops().services().replace(httpRequest.principal(), httpRequest.ref(), version, httpRequest.imageAuth(image(desired)), rollback ? Optional.empty() : Optional.of(state -> current -> toUpdatedSpec(state, desired, current))))
+            httpRequest
+                .ops()
+                .services()
+                .replace(
+                    httpRequest.principal(),
+                    httpRequest.ref(),
+                    version,
+                    httpRequest.imageAuth(image(desired)),
+                    rollback
+                        ? Optional.empty()
+                        : Optional.of(state -> current -> toUpdatedSpec(state, desired, current))))
         .thenApply(_ ->
             DockerResponse.ok(new JsonObjectBuilder().put("Warnings", Scalar.NULL_VALUE).build()));
   }

@@ -49,7 +49,10 @@ final class SwarmHandlers {
         DockerRoute.post(
             "/swarm/leave",
             httpRequest ->
-                httpRequest.ops().swarm().leave(httpRequest.principal(), httpRequest.isSet("force"))
+                httpRequest
+                    .ops()
+                    .swarm()
+                    .leave(httpRequest.principal(), httpRequest.isSet("force"))
                     .thenApply(_ -> DockerResponse.ok())),
         DockerRoute.post("/swarm/update", SwarmHandlers::update),
         DockerRoute.get(
@@ -65,13 +68,19 @@ final class SwarmHandlers {
   }
 
   private static CompletionStage<DockerResponse> inspect(DockerRequest httpRequest) {
-    
+
     return httpRequest
         .latestState()
         .thenCompose(state ->
-            httpRequest.ops().swarm().joinToken(httpRequest.principal(), Node.Role.WORKER, false)
+            httpRequest
+                .ops()
+                .swarm()
+                .joinToken(httpRequest.principal(), Node.Role.WORKER, false)
                 .thenCombine(
-                    httpRequest.ops().swarm().joinToken(httpRequest.principal(), Node.Role.MANAGER, false),
+                    httpRequest
+                        .ops()
+                        .swarm()
+                        .joinToken(httpRequest.principal(), Node.Role.MANAGER, false),
                     (worker, manager) ->
                         DockerResponse.ok(
                             ClusterResponse.of(ObjectViews.of(cluster(state)))
@@ -113,7 +122,10 @@ final class SwarmHandlers {
             body.text("ForceNewCluster").equals("true"),
             availability(body),
             spec);
-    return httpRequest.ops().swarm().init(httpRequest.principal(), request)
+    return httpRequest
+        .ops()
+        .swarm()
+        .init(httpRequest.principal(), request)
         .thenApply(node -> DockerResponse.ok(Tree.of(node.toString())));
   }
 
@@ -210,7 +222,11 @@ final class SwarmHandlers {
             body.text("ListenAddr"),
             body.text("DataPathAddr"),
             availability(body));
-    return httpRequest.ops().swarm().join(httpRequest.principal(), request).thenApply(_ -> DockerResponse.ok());
+    return httpRequest
+        .ops()
+        .swarm()
+        .join(httpRequest.principal(), request)
+        .thenApply(_ -> DockerResponse.ok());
   }
 
   private static CompletionStage<DockerResponse> update(DockerRequest httpRequest) {
@@ -220,7 +236,14 @@ final class SwarmHandlers {
       throw DockerException.invalid("swarm spec must be named \"default\"");
     }
     rejectUnsupported(body);
-    return httpRequest.ops().swarm().update(httpRequest.principal(), version, body.at("Labels").stringMap(), spec -> settings(body, spec))
+    return httpRequest
+        .ops()
+        .swarm()
+        .update(
+            httpRequest.principal(),
+            version,
+            body.at("Labels").stringMap(),
+            spec -> settings(body, spec))
         .thenCompose(
             _ -> rotateTokenIfRequested(httpRequest, "rotateWorkerToken", Node.Role.WORKER))
         .thenCompose(

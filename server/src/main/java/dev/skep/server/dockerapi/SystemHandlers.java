@@ -42,7 +42,11 @@ final class SystemHandlers {
                 ? DockerResponse.ok(
                     info.with(
                         "Swarm",
-                        ClusterResponse.membership(request.ops().swarm().info(request.principal(), NodeInfo::dockerError))
+                        ClusterResponse.membership(
+                                request
+                                    .ops()
+                                    .swarm()
+                                    .info(request.principal(), NodeInfo::dockerError))
                             .mapValue("Cluster", cluster -> withTlsInfo(request, cluster))))
                 : DockerResponse.of(reply));
   }

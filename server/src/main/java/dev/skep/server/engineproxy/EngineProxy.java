@@ -62,16 +62,12 @@ public final class EngineProxy implements AutoCloseable {
     forward(request, engine, request.uri());
   }
 
-
-
-
-
   /**
- * Forwards a request to the given engine, or responds with status 503 if there is none.
- *
- * @param uri the URI to send instead of the request's own
- */
-public void forward(HttpServerRequest request, Optional<EngineAddress> address, String uri) {
+   * Forwards a request to the given engine, or responds with status 503 if there is none.
+   *
+   * @param uri the URI to send instead of the request's own
+   */
+  public void forward(HttpServerRequest request, Optional<EngineAddress> address, String uri) {
     request.pause();
     ChannelHandlerContext client =
         ((HttpServerConnection) request.connection()).channelHandlerContext();

@@ -1,7 +1,7 @@
 package dev.skep.server.engineproxy;
 
-import io.netty.handler.codec.http.HttpResponseStatus;
 import dev.skep.api.wire.codec.ApiCodec;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 

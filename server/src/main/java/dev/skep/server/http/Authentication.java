@@ -19,29 +19,41 @@ import org.jspecify.annotations.Nullable;
 public final class Authentication {
   private Authentication() {}
 
-  /** Returns the sender of a request. Managers and clients of the local socket are administrators. */
+  /**
+   * Returns the sender of a request. Managers and clients of the local socket are administrators.
+   */
   public static Principal principalOf(HttpServerRequest request) {
     if (request.isSSL()) {
       return ClusterTls.peerIdentity(request.connection().sslSession())
-          .map(node -> new Principal("node " + node.node(), node.isManager() ? Principal.Role.ADMIN : Principal.Role.NONE))
+          .map(node ->
+              new Principal(
+                  "node " + node.node(),
+                  node.isManager() ? Principal.Role.ADMIN : Principal.Role.NONE))
           .orElse(Principal.ANONYMOUS);
     }
     return request.connection().localAddress().isDomainSocket()
-        ? new Principal("local", Principal.Role.ADMIN, () -> unixUser(request)) : Principal.ANONYMOUS;
+        ? new Principal("local", Principal.Role.ADMIN, () -> unixUser(request))
+        : Principal.ANONYMOUS;
   }
 
   private static String unixUser(HttpServerRequest request) {
-    @Nullable UnixDomainPrincipal process = HttpExchanges.channel(request).config().getOption(NioChannelOption.of(ExtendedSocketOptions.SO_PEERCRED));
+    @Nullable UnixDomainPrincipal process =
+        HttpExchanges.channel(request)
+            .config()
+            .getOption(NioChannelOption.of(ExtendedSocketOptions.SO_PEERCRED));
     return process == null ? "local" : "user " + process.user().getName();
   }
 
-  /** Responds with status 403, before the body is read, if the client may not use this node's APIs. */
+  /**
+   * Responds with status 403, before the body is read, if the client may not use this node's APIs.
+   */
   public static void requireAccess(RoutingContext context) {
     try {
       Authorizer.require(principalOf(context.request()), Permission.NODE_READ);
     } catch (OperationException e) {
       ErrorResponse body = ErrorResponse.of(ErrorResponse.REJECTED, String.valueOf(e.getMessage()));
-      HttpExchanges.sendJson(context.response(), HttpResponseStatus.FORBIDDEN.code(), ApiCodec.encode(body));
+      HttpExchanges.sendJson(
+          context.response(), HttpResponseStatus.FORBIDDEN.code(), ApiCodec.encode(body));
       return;
     }
     context.next();
@@ -54,6 +66,7 @@ public final class Authentication {
    */
   public static boolean isSameOrigin(HttpServerRequest request) {
     String origin = request.getHeader("Origin");
-    return origin == null || origin.replaceFirst("^https?://", "").equals(request.getHeader("Host"));
+    return origin == null
+        || origin.replaceFirst("^https?://", "").equals(request.getHeader("Host"));
   }
 }

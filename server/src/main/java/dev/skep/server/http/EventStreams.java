@@ -19,7 +19,7 @@ import java.util.Map;
  * text messages are not compressed.
  */
 public final class EventStreams {
-private EventStreams() {}
+  private EventStreams() {}
 
   /** Returns whether the request is a WebSocket upgrade. */
   public static boolean isWebSocketRequest(HttpServerRequest request) {
@@ -150,5 +150,4 @@ private EventStreams() {}
       socket.closeHandler(_ -> action.run());
     }
   }
-
 }

@@ -14,7 +14,9 @@ public final class HttpExchanges {
     return ((HttpServerConnection) request.connection()).channelHandlerContext().channel();
   }
 
-  /** Sends a JSON response, unless a response has already started or the client has disconnected. */
+  /**
+   * Sends a JSON response, unless a response has already started or the client has disconnected.
+   */
   public static void sendJson(HttpServerResponse response, int status, String json) {
     if (!response.headWritten() && !response.closed()) {
       response.setStatusCode(status).putHeader("Content-Type", "application/json").end(json + "\n");

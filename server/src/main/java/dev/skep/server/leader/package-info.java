@@ -1,6 +1,4 @@
-/**
- * Jobs that perform I/O and run only on the leader.
- */
+/** Jobs that perform I/O and run only on the leader. */
 @NullMarked
 package dev.skep.server.leader;
 

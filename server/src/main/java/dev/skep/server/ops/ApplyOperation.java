@@ -1,6 +1,5 @@
 package dev.skep.server.ops;
 
-import dev.skep.api.util.Futures;
 import dev.skep.admission.Admission;
 import dev.skep.admission.applyset.ApplyOptions;
 import dev.skep.admission.decision.RejectedException;
@@ -11,6 +10,7 @@ import dev.skep.admission.registry.StagedLogins;
 import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.Problem;
+import dev.skep.api.util.Futures;
 import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.controllers.images.ImagePinning;
@@ -23,10 +23,10 @@ import dev.skep.manifests.Source;
 import dev.skep.manifests.kinds.ApplySetReader;
 import dev.skep.manifests.kinds.ManifestFile;
 import dev.skep.manifests.support.Feature;
-import dev.skep.manifests.tree.Dialect;
+import dev.skep.manifests.tree.ParseMode;
+import dev.skep.server.cluster.policy.PolicyProblems;
 import dev.skep.server.cluster.store.RequestLogins;
 import dev.skep.server.ops.images.ImageLookup;
-import dev.skep.server.cluster.policy.PolicyProblems;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
@@ -45,10 +45,11 @@ import java.util.stream.Stream;
  */
 record ApplyOperation(
     ChangeRequest change, ImageLookup images, ApplyRequest applyRequest, RequestLogins logins) {
-/** Applies the manifest files of the request's stack or apply set. */
-static CompletionStage<ChangeReport> execute(ChangeRequest change, ImageLookup images, ApplyRequest files) {
- return new ApplyOperation(change, images, files, RequestLogins.of(files.logins())).apply();
-}
+  /** Applies the manifest files of the request's stack or apply set. */
+  static CompletionStage<ChangeReport> execute(
+      ChangeRequest change, ImageLookup images, ApplyRequest files) {
+    return new ApplyOperation(change, images, files, RequestLogins.of(files.logins())).apply();
+  }
 
   private boolean isSet() {
     return !change.set().isEmpty();
@@ -59,7 +60,8 @@ static CompletionStage<ChangeReport> execute(ChangeRequest change, ImageLookup i
       throw Rejection.invalid("'files' must contain at least one manifest");
     }
     return switch (read()) {
-      case ReadResult.Rejected rejected -> throw OperationException.invalidManifest(rejected.problems());
+      case ReadResult.Rejected rejected ->
+          throw OperationException.invalidManifest(rejected.problems());
       case ReadResult.Accepted accepted -> {
         checkPolicies(accepted);
         yield resolveImages(accepted.state()).thenCompose(pinning -> submit(accepted, pinning));
@@ -74,7 +76,8 @@ static CompletionStage<ChangeReport> execute(ChangeRequest change, ImageLookup i
   private static void checkPolicies(ReadResult.Accepted accepted) {
     List<Problem> problems = PolicyProblems.of(accepted.state().policies());
     if (!problems.isEmpty()) {
-      throw OperationException.invalidManifest(Stream.concat(accepted.problems().stream(), problems.stream()).toList());
+      throw OperationException.invalidManifest(
+          Stream.concat(accepted.problems().stream(), problems.stream()).toList());
     }
   }
 
@@ -118,8 +121,6 @@ static CompletionStage<ChangeReport> execute(ChangeRequest change, ImageLookup i
       throw Rejection.invalid("the content of " + file.path() + " is not valid base64");
     }
   }
-
-
 
   private CompletionStage<ImagePinning> resolveImages(DesiredObjects state) {
     ResolveImageMode mode =

@@ -25,7 +25,8 @@ public final class Authorizer {
     boolean granted =
         switch (principal.role()) {
           case ADMIN -> true;
-          case MONITOR -> permission == Permission.NODE_READ || permission == Permission.CLUSTER_READ;
+          case MONITOR ->
+              permission == Permission.NODE_READ || permission == Permission.CLUSTER_READ;
           case NONE -> false;
         };
     if (!granted) {
@@ -48,6 +49,7 @@ public final class Authorizer {
 
   /** Starts a request that changes the cluster's desired state. */
   ChangeRequest change(Principal principal) {
-    return new ChangeRequest(cluster(principal, Permission.CLUSTER_WRITE), principal.name(), "", "", _ -> Position.NONE);
+    return new ChangeRequest(
+        cluster(principal, Permission.CLUSTER_WRITE), principal.name(), "", "", _ -> Position.NONE);
   }
 }

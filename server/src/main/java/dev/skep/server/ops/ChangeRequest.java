@@ -60,8 +60,10 @@ record ChangeRequest(
           Kind.NOTIFICATION,
           Kind.SERVICE);
 
-/** Returns a copy of this request for a stack or an apply set. One of the names is empty. */
-ChangeRequest withTarget(String newStack, String newSet) { return new ChangeRequest(cluster, actor, newStack, newSet, locator); }
+  /** Returns a copy of this request for a stack or an apply set. One of the names is empty. */
+  ChangeRequest withTarget(String newStack, String newSet) {
+    return new ChangeRequest(cluster, actor, newStack, newSet, locator);
+  }
 
   /**
    * Returns a copy of this request that uses the given function to map policy violations to file
@@ -80,17 +82,24 @@ ChangeRequest withTarget(String newStack, String newSet) { return new ChangeRequ
         severity, position.file(), position.line(), position.column(), violation.describe());
   }
 
-/** Runs an admission operation and commits the result, without building a report. */
-CompletionStage<SubmitResult> submit(AdmissionFunction admission) { return cluster.submit(actor, admission); }
+  /** Runs an admission operation and commits the result, without building a report. */
+  CompletionStage<SubmitResult> submit(AdmissionFunction admission) {
+    return cluster.submit(actor, admission);
+  }
 
-/** Returns the ID of the object of a kind that a request created. */
-static Id createdId(SubmitResult result, Kind kind) {
- return result.admitted().changes().stream().filter(change -> change.kind() == kind).findFirst()
-   .flatMap(change -> result.committed().state().idByName(kind, change.name())).orElseThrow();
-}
+  /** Returns the ID of the object of a kind that a request created. */
+  static Id createdId(SubmitResult result, Kind kind) {
+    return result.admitted().changes().stream()
+        .filter(change -> change.kind() == kind)
+        .findFirst()
+        .flatMap(change -> result.committed().state().idByName(kind, change.name()))
+        .orElseThrow();
+  }
 
-/** Runs an admission operation and commits the result. */
-CompletionStage<ChangeReport> commit(AdmissionFunction admission) { return commit(admission, _ -> List.of()); }
+  /** Runs an admission operation and commits the result. */
+  CompletionStage<ChangeReport> commit(AdmissionFunction admission) {
+    return commit(admission, _ -> List.of());
+  }
 
   /**
    * Runs an admission operation and commits the result, computing the warnings from the outcome.

@@ -49,8 +49,11 @@ public final class ClusterReader {
 
   /** Returns the latest state, or the local state if the cluster has no quorum. */
   public CompletionStage<ClusterState> latestOrLocal() {
-    return latest().exceptionallyCompose(failure -> Futures.unwrap(failure) instanceof StoreException.NoQuorum
-        ? CompletableFuture.completedStage(state()) : CompletableFuture.failedStage(failure));
+    return latest()
+        .exceptionallyCompose(failure ->
+            Futures.unwrap(failure) instanceof StoreException.NoQuorum
+                ? CompletableFuture.completedStage(state())
+                : CompletableFuture.failedStage(failure));
   }
 
   /** Returns the view of a config, including its decrypted content. */

@@ -43,14 +43,18 @@ public final class ContainerOperations {
   public record Location(String container, CompletionStage<EngineAddress> engine) {}
 
   /** Creates an exec instance in a task's container. */
-  public CompletionStage<ExecView> createExec(Principal principal, String task, ExecRequest request) {
-    TaskContainer container = audited(principal, task, "exec " + String.join(" ", request.command()));
-    return engineOf(container).thenCompose(engine -> execClient.createExec(engine, container.id(), request));
+  public CompletionStage<ExecView> createExec(
+      Principal principal, String task, ExecRequest request) {
+    TaskContainer container =
+        audited(principal, task, "exec " + String.join(" ", request.command()));
+    return engineOf(container)
+        .thenCompose(engine -> execClient.createExec(engine, container.id(), request));
   }
 
   /** Returns the status of an exec instance. */
   public CompletionStage<ExecView> inspectExec(Principal principal, String task, String exec) {
-    return engineOf(container(principal, task)).thenCompose(engine -> execClient.inspectExec(engine, exec));
+    return engineOf(container(principal, task))
+        .thenCompose(engine -> execClient.inspectExec(engine, exec));
   }
 
   /** Returns the address of the daemon that starts a task's exec instances. */
@@ -73,7 +77,10 @@ public final class ContainerOperations {
   /** Opens a tunnel to a port in a task's container. */
   public CompletionStage<PendingTunnel> forwardPort(Principal principal, String task, int port) {
     TaskContainer container = audited(principal, task, "connection to port " + port);
-    return authorizer.node(principal, Permission.CLUSTER_EXEC).tunnels().toPort(container.node(), new ContainerPort(container.id(), port))
+    return authorizer
+        .node(principal, Permission.CLUSTER_EXEC)
+        .tunnels()
+        .toPort(container.node(), new ContainerPort(container.id(), port))
         .exceptionally(failure -> {
           throw new UnreachableException(container.name() + ": " + failure.getMessage());
         });
@@ -85,7 +92,10 @@ public final class ContainerOperations {
     return endpoints.localEngine();
   }
 
-  /** Sends SIGHUP to the terminal of an exec instance on this host, after its client has disconnected. */
+  /**
+   * Sends SIGHUP to the terminal of an exec instance on this host, after its client has
+   * disconnected.
+   */
   public void hangUp(Principal principal, String exec) {
     localEngine(principal).ifPresent(engine -> terminalHangup.onDisconnect(engine, exec));
   }
@@ -95,15 +105,22 @@ public final class ContainerOperations {
   }
 
   private TaskContainer container(Principal principal, String task) {
-    return TaskContainer.of(authorizer.cluster(principal, Permission.CLUSTER_EXEC).store().state(), task);
+    return TaskContainer.of(
+        authorizer.cluster(principal, Permission.CLUSTER_EXEC).store().state(), task);
   }
 
   private TaskContainer audited(Principal principal, String task, String action) {
     TaskContainer container = container(principal, task);
     // Replace control characters to prevent log injection.
     String line = action.replaceAll("\\p{Cc}", " ");
-    AUDIT.atInfo().addKeyValue("by", principal.auditName().get()).addKeyValue("task", container.name()).addKeyValue("id", container.task())
-        .log("{}", line.length() > MAX_AUDIT_LENGTH ? line.substring(0, MAX_AUDIT_LENGTH) + "…" : line);
+    AUDIT
+        .atInfo()
+        .addKeyValue("by", principal.auditName().get())
+        .addKeyValue("task", container.name())
+        .addKeyValue("id", container.task())
+        .log(
+            "{}",
+            line.length() > MAX_AUDIT_LENGTH ? line.substring(0, MAX_AUDIT_LENGTH) + "…" : line);
     return container;
   }
 }

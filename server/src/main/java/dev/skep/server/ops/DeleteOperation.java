@@ -1,8 +1,5 @@
 package dev.skep.server.ops;
 
-import dev.skep.server.cluster.store.AdmissionFunction;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import dev.skep.admission.Admission;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
@@ -10,12 +7,15 @@ import dev.skep.api.model.Stack;
 import dev.skep.api.state.Change;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.value.Kind;
+import dev.skep.server.cluster.store.AdmissionFunction;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Removes a network, secret or config. Docker tools remove services and then immediately remove the
@@ -30,7 +30,8 @@ final class DeleteOperation {
    */
   private static final Duration TASK_STOP_TIMEOUT = Duration.ofSeconds(30);
 
-private static final Executor POLL_DELAY = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
+  private static final Executor POLL_DELAY =
+      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
 
   private final ChangeRequest change;
   private final Kind kind;
@@ -38,17 +39,12 @@ private static final Executor POLL_DELAY = CompletableFuture.delayedExecutor(100
   private final AdmissionFunction operation;
   private final long startedNanos = System.nanoTime();
 
-
-
-  DeleteOperation(
-      ChangeRequest change, Kind kind, String ref, AdmissionFunction operation) {
+  DeleteOperation(ChangeRequest change, Kind kind, String ref, AdmissionFunction operation) {
     this.change = change;
     this.kind = kind;
     this.ref = ref;
     this.operation = operation;
   }
-
-
 
   CompletionStage<Void> remove() {
     return change

@@ -11,4 +11,7 @@ import java.util.Optional;
  * @param daemons resolves the address of each node's daemon API
  * @param localEngine the address of this host's engine, or empty if it has none
  */
-public record NodeEndpoints(EngineAddressResolver engines, EngineAddressResolver daemons, Optional<EngineAddress> localEngine) {}
+public record NodeEndpoints(
+    EngineAddressResolver engines,
+    EngineAddressResolver daemons,
+    Optional<EngineAddress> localEngine) {}

@@ -17,15 +17,17 @@ import java.util.concurrent.CompletionStage;
 
 /** Changes the cluster's nodes, which are identified by ID, ID prefix or hostname. */
 public final class NodeOperations {
-private final Authorizer authorizer;
+  private final Authorizer authorizer;
 
-NodeOperations(Authorizer authorizer) {
-this.authorizer = authorizer;
-}
+  NodeOperations(Authorizer authorizer) {
+    this.authorizer = authorizer;
+  }
 
   /** Changes a node's role, availability or individual labels, and returns the updated node. */
   public CompletionStage<NodeView> update(Principal principal, String ref, NodeUpdate update) {
-    return authorizer.change(principal).submit((state, request) -> {
+    return authorizer
+        .change(principal)
+        .submit((state, request) -> {
           requireLabels(ObjectLookup.node(state, ref), update.labelsToRemove());
           return Admission.updateNode(state, request, ref, update);
         })
@@ -48,19 +50,37 @@ this.authorizer = authorizer;
     }
   }
 
-
-  /** Replaces a node's role, availability and labels, provided that it still has the given version. */
-  public CompletionStage<?> replace(Principal principal, String ref, long version, Node.Role role, Node.Availability availability, Map<String, String> labels) {
-    return authorizer.change(principal).submit((state, request) -> {
-      Node node = ObjectLookup.node(state, ref);
-      OperationException.requireVersion(node, version);
-      List<String> removed = node.meta().labels().keySet().stream().filter(label -> !labels.containsKey(label)).toList();
-      return Admission.updateNode(state, request, node.id().toString(), new NodeUpdate(Optional.of(role), Optional.of(availability), labels, removed));
-    });
+  /**
+   * Replaces a node's role, availability and labels, provided that it still has the given version.
+   */
+  public CompletionStage<?> replace(
+      Principal principal,
+      String ref,
+      long version,
+      Node.Role role,
+      Node.Availability availability,
+      Map<String, String> labels) {
+    return authorizer
+        .change(principal)
+        .submit((state, request) -> {
+          Node node = ObjectLookup.node(state, ref);
+          OperationException.requireVersion(node, version);
+          List<String> removed =
+              node.meta().labels().keySet().stream()
+                  .filter(label -> !labels.containsKey(label))
+                  .toList();
+          return Admission.updateNode(
+              state,
+              request,
+              node.id().toString(),
+              new NodeUpdate(Optional.of(role), Optional.of(availability), labels, removed));
+        });
   }
 
   /** Removes a node. Without {@code force}, the node must be down. */
   public CompletionStage<ChangeReport> remove(Principal principal, String ref, boolean force) {
-    return authorizer.change(principal).commit((state, request) -> Admission.removeNode(state, request, ref, force));
+    return authorizer
+        .change(principal)
+        .commit((state, request) -> Admission.removeNode(state, request, ref, force));
   }
 }

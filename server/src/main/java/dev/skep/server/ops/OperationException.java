@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A classified failure of an operation. Adapters pass every failure to {@link #of}, and map only the
- * {@link Reason} to their own status codes.
+ * A classified failure of an operation. Adapters pass every failure to {@link #of}, and map only
+ * the {@link Reason} to their own status codes.
  */
 public final class OperationException extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -23,9 +23,31 @@ public final class OperationException extends RuntimeException {
 
   /** The classes of failure that at least one API distinguishes. */
   public enum Reason {
-    DENIED, NOT_FOUND, AMBIGUOUS, ALREADY_EXISTS, NETWORK_EXISTS, INVALID, INVALID_MANIFEST, MALFORMED_CONSTRAINT,
-    FAILED_PRECONDITION, UNSUPPORTED, CONFLICT, NO_QUORUM, OUTCOME_UNKNOWN, COMPACTED, MEMBERSHIP, NOT_MANAGER,
-    LOADING, BAD_ADDRESS, BAD_TOKEN, TOKEN_REJECTED, LEAVE_REJECTED, TIMEOUT, CANNOT_SERVE, NODE_UNREACHABLE, INTERNAL
+    DENIED,
+    NOT_FOUND,
+    AMBIGUOUS,
+    ALREADY_EXISTS,
+    NETWORK_EXISTS,
+    INVALID,
+    INVALID_MANIFEST,
+    MALFORMED_CONSTRAINT,
+    FAILED_PRECONDITION,
+    UNSUPPORTED,
+    CONFLICT,
+    NO_QUORUM,
+    OUTCOME_UNKNOWN,
+    COMPACTED,
+    MEMBERSHIP,
+    NOT_MANAGER,
+    LOADING,
+    BAD_ADDRESS,
+    BAD_TOKEN,
+    TOKEN_REJECTED,
+    LEAVE_REJECTED,
+    TIMEOUT,
+    CANNOT_SERVE,
+    NODE_UNREACHABLE,
+    INTERNAL
   }
 
   private final Reason reason;
@@ -36,7 +58,8 @@ public final class OperationException extends RuntimeException {
     this(reason, message, dockerMessage, List.of());
   }
 
-  private OperationException(Reason reason, String message, String dockerMessage, List<ManifestProblem> problems) {
+  private OperationException(
+      Reason reason, String message, String dockerMessage, List<ManifestProblem> problems) {
     // These are expected outcomes, so skip the cost of capturing a stack trace.
     super(message, null, false, false);
     this.reason = reason;
@@ -46,7 +69,8 @@ public final class OperationException extends RuntimeException {
 
   static OperationException invalidManifest(List<Problem> problems) {
     String first = problems.isEmpty() ? "invalid manifest" : problems.getFirst().toString();
-    return new OperationException(Reason.INVALID_MANIFEST, first, first, problems.stream().map(ManifestProblem::of).toList());
+    return new OperationException(
+        Reason.INVALID_MANIFEST, first, first, problems.stream().map(ManifestProblem::of).toList());
   }
 
   /** Rejects an update that is based on another version of the object. */
@@ -57,7 +81,10 @@ public final class OperationException extends RuntimeException {
   }
 
   private static OperationException conflict(String message) {
-    return new OperationException(Reason.CONFLICT, message + "; the object is being modified concurrently, try again", "update out of sequence");
+    return new OperationException(
+        Reason.CONFLICT,
+        message + "; the object is being modified concurrently, try again",
+        "update out of sequence");
   }
 
   /** Classifies a failure. An unexpected one is logged in full and gets a generic message. */
@@ -66,11 +93,19 @@ public final class OperationException extends RuntimeException {
       case OperationException classified -> classified;
       case RejectedException rejected -> fromRejection(rejected.rejection());
       case StoreException store -> fromStore(store);
-      case LifecycleException lifecycle -> new OperationException(reasonOf(lifecycle), String.valueOf(lifecycle.getMessage()), lifecycle.dockerMessage());
-      case UnreachableException unreachable -> withMessage(Reason.NODE_UNREACHABLE, String.valueOf(unreachable.getMessage()));
+      case LifecycleException lifecycle ->
+          new OperationException(
+              reasonOf(lifecycle),
+              String.valueOf(lifecycle.getMessage()),
+              lifecycle.dockerMessage());
+      case UnreachableException unreachable ->
+          withMessage(Reason.NODE_UNREACHABLE, String.valueOf(unreachable.getMessage()));
       case Throwable unexpected -> {
         LOG.error("request failed with an internal error", unexpected);
-        yield new OperationException(Reason.INTERNAL, "internal error; see the skepd log for details", "internal error in skepd; see the daemon log for details");
+        yield new OperationException(
+            Reason.INTERNAL,
+            "internal error; see the skepd log for details",
+            "internal error in skepd; see the daemon log for details");
       }
     };
   }
@@ -88,7 +123,8 @@ public final class OperationException extends RuntimeException {
           case Rejection.NetworkExists _ -> Reason.NETWORK_EXISTS;
           case Rejection.Invalid _ -> Reason.INVALID;
           case Rejection.MalformedConstraint _ -> Reason.MALFORMED_CONSTRAINT;
-          case Rejection.FailedPrecondition _, Rejection.Temporary _, Rejection.Forbidden _ -> Reason.FAILED_PRECONDITION;
+          case Rejection.FailedPrecondition _, Rejection.Temporary _, Rejection.Forbidden _ ->
+              Reason.FAILED_PRECONDITION;
           case Rejection.Unsupported _ -> Reason.UNSUPPORTED;
         };
     String hint = rejection.hint().isEmpty() ? "" : "\n" + rejection.hint();
@@ -100,9 +136,15 @@ public final class OperationException extends RuntimeException {
     return switch (failure) {
       case StoreException.Conflict _ -> conflict(message);
       case StoreException.Rejected _ -> withMessage(Reason.FAILED_PRECONDITION, message);
-      case StoreException.NotLeader _ -> withMessage(Reason.NO_QUORUM, StoreException.NoQuorum.MESSAGE);
-      case StoreException.NoQuorum _ -> new OperationException(Reason.NO_QUORUM, message, StoreException.NoQuorum.MESSAGE);
-      case StoreException.OutcomeUnknown _ -> new OperationException(Reason.OUTCOME_UNKNOWN, message + "; the change may have been applied; check before retrying", "context deadline exceeded");
+      case StoreException.NotLeader _ ->
+          withMessage(Reason.NO_QUORUM, StoreException.NoQuorum.MESSAGE);
+      case StoreException.NoQuorum _ ->
+          new OperationException(Reason.NO_QUORUM, message, StoreException.NoQuorum.MESSAGE);
+      case StoreException.OutcomeUnknown _ ->
+          new OperationException(
+              Reason.OUTCOME_UNKNOWN,
+              message + "; the change may have been applied; check before retrying",
+              "context deadline exceeded");
       case StoreException.Compacted _ -> withMessage(Reason.COMPACTED, message);
     };
   }

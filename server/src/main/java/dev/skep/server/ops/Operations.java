@@ -9,11 +9,24 @@ import io.vertx.core.Vertx;
 import java.time.InstantSource;
 
 /** All use cases of the daemon, grouped by the kind of object that they act on. */
-public record Operations(ReadOperations reads, SwarmOperations swarm, NodeOperations nodes, ServiceOperations services,
-    StackOperations stacks, ResourceOperations resources, ContainerOperations containers, UsageOperations usage) {
+public record Operations(
+    ReadOperations reads,
+    SwarmOperations swarm,
+    NodeOperations nodes,
+    ServiceOperations services,
+    StackOperations stacks,
+    ResourceOperations resources,
+    ContainerOperations containers,
+    UsageOperations usage) {
 
   /** Creates the operations of a node. */
-  public static Operations of(Vertx vertx, NodeLifecycle lifecycle, ImageLookup images, ClusterLogs logs, NodeEndpoints endpoints, InstantSource clock) {
+  public static Operations of(
+      Vertx vertx,
+      NodeLifecycle lifecycle,
+      ImageLookup images,
+      ClusterLogs logs,
+      NodeEndpoints endpoints,
+      InstantSource clock) {
     Authorizer authorizer = new Authorizer(lifecycle);
     return new Operations(
         new ReadOperations(authorizer, logs, new ObjectFeed(vertx)),

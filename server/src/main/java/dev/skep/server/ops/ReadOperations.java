@@ -9,15 +9,15 @@ import java.util.Optional;
 
 /** Grants read access to objects, tasks, events and container logs. */
 public final class ReadOperations {
-private final Authorizer authorizer;
-private final ClusterLogs logs;
-private final ObjectFeed objects;
+  private final Authorizer authorizer;
+  private final ClusterLogs logs;
+  private final ObjectFeed objects;
 
-ReadOperations(Authorizer authorizer, ClusterLogs logs, ObjectFeed objects) {
-this.authorizer = authorizer;
-this.logs = logs;
-this.objects = objects;
-}
+  ReadOperations(Authorizer authorizer, ClusterLogs logs, ObjectFeed objects) {
+    this.authorizer = authorizer;
+    this.logs = logs;
+    this.objects = objects;
+  }
 
   /** Returns a reader. Fails if this node is not an active manager. */
   public ClusterReader open(Principal principal) {

@@ -25,25 +25,39 @@ import java.util.function.Function;
 
 /** Changes the resources that services use: networks, secrets, configs and registry logins. */
 public final class ResourceOperations {
-private final Authorizer authorizer;
+  private final Authorizer authorizer;
 
-ResourceOperations(Authorizer authorizer) {
-this.authorizer = authorizer;
-}
+  ResourceOperations(Authorizer authorizer) {
+    this.authorizer = authorizer;
+  }
 
   /** Creates a cluster network. */
   public CompletionStage<ChangeReport> createNetwork(Principal principal, DesiredNetwork desired) {
-    return authorizer.change(principal).commit((state, request) -> Admission.createNetwork(state, request, desired));
+    return authorizer
+        .change(principal)
+        .commit((state, request) -> Admission.createNetwork(state, request, desired));
   }
 
-  /** Creates a secret or config. Admission runs before the content is staged, so a rejected request stores nothing. */
-  public CompletionStage<ChangeReport> createPayload(Principal principal, Kind kind, PayloadView.CreateRequest body) {
+  /**
+   * Creates a secret or config. Admission runs before the content is staged, so a rejected request
+   * stores nothing.
+   */
+  public CompletionStage<ChangeReport> createPayload(
+      Principal principal, Kind kind, PayloadView.CreateRequest body) {
     ChangeRequest change = authorizer.change(principal);
     Bytes content = content(body);
-    Function<PayloadVersion, AdmissionFunction> create = version -> (state, request) ->
-        Admission.createPayload(state, request, new NewPayload(kind, body.name(), body.labels(), body.templateDriver(), version));
-    PayloadVersion unstaged = new PayloadVersion(change.cluster().digest(content), new Id(0, 0), content.length());
-    return change.commitOrPreview(true, create.apply(unstaged), List.of())
+    Function<PayloadVersion, AdmissionFunction> create =
+        version ->
+            (state, request) ->
+                Admission.createPayload(
+                    state,
+                    request,
+                    new NewPayload(
+                        kind, body.name(), body.labels(), body.templateDriver(), version));
+    PayloadVersion unstaged =
+        new PayloadVersion(change.cluster().digest(content), new Id(0, 0), content.length());
+    return change
+        .commitOrPreview(true, create.apply(unstaged), List.of())
         .thenCompose(_ -> change.cluster().stage(change.actor(), content))
         .thenCompose(version -> change.commit(create.apply(version)));
   }
@@ -56,20 +70,27 @@ this.authorizer = authorizer;
     }
   }
 
-
   /**
    * Replaces the labels of a secret or config, provided that it still has the given version.
    *
    * @param name must equal the current name
    * @param content must be empty or equal the current content
    */
-  public CompletionStage<?> relabelPayload(Principal principal, Kind kind, String ref, long version, String name, Optional<Bytes> content, Map<String, String> labels) {
+  public CompletionStage<?> relabelPayload(
+      Principal principal,
+      Kind kind,
+      String ref,
+      long version,
+      String name,
+      Optional<Bytes> content,
+      Map<String, String> labels) {
     ChangeRequest change = authorizer.change(principal);
     Optional<String> digest = content.map(change.cluster()::digest);
     return change.submit((state, request) -> {
       Payload payload = ObjectLookup.named(state, kind, Payload.class, ref);
       OperationException.requireVersion(payload, version);
-      if (!name.equals(payload.meta().name()) || !digest.stream().allMatch(payload.versions().getLast().digest()::equals)) {
+      if (!name.equals(payload.meta().name())
+          || !digest.stream().allMatch(payload.versions().getLast().digest()::equals)) {
         throw Rejection.invalid("only updates to Labels are allowed");
       }
       return Admission.relabelPayload(state, request, payload, labels);
@@ -83,28 +104,36 @@ this.authorizer = authorizer;
 
   /** Removes a network, secret or config, after waiting for the stopping tasks that use it. */
   public CompletionStage<Void> removeWhenReleased(Principal principal, Kind kind, String ref) {
-    return new DeleteOperation(authorizer.change(principal), kind, ref, removal(kind, ref)).remove();
+    return new DeleteOperation(authorizer.change(principal), kind, ref, removal(kind, ref))
+        .remove();
   }
 
   private static AdmissionFunction removal(Kind kind, String ref) {
-    return (state, request) -> switch (kind) {
-      case NETWORK -> Admission.removeNetwork(state, request, ref);
-      case SECRET -> Admission.removeSecret(state, request, ref);
-      case CONFIG -> Admission.removeConfig(state, request, ref);
-      default -> throw new IllegalArgumentException("not a network, secret or config: " + kind);
-    };
+    return (state, request) ->
+        switch (kind) {
+          case NETWORK -> Admission.removeNetwork(state, request, ref);
+          case SECRET -> Admission.removeSecret(state, request, ref);
+          case CONFIG -> Admission.removeConfig(state, request, ref);
+          default -> throw new IllegalArgumentException("not a network, secret or config: " + kind);
+        };
   }
 
   /** Stores the credentials for a registry in the cluster. */
   public CompletionStage<ChangeReport> logIn(Principal principal, RegistryView.Login login) {
     ChangeRequest change = authorizer.change(principal);
     RegistryName registry = RegistryName.of(login.registry());
-    return RequestLogins.of(List.of(login)).stage(change.cluster(), change.actor())
-        .thenCompose(staged -> change.commit((state, request) -> Admission.logInToRegistry(state, request, registry, staged)));
+    return RequestLogins.of(List.of(login))
+        .stage(change.cluster(), change.actor())
+        .thenCompose(staged ->
+            change.commit(
+                (state, request) -> Admission.logInToRegistry(state, request, registry, staged)));
   }
 
   /** Deletes the cluster's credentials for a registry. */
   public CompletionStage<ChangeReport> logOut(Principal principal, String registry) {
-    return authorizer.change(principal).commit((state, request) -> Admission.logOutOfRegistry(state, request, RegistryName.of(registry)));
+    return authorizer
+        .change(principal)
+        .commit((state, request) ->
+            Admission.logOutOfRegistry(state, request, RegistryName.of(registry)));
   }
 }

@@ -35,21 +35,22 @@ import org.slf4j.LoggerFactory;
 
 /** Changes services, which are identified by ID, ID prefix or name. */
 public final class ServiceOperations {
-private static final Logger LOG = LoggerFactory.getLogger(ServiceOperations.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ServiceOperations.class);
 
-private final Authorizer authorizer;
-private final ImageLookup images;
+  private final Authorizer authorizer;
+  private final ImageLookup images;
 
-ServiceOperations(Authorizer authorizer, ImageLookup images) {
-this.authorizer = authorizer;
-this.images = images;
-}
+  ServiceOperations(Authorizer authorizer, ImageLookup images) {
+    this.authorizer = authorizer;
+    this.images = images;
+  }
 
   /** Creates a service from command-line flags, and pins its image to a digest. */
-public CompletionStage<ChangeReport> create(Principal principal, ServiceView.CreateRequest body) {
+  public CompletionStage<ChangeReport> create(Principal principal, ServiceView.CreateRequest body) {
     ServiceSpec desired =
         buildSpec(() -> ServiceChange.create(body.image(), body.args(), body.flags()));
-    return withImage(principal,
+    return withImage(
+        principal,
         RequestLogins.of(body.logins()),
         ServiceChange.imageToResolve(body.image(), body.flags()),
         pinning -> {
@@ -61,8 +62,10 @@ public CompletionStage<ChangeReport> create(Principal principal, ServiceView.Cre
   /**
    * Updates a service. The flags are applied to the service spec that is current at commit time.
    */
-  public CompletionStage<ChangeReport> update(Principal principal, String ref, ServiceView.UpdateRequest body) {
-    return withImage(principal,
+  public CompletionStage<ChangeReport> update(
+      Principal principal, String ref, ServiceView.UpdateRequest body) {
+    return withImage(
+        principal,
         RequestLogins.of(body.logins()),
         ServiceChange.imageToResolve("", body.flags()),
         pinning -> {
@@ -76,21 +79,27 @@ public CompletionStage<ChangeReport> create(Principal principal, ServiceView.Cre
   }
 
   /** Resolves the image, if there is one, and then runs the admission operation. */
-  private CompletionStage<ChangeReport> withImage(Principal principal,
+  private CompletionStage<ChangeReport> withImage(
+      Principal principal,
       RequestLogins logins,
       Optional<String> image,
       Function<ImagePinning, AdmissionFunction> admissionFactory) {
     ChangeRequest change = authorizer.change(principal);
     return image
         .map(name ->
-            images
-                .find(
-                    Set.of(name),
-                    ResolveImageMode.ALWAYS,
-                    logins.withClusterFallback(change.cluster())))
+            images.find(
+                Set.of(name),
+                ResolveImageMode.ALWAYS,
+                logins.withClusterFallback(change.cluster())))
         .orElseGet(() -> CompletableFuture.completedStage(ImagePinning.none()))
         .thenCompose(pinning ->
-            withLogins(change, logins, admissionFactory.apply(pinning)).thenCompose(admission -> change.commit(admission, result -> Stream.concat(pinning.warnings().stream(), specWarnings(result)).toList())));
+            withLogins(change, logins, admissionFactory.apply(pinning))
+                .thenCompose(admission ->
+                    change.commit(
+                        admission,
+                        result ->
+                            Stream.concat(pinning.warnings().stream(), specWarnings(result))
+                                .toList())));
   }
 
   /** Returns warnings about probable misconfigurations in a created or updated service. */
@@ -123,8 +132,11 @@ public CompletionStage<ChangeReport> create(Principal principal, ServiceView.Cre
   }
 
   /** Sets the number of replicas of a replicated service. */
-public CompletionStage<ServiceView.ScaleResponse> scale(Principal principal, String ref, long replicas) {
-return authorizer.change(principal).submit( (state, request) -> Admission.scale(state, request, ref, replicas))
+  public CompletionStage<ServiceView.ScaleResponse> scale(
+      Principal principal, String ref, long replicas) {
+    return authorizer
+        .change(principal)
+        .submit((state, request) -> Admission.scale(state, request, ref, replicas))
         .thenApply(result -> {
           Service service = ObjectLookup.service(result.committed().state(), ref);
           return new ServiceView.ScaleResponse(
@@ -135,15 +147,18 @@ return authorizer.change(principal).submit( (state, request) -> Admission.scale(
         });
   }
 
-
   /** Restores a service's previous spec. */
   public CompletionStage<ChangeReport> rollback(Principal principal, String ref) {
-    return authorizer.change(principal).commit((state, request) -> Admission.rollbackService(state, request, ref));
+    return authorizer
+        .change(principal)
+        .commit((state, request) -> Admission.rollbackService(state, request, ref));
   }
 
   /** Removes a service. Its tasks stop afterward. */
   public CompletionStage<ChangeReport> remove(Principal principal, String ref) {
-    return authorizer.change(principal).commit((state, request) -> Admission.removeService(state, request, ref));
+    return authorizer
+        .change(principal)
+        .commit((state, request) -> Admission.removeService(state, request, ref));
   }
 
   /**
@@ -162,8 +177,12 @@ return authorizer.change(principal).submit( (state, request) -> Admission.scale(
    *
    * @param spec computes the spec from the state at commit time; must be pure
    */
-  public CompletionStage<Id> createFromSpec(Principal principal, ImageAuth auth, Function<ClusterState, ServiceSpec> spec) {
-    return submit(principal, auth, (state, request) -> Admission.createService(state, request, spec.apply(state)))
+  public CompletionStage<Id> createFromSpec(
+      Principal principal, ImageAuth auth, Function<ClusterState, ServiceSpec> spec) {
+    return submit(
+            principal,
+            auth,
+            (state, request) -> Admission.createService(state, request, spec.apply(state)))
         .thenApply(result -> ChangeRequest.createdId(result, Kind.SERVICE));
   }
 
@@ -172,29 +191,47 @@ return authorizer.change(principal).submit( (state, request) -> Admission.scale(
    *
    * @param edit computes the spec from the state at commit time; empty to restore the previous spec
    */
-  public CompletionStage<?> replace(Principal principal, String ref, long version, ImageAuth auth, Optional<Function<ClusterState, ServiceEdit>> edit) {
-    return submit(principal, auth, (state, request) -> {
-      Service service = ObjectLookup.service(state, ref);
-      OperationException.requireVersion(service, version);
-      String id = service.id().toString();
-      return edit.isPresent() ? Admission.touchService(state, request, id, edit.get().apply(state)) : Admission.rollbackService(state, request, id);
-    });
+  public CompletionStage<?> replace(
+      Principal principal,
+      String ref,
+      long version,
+      ImageAuth auth,
+      Optional<Function<ClusterState, ServiceEdit>> edit) {
+    return submit(
+        principal,
+        auth,
+        (state, request) -> {
+          Service service = ObjectLookup.service(state, ref);
+          OperationException.requireVersion(service, version);
+          String id = service.id().toString();
+          return edit.isPresent()
+              ? Admission.touchService(state, request, id, edit.get().apply(state))
+              : Admission.rollbackService(state, request, id);
+        });
   }
 
-  private CompletionStage<SubmitResult> submit(Principal principal, ImageAuth auth, AdmissionFunction admission) {
+  private CompletionStage<SubmitResult> submit(
+      Principal principal, ImageAuth auth, AdmissionFunction admission) {
     ChangeRequest change = authorizer.change(principal);
     RequestLogins logins = RequestLogins.empty();
     try {
       logins.add(RegistryName.of(ImageName.of(auth.image())), auth.credentials());
     } catch (RejectedException e) {
-      LOG.warn("ignoring invalid registry credentials from {}: {}", principal.name(), e.getMessage());
+      LOG.warn(
+          "ignoring invalid registry credentials from {}: {}", principal.name(), e.getMessage());
     }
     return withLogins(change, logins, admission).thenCompose(change::submit);
   }
 
-  /** Stages registry credentials, and returns an admission function that stores them in the service. */
-  private static CompletionStage<AdmissionFunction> withLogins(ChangeRequest change, RequestLogins logins, AdmissionFunction admission) {
-    return logins.stage(change.cluster(), change.actor())
-        .thenApply(staged -> (state, request) -> staged.applyToSingleService(state, admission.evaluate(state, request)));
+  /**
+   * Stages registry credentials, and returns an admission function that stores them in the service.
+   */
+  private static CompletionStage<AdmissionFunction> withLogins(
+      ChangeRequest change, RequestLogins logins, AdmissionFunction admission) {
+    return logins
+        .stage(change.cluster(), change.actor())
+        .thenApply(staged ->
+            (state, request) ->
+                staged.applyToSingleService(state, admission.evaluate(state, request)));
   }
 }

@@ -15,41 +15,62 @@ import java.util.concurrent.CompletionStage;
 
 /** Applies manifests to stacks and apply sets. A dry run only reports what would change. */
 public final class StackOperations {
-private final Authorizer authorizer;
-private final ImageLookup images;
+  private final Authorizer authorizer;
+  private final ImageLookup images;
 
-StackOperations(Authorizer authorizer, ImageLookup images) {
-this.authorizer = authorizer;
-this.images = images;
-}
+  StackOperations(Authorizer authorizer, ImageLookup images) {
+    this.authorizer = authorizer;
+    this.images = images;
+  }
 
   /** Applies the Compose files of a stack in one transaction. */
-  public CompletionStage<ChangeReport> apply(Principal principal, String stack, ApplyRequest files) {
-    return ApplyOperation.execute(authorizer.change(principal).withTarget(stack, ""), images, files);
+  public CompletionStage<ChangeReport> apply(
+      Principal principal, String stack, ApplyRequest files) {
+    return ApplyOperation.execute(
+        authorizer.change(principal).withTarget(stack, ""), images, files);
   }
 
   /** Applies the manifests of an apply set in one transaction. */
-  public CompletionStage<ChangeReport> applySet(Principal principal, String set, ApplyRequest files) {
+  public CompletionStage<ChangeReport> applySet(
+      Principal principal, String set, ApplyRequest files) {
     return ApplyOperation.execute(authorizer.change(principal).withTarget("", set), images, files);
   }
 
   /** Restores an earlier revision of a stack. */
-  public CompletionStage<ChangeReport> rollback(Principal principal, String stack, StackView.RollbackRequest body) {
+  public CompletionStage<ChangeReport> rollback(
+      Principal principal, String stack, StackView.RollbackRequest body) {
     OptionalLong revision = body.to() == 0 ? OptionalLong.empty() : OptionalLong.of(body.to());
-    return authorizer.change(principal).withTarget(stack, "")
-        .commitOrPreview(body.dryRun(), (state, request) -> Admission.rollbackStack(state, request, stack, revision), List.of());
+    return authorizer
+        .change(principal)
+        .withTarget(stack, "")
+        .commitOrPreview(
+            body.dryRun(),
+            (state, request) -> Admission.rollbackStack(state, request, stack, revision),
+            List.of());
   }
 
   /** Removes a stack and its objects. */
   public CompletionStage<ChangeReport> remove(Principal principal, String stack) {
-    return authorizer.change(principal).withTarget(stack, "").commit((state, request) -> Admission.removeStack(state, request, stack));
+    return authorizer
+        .change(principal)
+        .withTarget(stack, "")
+        .commit((state, request) -> Admission.removeStack(state, request, stack));
   }
 
   /** Removes objects that were created from an apply set's manifests. */
-  public CompletionStage<ChangeReport> removeFromSet(Principal principal, String set, ApplySetDeleteRequest body) {
-    List<ObjectName> objects = body.objects().stream().map(item -> new ObjectName(kind(item.kind()), item.name())).toList();
-    return authorizer.change(principal).withTarget("", set)
-        .commitOrPreview(body.dryRun(), (state, request) -> Admission.removeFromSet(state, request, set, objects), List.of());
+  public CompletionStage<ChangeReport> removeFromSet(
+      Principal principal, String set, ApplySetDeleteRequest body) {
+    List<ObjectName> objects =
+        body.objects().stream()
+            .map(item -> new ObjectName(kind(item.kind()), item.name()))
+            .toList();
+    return authorizer
+        .change(principal)
+        .withTarget("", set)
+        .commitOrPreview(
+            body.dryRun(),
+            (state, request) -> Admission.removeFromSet(state, request, set, objects),
+            List.of());
   }
 
   private static Kind kind(String name) {
@@ -64,5 +85,4 @@ this.images = images;
                     + String.join(
                         ", ", ObjectName.KINDS.stream().map(Kind::displayName).sorted().toList())));
   }
-
 }

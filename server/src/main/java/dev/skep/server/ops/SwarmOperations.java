@@ -1,11 +1,11 @@
 package dev.skep.server.ops;
 
-import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
-import dev.skep.api.model.Cluster;
 import dev.skep.admission.Admission;
 import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.JoinToken;
 import dev.skep.server.cluster.membership.InitRequest;
@@ -22,11 +22,11 @@ import java.util.function.UnaryOperator;
 
 /** Manages this node's membership and the cluster settings. */
 public final class SwarmOperations {
-private final Authorizer authorizer;
+  private final Authorizer authorizer;
 
-SwarmOperations(Authorizer authorizer) {
-this.authorizer = authorizer;
-}
+  SwarmOperations(Authorizer authorizer) {
+    this.authorizer = authorizer;
+  }
 
   /** Returns this node's membership status. */
   public NodeInfo status(Principal principal) {
@@ -40,8 +40,10 @@ this.authorizer = authorizer;
    */
   public DaemonInfo info(Principal principal, Function<NodeInfo, String> error) {
     NodeInfo info = status(principal);
-    Optional<ClusterState> state = info.controlAvailable()
-        ? Optional.of(authorizer.cluster(principal, Permission.CLUSTER_READ).store().state()) : Optional.empty();
+    Optional<ClusterState> state =
+        info.controlAvailable()
+            ? Optional.of(authorizer.cluster(principal, Permission.CLUSTER_READ).store().state())
+            : Optional.empty();
     return InfoViews.of(info, error.apply(info), state);
   }
 
@@ -63,7 +65,8 @@ this.authorizer = authorizer;
   /** Returns the join token for a role, after replacing it if {@code rotate} is set. */
   public CompletionStage<JoinToken> joinToken(Principal principal, Node.Role role, boolean rotate) {
     NodeLifecycle node = authorizer.node(principal, Permission.CLUSTER_CREDENTIALS);
-    return node.joinToken(role, rotate).thenApply(token -> new JoinToken(NodeViews.apiName(role), token, address(node.info())));
+    return node.joinToken(role, rotate)
+        .thenApply(token -> new JoinToken(NodeViews.apiName(role), token, address(node.info())));
   }
 
   /** Returns the address at which this manager accepts agent sessions. */
@@ -75,12 +78,23 @@ this.authorizer = authorizer;
         .orElse(info.address());
   }
 
-
   /** Changes the cluster's labels and settings, provided that it still has the given version. */
-  public CompletionStage<?> update(Principal principal, long version, Map<String, String> labels, UnaryOperator<Cluster.Spec> edit) {
-    return authorizer.change(principal).submit((state, request) -> Admission.updateCluster(state, request, cluster -> {
-      OperationException.requireVersion(cluster, version);
-      return cluster.withMeta(cluster.meta().withLabels(labels)).withSpec(edit.apply(cluster.spec()));
-    }));
+  public CompletionStage<?> update(
+      Principal principal,
+      long version,
+      Map<String, String> labels,
+      UnaryOperator<Cluster.Spec> edit) {
+    return authorizer
+        .change(principal)
+        .submit((state, request) ->
+            Admission.updateCluster(
+                state,
+                request,
+                cluster -> {
+                  OperationException.requireVersion(cluster, version);
+                  return cluster
+                      .withMeta(cluster.meta().withLabels(labels))
+                      .withSpec(edit.apply(cluster.spec()));
+                }));
   }
 }

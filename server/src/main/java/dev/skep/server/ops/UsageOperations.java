@@ -12,17 +12,19 @@ import java.util.concurrent.CompletionStage;
 
 /** Reports the resource usage of nodes and tasks. */
 public final class UsageOperations {
-private final Authorizer authorizer;
-private final ClusterUsage usage;
+  private final Authorizer authorizer;
+  private final ClusterUsage usage;
 
-UsageOperations(Authorizer authorizer, ClusterUsage usage) {
-this.authorizer = authorizer;
-this.usage = usage;
-}
+  UsageOperations(Authorizer authorizer, ClusterUsage usage) {
+    this.authorizer = authorizer;
+    this.usage = usage;
+  }
 
   /** Returns the usage of all nodes, optionally without the potentially large per-task data. */
   public CompletionStage<UsageView> ofCluster(Principal principal, boolean withTasks) {
-    return usage.collect(state(principal)).thenApply(all -> withTasks ? all : UsageViews.withoutTasks(all));
+    return usage
+        .collect(state(principal))
+        .thenApply(all -> withTasks ? all : UsageViews.withoutTasks(all));
   }
 
   /** Returns the last hour's usage of a task on any node. */
@@ -38,7 +40,8 @@ this.usage = usage;
   public UsageView.Node ofLocalNode(Principal principal) {
     NodeLifecycle node = authorizer.node(principal, Permission.NODE_READ);
     NodeInfo info = node.info();
-    return UsageViews.node(info.node().map(Id::toString).orElse(""), info.host().hostname(), node.usage().latest());
+    return UsageViews.node(
+        info.node().map(Id::toString).orElse(""), info.host().hostname(), node.usage().latest());
   }
 
   /** Returns the last hour's usage of a task on this node. May block. */

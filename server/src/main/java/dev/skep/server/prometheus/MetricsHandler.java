@@ -1,8 +1,8 @@
 package dev.skep.server.prometheus;
 
 import dev.skep.server.http.Authentication;
-import io.netty.handler.codec.http.HttpResponseStatus;
 import dev.skep.store.atomix.transport.UnauthenticatedConnections;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.prometheus.metrics.config.EscapingScheme;
 import io.prometheus.metrics.expositionformats.ExpositionFormatWriter;
 import io.prometheus.metrics.expositionformats.OpenMetricsTextFormatWriter;

@@ -1,11 +1,11 @@
 package dev.skep.server.prometheus;
 
-import dev.skep.server.ops.Operations;
-import dev.skep.server.ops.Principal;
 import dev.skep.agent.runtime.ImageStore.DiskUsage;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.metrics.GaugeBuilder;
 import dev.skep.server.metrics.MetricGroup;
+import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.Principal;
 import dev.skep.server.ops.view.NodeViews;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
@@ -123,7 +123,16 @@ public final class NodeMetrics implements AutoCloseable {
     free.addSeries(disk.free(), name);
   }
 
-private Stream<GaugeSnapshot> clusterMetrics() { return ops.swarm().status(Principal.METRICS).leader() ? ops.reads().stateIfAvailable(Principal.METRICS).map(ClusterMetrics::of).orElse(List.of()).stream() : Stream.empty(); }
+  private Stream<GaugeSnapshot> clusterMetrics() {
+    return ops.swarm().status(Principal.METRICS).leader()
+        ? ops
+            .reads()
+            .stateIfAvailable(Principal.METRICS)
+            .map(ClusterMetrics::of)
+            .orElse(List.of())
+            .stream()
+        : Stream.empty();
+  }
 
   @Override
   public void close() {

@@ -1,13 +1,13 @@
 package dev.skep.server.prometheus;
 
-import dev.skep.server.ops.Operations;
-import dev.skep.server.ops.Principal;
-import io.netty.handler.codec.http.HttpResponseStatus;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.Principal;
 import dev.skep.server.ops.view.NodeViews;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
@@ -64,8 +64,13 @@ public final class ScrapeTargets {
     this.manager = manager;
   }
 
-/** Creates the endpoint for the cluster that this node belongs to. */
-public static ScrapeTargets of(Vertx vertx, Operations ops) { return new ScrapeTargets(vertx, () -> ops.reads().stateIfAvailable(Principal.METRICS), () -> ops.swarm().status(Principal.METRICS).role().equals(Optional.of(Node.Role.MANAGER))); }
+  /** Creates the endpoint for the cluster that this node belongs to. */
+  public static ScrapeTargets of(Vertx vertx, Operations ops) {
+    return new ScrapeTargets(
+        vertx,
+        () -> ops.reads().stateIfAvailable(Principal.METRICS),
+        () -> ops.swarm().status(Principal.METRICS).role().equals(Optional.of(Node.Role.MANAGER)));
+  }
 
   /**
    * Handles a request. On an error response, Prometheus keeps its last known targets.
@@ -87,7 +92,11 @@ public static ScrapeTargets of(Vertx vertx, Operations ops) { return new ScrapeT
         .get()
         .ifPresentOrElse(
             clusterState -> respond(request, clusterState, requestedPort),
-            () -> request.response().setStatusCode(HttpResponseStatus.SERVICE_UNAVAILABLE.code()).end(unavailableMessage()));
+            () ->
+                request
+                    .response()
+                    .setStatusCode(HttpResponseStatus.SERVICE_UNAVAILABLE.code())
+                    .end(unavailableMessage()));
   }
 
   private String unavailableMessage() {

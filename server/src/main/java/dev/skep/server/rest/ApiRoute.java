@@ -1,11 +1,11 @@
 package dev.skep.server.rest;
 
-import java.util.function.BiConsumer;
-import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.api.state.ClusterState;
+import dev.skep.server.engineproxy.EngineProxy;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 
 /**
  * An API route, represented as data so that a test can compare the routes with the OpenAPI
@@ -41,27 +41,29 @@ sealed interface ApiRoute {
     static Command of(HttpMethod method, String path, Action action) {
       return new Command(method, path, NativeApi.MAX_BODY_BYTES, action);
     }
-
-
   }
 
-/**
- * A route whose handler writes the response itself, as an event stream or a relayed connection.
- *
- * @param maxBodyBytes the maximum size of the body, which is read before the handler is called; 0
- *     if the handler reads the body itself
- * @param handler called on the connection's event loop
- */
-record Stream(HttpMethod method, String path, long maxBodyBytes, BiConsumer<Sources, RequestContext> handler) implements ApiRoute {
-  Stream(HttpMethod method, String path, BiConsumer<Sources, RequestContext> handler) { this(method, path, 0, handler); }
-}
+  /**
+   * A route whose handler writes the response itself, as an event stream or a relayed connection.
+   *
+   * @param maxBodyBytes the maximum size of the body, which is read before the handler is called; 0
+   *     if the handler reads the body itself
+   * @param handler called on the connection's event loop
+   */
+  record Stream(
+      HttpMethod method,
+      String path,
+      long maxBodyBytes,
+      BiConsumer<Sources, RequestContext> handler)
+      implements ApiRoute {
+    Stream(HttpMethod method, String path, BiConsumer<Sources, RequestContext> handler) {
+      this(method, path, 0, handler);
+    }
+  }
 
-
-
-/** The shared objects that streaming routes use. */
-record Sources(Vertx vertx, WatchEventCache watchEvents, EngineProxy proxy, BrowserTerminal terminals) {}
-
-
+  /** The shared objects that streaming routes use. */
+  record Sources(
+      Vertx vertx, WatchEventCache watchEvents, EngineProxy proxy, BrowserTerminal terminals) {}
 
   /** Builds a response from the cluster state. Called on a worker thread. */
   @FunctionalInterface

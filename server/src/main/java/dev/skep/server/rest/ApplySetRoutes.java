@@ -1,9 +1,9 @@
 package dev.skep.server.rest;
 
-import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
+import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.api.wire.rest.ApplySetDeleteRequest;
 import dev.skep.server.ops.view.ObjectViews;
 import io.vertx.core.http.HttpMethod;
@@ -27,8 +27,25 @@ final class ApplySetRoutes {
             HttpMethod.POST,
             "/sets/{name}",
             StackRoutes.MAX_APPLY_BYTES,
-            context -> context.ops().stacks().applySet(context.principal(), context.pathParam("name"), context.body(ApplyRequest.class))),
-        ApiRoute.Command.of(HttpMethod.POST, "/sets/{name}/removal", context -> context.ops().stacks().removeFromSet(context.principal(), context.pathParam("name"), context.body(ApplySetDeleteRequest.class))));
+            context ->
+                context
+                    .ops()
+                    .stacks()
+                    .applySet(
+                        context.principal(),
+                        context.pathParam("name"),
+                        context.body(ApplyRequest.class))),
+        ApiRoute.Command.of(
+            HttpMethod.POST,
+            "/sets/{name}/removal",
+            context ->
+                context
+                    .ops()
+                    .stacks()
+                    .removeFromSet(
+                        context.principal(),
+                        context.pathParam("name"),
+                        context.body(ApplySetDeleteRequest.class))));
   }
 
   private static ApplySet set(ClusterState state, String name) {
@@ -37,8 +54,4 @@ final class ApplySetRoutes {
         .flatMap(state::applySet)
         .orElseThrow(() -> ApiException.notFound("set " + name + " not found"));
   }
-
-
-
-
 }

@@ -13,7 +13,10 @@ import java.util.concurrent.CompletionStage;
 
 /** API routes for exec, file copy and port forwarding in task containers. */
 final class ContainerRoutes {
-  /** Maximum size of an exec request body. It allows for long commands and many environment variables. */
+  /**
+   * Maximum size of an exec request body. It allows for long commands and many environment
+   * variables.
+   */
   private static final long MAX_COMMAND_BYTES = 1024 * 1024;
 
   private static final int MAX_PORT = 65_535;
@@ -25,14 +28,37 @@ final class ContainerRoutes {
 
   static List<ApiRoute> all() {
     return List.of(
-        new ApiRoute.Command(HttpMethod.POST, "/tasks/{ref}/exec", MAX_COMMAND_BYTES,
-            context -> context.ops().containers().createExec(context.principal(), context.ref(), context.body(ExecRequest.class))),
-        ApiRoute.Command.of(HttpMethod.GET, "/tasks/{ref}/exec/{exec}", context -> context.ops().containers().inspectExec(context.principal(), context.ref(), execId(context))),
-        new ApiRoute.Stream(HttpMethod.POST, "/tasks/{ref}/exec/{exec}/start", ContainerRoutes::startExec),
-        new ApiRoute.Stream(HttpMethod.POST, "/tasks/{ref}/exec/{exec}/resize", ContainerRoutes::resizeExec),
-        new ApiRoute.Stream(HttpMethod.GET, "/tasks/{ref}/exec/{exec}/terminal", ContainerRoutes::openTerminal),
-        new ApiRoute.Stream(HttpMethod.POST, "/node/exec/{exec}/start", ContainerRoutes::startLocalExec),
-        new ApiRoute.Stream(HttpMethod.POST, "/tasks/{ref}/forward", MAX_COMMAND_BYTES, (_, context) -> forwardPort(context)),
+        new ApiRoute.Command(
+            HttpMethod.POST,
+            "/tasks/{ref}/exec",
+            MAX_COMMAND_BYTES,
+            context ->
+                context
+                    .ops()
+                    .containers()
+                    .createExec(
+                        context.principal(), context.ref(), context.body(ExecRequest.class))),
+        ApiRoute.Command.of(
+            HttpMethod.GET,
+            "/tasks/{ref}/exec/{exec}",
+            context ->
+                context
+                    .ops()
+                    .containers()
+                    .inspectExec(context.principal(), context.ref(), execId(context))),
+        new ApiRoute.Stream(
+            HttpMethod.POST, "/tasks/{ref}/exec/{exec}/start", ContainerRoutes::startExec),
+        new ApiRoute.Stream(
+            HttpMethod.POST, "/tasks/{ref}/exec/{exec}/resize", ContainerRoutes::resizeExec),
+        new ApiRoute.Stream(
+            HttpMethod.GET, "/tasks/{ref}/exec/{exec}/terminal", ContainerRoutes::openTerminal),
+        new ApiRoute.Stream(
+            HttpMethod.POST, "/node/exec/{exec}/start", ContainerRoutes::startLocalExec),
+        new ApiRoute.Stream(
+            HttpMethod.POST,
+            "/tasks/{ref}/forward",
+            MAX_COMMAND_BYTES,
+            (_, context) -> forwardPort(context)),
         new ApiRoute.Stream(HttpMethod.HEAD, "/tasks/{ref}/archive", ContainerRoutes::copyFiles),
         new ApiRoute.Stream(HttpMethod.GET, "/tasks/{ref}/archive", ContainerRoutes::copyFiles),
         new ApiRoute.Stream(HttpMethod.PUT, "/tasks/{ref}/archive", ContainerRoutes::copyFiles));
@@ -48,7 +74,11 @@ final class ContainerRoutes {
   }
 
   private static void startExec(ApiRoute.Sources sources, RequestContext context) {
-    relay(sources, context, context.ops().containers().daemonOf(context.principal(), context.ref()), startExecPath(execId(context)));
+    relay(
+        sources,
+        context,
+        context.ops().containers().daemonOf(context.principal(), context.ref()),
+        startExecPath(execId(context)));
   }
 
   /**
@@ -65,25 +95,43 @@ final class ContainerRoutes {
     Principal principal = context.principal();
     String execId = execId(context);
     Optional<EngineAddress> engine = containers.localEngine(principal);
-    HttpExchanges.channel(request).closeFuture().addListener(_ -> containers.hangUp(principal, execId));
+    HttpExchanges.channel(request)
+        .closeFuture()
+        .addListener(_ -> containers.hangUp(principal, execId));
     sources.proxy().forward(request, engine, "/exec/" + execId + "/start");
   }
 
   private static void resizeExec(ApiRoute.Sources sources, RequestContext context) {
     String uri = "/exec/" + execId(context) + "/resize?" + context.routing().request().query();
-    relay(sources, context, context.ops().containers().locate(context.principal(), context.ref()).engine(), uri);
+    relay(
+        sources,
+        context,
+        context.ops().containers().locate(context.principal(), context.ref()).engine(),
+        uri);
   }
 
   private static void openTerminal(ApiRoute.Sources sources, RequestContext context) {
-    CompletionStage<EngineAddress> daemon = context.ops().containers().daemonOf(context.principal(), context.ref());
+    CompletionStage<EngineAddress> daemon =
+        context.ops().containers().daemonOf(context.principal(), context.ref());
     String execId = execId(context);
-    BrowserTerminal.Size size = new BrowserTerminal.Size(parsePositiveInt(context, "h", MAX_TERMINAL_DIMENSION), parsePositiveInt(context, "w", MAX_TERMINAL_DIMENSION));
-    context.routing().request().toWebSocket().onFailure(context.routing()::fail)
+    BrowserTerminal.Size size =
+        new BrowserTerminal.Size(
+            parsePositiveInt(context, "h", MAX_TERMINAL_DIMENSION),
+            parsePositiveInt(context, "w", MAX_TERMINAL_DIMENSION));
+    context
+        .routing()
+        .request()
+        .toWebSocket()
+        .onFailure(context.routing()::fail)
         .onSuccess(browser -> sources.terminals().attach(browser, daemon, execId, size));
   }
 
   private static void forwardPort(RequestContext context) {
-    context.ops().containers().forwardPort(context.principal(), context.ref(), parsePositiveInt(context, "port", MAX_PORT))
+    context
+        .ops()
+        .containers()
+        .forwardPort(
+            context.principal(), context.ref(), parsePositiveInt(context, "port", MAX_PORT))
         .whenComplete((tunnel, failure) -> {
           if (failure == null) {
             tunnel.join(context.routing().request());
@@ -97,7 +145,8 @@ final class ContainerRoutes {
     String text = context.queryParam(name).orElse("");
     int value = text.matches("\\d{1,5}") ? Integer.parseInt(text) : 0;
     if (value < 1 || value > max) {
-      throw ApiException.invalid("invalid %s '%s': must be a number from 1 to %d".formatted(name, text, max));
+      throw ApiException.invalid(
+          "invalid %s '%s': must be a number from 1 to %d".formatted(name, text, max));
     }
     return value;
   }
@@ -105,13 +154,26 @@ final class ContainerRoutes {
   private static void copyFiles(ApiRoute.Sources sources, RequestContext context) {
     HttpServerRequest request = context.routing().request();
     ContainerOperations containers = context.ops().containers();
-    ContainerOperations.Location location = request.method().equals(HttpMethod.HEAD)
-        ? containers.locate(context.principal(), context.ref())
-        : containers.copy(context.principal(), context.ref(), request.getParam("path", ""), request.method().equals(HttpMethod.PUT));
-    relay(sources, context, location.engine(), "/containers/" + location.container() + "/archive?" + request.query());
+    ContainerOperations.Location location =
+        request.method().equals(HttpMethod.HEAD)
+            ? containers.locate(context.principal(), context.ref())
+            : containers.copy(
+                context.principal(),
+                context.ref(),
+                request.getParam("path", ""),
+                request.method().equals(HttpMethod.PUT));
+    relay(
+        sources,
+        context,
+        location.engine(),
+        "/containers/" + location.container() + "/archive?" + request.query());
   }
 
-  private static void relay(ApiRoute.Sources sources, RequestContext context, CompletionStage<EngineAddress> address, String uri) {
+  private static void relay(
+      ApiRoute.Sources sources,
+      RequestContext context,
+      CompletionStage<EngineAddress> address,
+      String uri) {
     HttpServerRequest request = context.routing().request();
     request.pause();
     address.whenComplete((engine, failure) -> {

@@ -1,11 +1,11 @@
 package dev.skep.server.rest;
 
-import dev.skep.server.http.EventStreams;
-import dev.skep.server.ops.ClusterReader;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.TaskLogLine;
+import dev.skep.server.http.EventStreams;
+import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.logs.LogGap;
 import dev.skep.server.ops.logs.LogLine;
@@ -53,8 +53,8 @@ final class LogEvents implements LogSink {
 
   /** Responds to a request with a log stream. */
   static void open(ApiRoute.Sources sources, RequestContext context) {
-RoutingContext request = context.routing();
-if (EventStreams.isWebSocketRequest(request.request())) {
+    RoutingContext request = context.routing();
+    if (EventStreams.isWebSocketRequest(request.request())) {
       request
           .request()
           .pause(); // A request can only be upgraded to a WebSocket before it has ended.
@@ -84,7 +84,7 @@ if (EventStreams.isWebSocketRequest(request.request())) {
         .onFailure(request::fail)
         .onSuccess(sink -> {
           LogEvents events = new LogEvents(sink);
-          LogSession session = reader.logs( tasks, query, events);
+          LogSession session = reader.logs(tasks, query, events);
           long ping = sources.vertx().setPeriodic(PING_INTERVAL_MILLIS, _ -> events.ping());
           sink.onDrain(session::drain);
           sink.onClose(() -> {

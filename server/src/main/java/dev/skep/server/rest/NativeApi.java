@@ -1,5 +1,8 @@
 package dev.skep.server.rest;
 
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.server.http.Authentication;
 import dev.skep.server.http.EventStreams;
@@ -7,19 +10,16 @@ import dev.skep.server.http.HttpExchanges;
 import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.Operations;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import io.vertx.core.http.HttpMethod;
-import java.util.Optional;
-import dev.skep.api.state.ClusterState;
-import dev.skep.api.wire.codec.ApiCodec;
-import dev.skep.api.wire.rest.ErrorResponse;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import io.vertx.ext.web.handler.BodyHandler;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** The daemon's native HTTP API. */
 public final class NativeApi implements AutoCloseable {
@@ -35,21 +35,27 @@ public final class NativeApi implements AutoCloseable {
   /** Default limit for request bodies. It is ample for any request that does not contain files. */
   static final long MAX_BODY_BYTES = 64 * 1024;
 
-
-
   private final Vertx vertx;
   private final Operations ops;
   private final ApiRoute.Sources sources;
 
-/** Creates the API for a node. */
-public NativeApi(Vertx vertx, Operations ops) {
- this.vertx = vertx; this.ops = ops;
- this.sources = new ApiRoute.Sources(vertx, new WatchEventCache(), new EngineProxy(Optional.empty()), new BrowserTerminal(vertx));
-}
+  /** Creates the API for a node. */
+  public NativeApi(Vertx vertx, Operations ops) {
+    this.vertx = vertx;
+    this.ops = ops;
+    this.sources =
+        new ApiRoute.Sources(
+            vertx,
+            new WatchEventCache(),
+            new EngineProxy(Optional.empty()),
+            new BrowserTerminal(vertx));
+  }
 
-/** Closes the connections that are being relayed. */
-@Override
-public void close() { sources.proxy().close(); }
+  /** Closes the connections that are being relayed. */
+  @Override
+  public void close() {
+    sources.proxy().close();
+  }
 
   /** Returns all routes. */
   static List<ApiRoute> routes() {
@@ -60,8 +66,8 @@ public void close() { sources.proxy().close(); }
     routes.addAll(NodeRoutes.all());
     routes.addAll(ApplySetRoutes.all());
     routes.addAll(ObjectRoutes.all());
-routes.addAll(ContainerRoutes.all());
-routes.addAll(UsageRoutes.all());
+    routes.addAll(ContainerRoutes.all());
+    routes.addAll(UsageRoutes.all());
     routes.add(new ApiRoute.Read("/events", EventViews::of));
     routes.add(new ApiRoute.Stream(HttpMethod.GET, "/watch", WatchStream::open));
     routes.add(new ApiRoute.Stream(HttpMethod.GET, "/logs", LogEvents::open));
@@ -86,9 +92,14 @@ routes.addAll(UsageRoutes.all());
                 .handler(BodyHandler.create(false).setBodyLimit(command.maxBodyBytes()))
                 .handler(context -> execute(context, command.action()));
         case ApiRoute.Stream stream -> {
- if (stream.maxBodyBytes() > 0) { mounted.handler(BodyHandler.create(false).setBodyLimit(stream.maxBodyBytes())); }
- mounted.handler(NativeApi::requireSameOrigin).handler(context -> stream.handler().accept(sources, new RequestContext(context, ops)));
-}
+          if (stream.maxBodyBytes() > 0) {
+            mounted.handler(BodyHandler.create(false).setBodyLimit(stream.maxBodyBytes()));
+          }
+          mounted
+              .handler(NativeApi::requireSameOrigin)
+              .handler(
+                  context -> stream.handler().accept(sources, new RequestContext(context, ops)));
+        }
       }
     }
     api.route().handler(NativeApi::noSuchRoute);
@@ -96,8 +107,6 @@ routes.addAll(UsageRoutes.all());
     router.route(PREFIX + "/*").subRouter(api);
     return router;
   }
-
-
 
   /** Rejects cross-origin WebSocket requests, which browsers do not block. */
   private static void requireSameOrigin(RoutingContext context) {
@@ -118,30 +127,34 @@ routes.addAll(UsageRoutes.all());
     fail(context, new ApiException(404, ErrorResponse.of(ErrorResponse.NO_SUCH_ROUTE, message)));
   }
 
-private void read(RoutingContext context, ApiRoute.View view) {
+  private void read(RoutingContext context, ApiRoute.View view) {
     RequestContext request = new RequestContext(context, ops);
     onWorker(request::reader)
         .compose(reader -> readState(reader, request))
-        .compose(state -> onWorker(() -> ApiCodec.encode(view.render(state, request)))
-                .onSuccess(json -> send(context.response().putHeader(REVISION_HEADER, state.revision().toString()), json)))
+        .compose(state ->
+            onWorker(() -> ApiCodec.encode(view.render(state, request)))
+                .onSuccess(json ->
+                    send(
+                        context.response().putHeader(REVISION_HEADER, state.revision().toString()),
+                        json)))
         .onFailure(failure -> fail(context, failure));
   }
 
-  /** Returns the local state, unless the request needs the latest state or a commit that is missing locally. */
+  /**
+   * Returns the local state, unless the request needs the latest state or a commit that is missing
+   * locally.
+   */
   private Future<ClusterState> readState(ClusterReader reader, RequestContext request) {
     ClusterState local = reader.state();
     return request.isSet("fresh") || request.changeRevision().orElse(0) > local.revision().value()
-        ? Future.fromCompletionStage(reader.latest(), vertx.getOrCreateContext()) : Future.succeededFuture(local);
+        ? Future.fromCompletionStage(reader.latest(), vertx.getOrCreateContext())
+        : Future.succeededFuture(local);
   }
 
   /** Sends a successful response. */
   static void send(HttpServerResponse response, String json) {
     HttpExchanges.sendJson(response, HttpResponseStatus.OK.code(), json);
   }
-
-
-
-
 
   private void execute(RoutingContext context, ApiRoute.Action action) {
     RequestContext requestContext = new RequestContext(context, ops);
@@ -156,8 +169,6 @@ private void read(RoutingContext context, ApiRoute.View view) {
     return vertx.executeBlocking(work, false);
   }
 
-
-
   /**
    * Sends the error response for a failed request. A request rejected by the router itself has a
    * status code but no exception.
@@ -167,7 +178,9 @@ private void read(RoutingContext context, ApiRoute.View view) {
     if (context.statusCode() == HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE.code()) {
       String message = "request body is too large for this route";
       fail(
-          context, new ApiException(context.statusCode(), ErrorResponse.of(ErrorResponse.TOO_LARGE, message)));
+          context,
+          new ApiException(
+              context.statusCode(), ErrorResponse.of(ErrorResponse.TOO_LARGE, message)));
     } else if (failure == null) {
       fail(context, ApiException.invalid("request rejected with status " + context.statusCode()));
     } else {

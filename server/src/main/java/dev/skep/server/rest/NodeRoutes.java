@@ -23,12 +23,19 @@ final class NodeRoutes {
             "/nodes/{ref}",
             (state, context) ->
                 NodeViews.detail(
-                    state,
-                    node(state, context, context.ref()),
-                    context.self(),
-                    context.alarms())),
+                    state, node(state, context, context.ref()), context.self(), context.alarms())),
         ApiRoute.Command.of(HttpMethod.PATCH, "/nodes/{ref}", NodeRoutes::update),
-        ApiRoute.Command.of(HttpMethod.DELETE, "/nodes/{ref}", context -> context.ops().nodes().remove(context.principal(), context.nodeRef(context.ref()), context.isSet("force"))));
+        ApiRoute.Command.of(
+            HttpMethod.DELETE,
+            "/nodes/{ref}",
+            context ->
+                context
+                    .ops()
+                    .nodes()
+                    .remove(
+                        context.principal(),
+                        context.nodeRef(context.ref()),
+                        context.isSet("force"))));
   }
 
   /** Resolves a node reference from a request to a node. */
@@ -47,8 +54,4 @@ final class NodeRoutes {
             patch.labelsRemove());
     return context.ops().nodes().update(context.principal(), ref, update);
   }
-
-
-
-
 }

@@ -1,6 +1,5 @@
 package dev.skep.server.rest;
 
-import dev.skep.server.ops.ClusterReader;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.model.Cluster;
@@ -14,6 +13,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.NetworkView;
 import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.api.wire.rest.RegistryView;
+import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.view.ObjectViews;
 import io.vertx.core.http.HttpMethod;
 import java.util.List;
@@ -36,21 +36,25 @@ final class ObjectRoutes {
                     state, Kind.NETWORK, Network.class, found -> ObjectViews.of(state, found))),
         new ApiRoute.Read(
             "/networks/{ref}",
-            (state, context) ->
-                ObjectViews.of(state, ObjectLookup.network(state, context.ref()))),
+            (state, context) -> ObjectViews.of(state, ObjectLookup.network(state, context.ref()))),
         ApiRoute.Command.of(HttpMethod.POST, "/networks", ObjectRoutes::createNetwork),
-        ApiRoute.Command.of(HttpMethod.DELETE, "/networks/{ref}", context -> context.ops().resources().remove(context.principal(), Kind.NETWORK, context.ref())),
+        ApiRoute.Command.of(
+            HttpMethod.DELETE,
+            "/networks/{ref}",
+            context ->
+                context.ops().resources().remove(context.principal(), Kind.NETWORK, context.ref())),
         new ApiRoute.Read(
             "/secrets",
             (state, context) -> ObjectViews.all(state, Kind.SECRET, Secret.class, ObjectViews::of)),
         new ApiRoute.Read(
             "/secrets/{ref}",
-            (state, context) ->
-                ObjectViews.of(ObjectLookup.secret(state, context.ref()))),
+            (state, context) -> ObjectViews.of(ObjectLookup.secret(state, context.ref()))),
         new ApiRoute.Read(
             "/configs",
             (state, context) -> ObjectViews.all(state, Kind.CONFIG, Config.class, ObjectViews::of)),
-        new ApiRoute.Read("/configs/{ref}", (state, context) -> context.reader().view(ObjectLookup.config(state, context.ref()))),
+        new ApiRoute.Read(
+            "/configs/{ref}",
+            (state, context) -> context.reader().view(ObjectLookup.config(state, context.ref()))),
         new ApiRoute.Read("/policies", ObjectRoutes::policies),
         new ApiRoute.Read(
             "/policies/{ref}",
@@ -62,18 +66,32 @@ final class ObjectRoutes {
                 ObjectViews.all(state, Kind.NOTIFICATION, Notification.class, ObjectViews::of)),
         new ApiRoute.Read(
             "/notifications/{ref}",
-            (state, context) ->
-                ObjectViews.of(ObjectLookup.notification(state, context.ref()))),
+            (state, context) -> ObjectViews.of(ObjectLookup.notification(state, context.ref()))),
         new ApiRoute.Read("/registries", (state, context) -> ObjectViews.logins(state)),
-        ApiRoute.Command.of(HttpMethod.POST, "/registries", context -> context.ops().resources().logIn(context.principal(), context.body(RegistryView.Login.class))),
+        ApiRoute.Command.of(
+            HttpMethod.POST,
+            "/registries",
+            context ->
+                context
+                    .ops()
+                    .resources()
+                    .logIn(context.principal(), context.body(RegistryView.Login.class))),
         ApiRoute.Command.of(
             HttpMethod.DELETE,
             "/registries/{ref}",
             context -> context.ops().resources().logOut(context.principal(), context.ref())),
         create("/secrets", Kind.SECRET),
         create("/configs", Kind.CONFIG),
-        ApiRoute.Command.of(HttpMethod.DELETE, "/secrets/{ref}", context -> context.ops().resources().remove(context.principal(), Kind.SECRET, context.ref())),
-        ApiRoute.Command.of(HttpMethod.DELETE, "/configs/{ref}", context -> context.ops().resources().remove(context.principal(), Kind.CONFIG, context.ref())));
+        ApiRoute.Command.of(
+            HttpMethod.DELETE,
+            "/secrets/{ref}",
+            context ->
+                context.ops().resources().remove(context.principal(), Kind.SECRET, context.ref())),
+        ApiRoute.Command.of(
+            HttpMethod.DELETE,
+            "/configs/{ref}",
+            context ->
+                context.ops().resources().remove(context.principal(), Kind.CONFIG, context.ref())));
   }
 
   private static ApiRoute create(String path, Kind kind) {
@@ -82,10 +100,12 @@ final class ObjectRoutes {
         path,
         MAX_PAYLOAD_BYTES,
         context ->
-            context.ops().resources().createPayload(context.principal(), kind, context.body(PayloadView.CreateRequest.class)));
+            context
+                .ops()
+                .resources()
+                .createPayload(
+                    context.principal(), kind, context.body(PayloadView.CreateRequest.class)));
   }
-
-
 
   private static CompletionStage<?> createNetwork(RequestContext context) {
     NetworkView.CreateRequest body = context.body(NetworkView.CreateRequest.class);
@@ -105,8 +125,7 @@ final class ObjectRoutes {
 
   private static Object policies(ClusterState state, RequestContext context) {
     ClusterReader reader = context.reader();
-    return ObjectViews.all(
-        state, Kind.POLICY, Policy.class, policy -> reader.view(state, policy));
+    return ObjectViews.all(state, Kind.POLICY, Policy.class, policy -> reader.view(state, policy));
   }
 
   private static Cluster cluster(ClusterState state) {
@@ -114,6 +133,4 @@ final class ObjectRoutes {
         .cluster()
         .orElseThrow(() -> ApiException.notFound("the cluster has not been initialized yet"));
   }
-
-
 }

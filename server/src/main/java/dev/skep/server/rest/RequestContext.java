@@ -1,13 +1,13 @@
 package dev.skep.server.rest;
 
-import dev.skep.server.http.Authentication;
-import dev.skep.server.ops.ClusterReader;
-import dev.skep.server.ops.Operations;
-import dev.skep.server.ops.Principal;
 import dev.skep.api.Id;
 import dev.skep.api.model.ChangeOutcome;
 import dev.skep.api.model.Service;
 import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.server.http.Authentication;
+import dev.skep.server.ops.ClusterReader;
+import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.Principal;
 import dev.skep.store.atomix.ManagerAlarm;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
@@ -21,19 +21,32 @@ final class RequestContext {
   private final RoutingContext context;
   private final Operations ops;
 
-RequestContext(RoutingContext context, Operations ops) { this.context = context; this.ops = ops; }
+  RequestContext(RoutingContext context, Operations ops) {
+    this.context = context;
+    this.ops = ops;
+  }
 
-RoutingContext routing() { return context; }
+  RoutingContext routing() {
+    return context;
+  }
 
-Operations ops() { return ops; }
+  Operations ops() {
+    return ops;
+  }
 
-Principal principal() { return Authentication.principalOf(context.request()); }
+  Principal principal() {
+    return Authentication.principalOf(context.request());
+  }
 
-/** Returns read access to the cluster. Fails if this node is not an active manager. */
-ClusterReader reader() { return ops.reads().open(principal()); }
+  /** Returns read access to the cluster. Fails if this node is not an active manager. */
+  ClusterReader reader() {
+    return ops.reads().open(principal());
+  }
 
-/** Returns the object name or ID from the request path. */
-String ref() { return pathParam("ref"); }
+  /** Returns the object name or ID from the request path. */
+  String ref() {
+    return pathParam("ref");
+  }
 
   /** Returns the value of a path parameter. */
   String pathParam(String name) {

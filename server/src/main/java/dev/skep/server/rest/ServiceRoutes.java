@@ -23,9 +23,26 @@ final class ServiceRoutes {
     return List.of(
         new ApiRoute.Read("/services", ServiceRoutes::list),
         new ApiRoute.Command(
-            HttpMethod.POST, "/services", MAX_SERVICE_BYTES, context -> context.ops().services().create(context.principal(), context.body(ServiceView.CreateRequest.class))),
+            HttpMethod.POST,
+            "/services",
+            MAX_SERVICE_BYTES,
+            context ->
+                context
+                    .ops()
+                    .services()
+                    .create(context.principal(), context.body(ServiceView.CreateRequest.class))),
         new ApiRoute.Command(
-            HttpMethod.PATCH, "/services/{ref}", MAX_SERVICE_BYTES, context -> context.ops().services().update(context.principal(), context.ref(), context.body(ServiceView.UpdateRequest.class))),
+            HttpMethod.PATCH,
+            "/services/{ref}",
+            MAX_SERVICE_BYTES,
+            context ->
+                context
+                    .ops()
+                    .services()
+                    .update(
+                        context.principal(),
+                        context.ref(),
+                        context.body(ServiceView.UpdateRequest.class))),
         new ApiRoute.Read(
             "/services/{ref}",
             (state, context) ->
@@ -34,10 +51,25 @@ final class ServiceRoutes {
             "/services/{ref}/tasks",
             (state, context) ->
                 TaskViews.all(state, state.tasksOfService(service(state, context).id()))),
-        ApiRoute.Command.of(HttpMethod.POST, "/services/{ref}/scale", context -> context.ops().services().scale(context.principal(), context.ref(), context.body(ServiceView.ScaleRequest.class).replicas())),
         ApiRoute.Command.of(
-            HttpMethod.POST, "/services/{ref}/rollback", context -> context.ops().services().rollback(context.principal(), context.ref())),
-        ApiRoute.Command.of(HttpMethod.DELETE, "/services/{ref}", context -> context.ops().services().remove(context.principal(), context.ref())),
+            HttpMethod.POST,
+            "/services/{ref}/scale",
+            context ->
+                context
+                    .ops()
+                    .services()
+                    .scale(
+                        context.principal(),
+                        context.ref(),
+                        context.body(ServiceView.ScaleRequest.class).replicas())),
+        ApiRoute.Command.of(
+            HttpMethod.POST,
+            "/services/{ref}/rollback",
+            context -> context.ops().services().rollback(context.principal(), context.ref())),
+        ApiRoute.Command.of(
+            HttpMethod.DELETE,
+            "/services/{ref}",
+            context -> context.ops().services().remove(context.principal(), context.ref())),
         new ApiRoute.Read("/tasks", ServiceRoutes::tasks),
         new ApiRoute.Read(
             "/tasks/{ref}",
@@ -74,18 +106,4 @@ final class ServiceRoutes {
           throw ApiException.invalid("task " + ref + " is ambiguous: use a longer ID prefix");
     };
   }
-
-
-
-
-
-
-
-
-
-
-
-
-
-
 }

@@ -1,9 +1,9 @@
 package dev.skep.server.rest;
 
-import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.api.wire.rest.StackView;
 import dev.skep.server.ops.view.ServiceViews;
 import dev.skep.server.ops.view.StackViews;
@@ -31,12 +31,33 @@ final class StackRoutes {
             HttpMethod.POST,
             "/stacks/{name}",
             MAX_APPLY_BYTES,
-            context -> context.ops().stacks().apply(context.principal(), context.pathParam("name"), context.body(ApplyRequest.class))),
-        ApiRoute.Command.of(HttpMethod.DELETE, "/stacks/{name}", context -> context.ops().stacks().remove(context.principal(), context.pathParam("name"))),
+            context ->
+                context
+                    .ops()
+                    .stacks()
+                    .apply(
+                        context.principal(),
+                        context.pathParam("name"),
+                        context.body(ApplyRequest.class))),
+        ApiRoute.Command.of(
+            HttpMethod.DELETE,
+            "/stacks/{name}",
+            context ->
+                context.ops().stacks().remove(context.principal(), context.pathParam("name"))),
         new ApiRoute.Read(
             "/stacks/{name}/revisions",
             (state, context) -> StackViews.revisions(stack(state, context))),
-        ApiRoute.Command.of(HttpMethod.POST, "/stacks/{name}/rollback", context -> context.ops().stacks().rollback(context.principal(), context.pathParam("name"), context.body(StackView.RollbackRequest.class))),
+        ApiRoute.Command.of(
+            HttpMethod.POST,
+            "/stacks/{name}/rollback",
+            context ->
+                context
+                    .ops()
+                    .stacks()
+                    .rollback(
+                        context.principal(),
+                        context.pathParam("name"),
+                        context.body(StackView.RollbackRequest.class))),
         new ApiRoute.Read(
             "/stacks/{name}/services",
             (state, context) ->
@@ -54,10 +75,4 @@ final class StackRoutes {
   private static Stack stack(ClusterState state, RequestContext context) {
     return ObjectLookup.stack(state, context.pathParam("name"));
   }
-
-
-
-
-
-
 }

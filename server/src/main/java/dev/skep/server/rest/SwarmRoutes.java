@@ -25,7 +25,9 @@ final class SwarmRoutes {
         ApiRoute.Command.of(
             HttpMethod.GET,
             "/info",
-            context -> CompletableFuture.completedStage(context.ops().swarm().info(context.principal(), NodeInfo::error))),
+            context ->
+                CompletableFuture.completedStage(
+                    context.ops().swarm().info(context.principal(), NodeInfo::error))),
         ApiRoute.Command.of(HttpMethod.POST, "/swarm/init", SwarmRoutes::init),
         ApiRoute.Command.of(HttpMethod.POST, "/swarm/join", SwarmRoutes::join),
         ApiRoute.Command.of(HttpMethod.POST, "/swarm/leave", SwarmRoutes::leave),
@@ -33,21 +35,23 @@ final class SwarmRoutes {
             HttpMethod.GET,
             "/swarm/join-token",
             context ->
-                token(context,
+                token(
+                    context,
                     EnumParser.parseRole(context.queryParam("role").orElse("worker")),
                     false)),
         ApiRoute.Command.of(
             HttpMethod.POST,
             "/swarm/join-token",
             context ->
-                token(context,
+                token(
+                    context,
                     EnumParser.parseRole(context.body(JoinToken.RotateRequest.class).role()),
                     true)));
   }
 
   private static CompletionStage<?> init(RequestContext context) {
     SwarmInitRequest body = context.body(SwarmInitRequest.class);
-    
+
     InitRequest request =
         new InitRequest(
             body.advertiseAddress(),
@@ -56,7 +60,10 @@ final class SwarmRoutes {
             body.forceNewCluster(),
             EnumParser.parseAvailability(body.availability()),
             spec(body));
-    return context.ops().swarm().init(context.principal(), request)
+    return context
+        .ops()
+        .swarm()
+        .init(context.principal(), request)
         .thenCompose(node ->
             token(context, Node.Role.WORKER, false)
                 .thenApply(token -> new SwarmInitRequest.Response(node.toString(), token)));
@@ -88,7 +95,10 @@ final class SwarmRoutes {
             body.listenAddress(),
             body.dataPathAddress(),
             EnumParser.parseAvailability(body.availability()));
-    return context.ops().swarm().join(context.principal(), request)
+    return context
+        .ops()
+        .swarm()
+        .join(context.principal(), request)
         .thenApply(role -> new SwarmJoinRequest.Response(NodeViews.apiName(role)));
   }
 
@@ -97,7 +107,8 @@ final class SwarmRoutes {
     return context.ops().swarm().leave(context.principal(), force).thenApply(ignored -> Map.of());
   }
 
-private static CompletionStage<JoinToken> token(RequestContext context, Node.Role role, boolean rotate) { return context.ops().swarm().joinToken(context.principal(), role, rotate); }
-
-
+  private static CompletionStage<JoinToken> token(
+      RequestContext context, Node.Role role, boolean rotate) {
+    return context.ops().swarm().joinToken(context.principal(), role, rotate);
+  }
 }

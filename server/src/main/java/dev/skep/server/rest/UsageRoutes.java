@@ -11,10 +11,31 @@ final class UsageRoutes {
 
   static List<ApiRoute> all() {
     return List.of(
-      get("/usage", context -> context.ops().usage().ofCluster(context.principal(), !context.queryParam("tasks").equals(Optional.of("false")))),
-      get("/tasks/{ref}/usage", context -> context.ops().usage().ofTask(context.principal(), context.ref())),
-      get("/node/usage", context -> CompletableFuture.completedStage(context.ops().usage().ofLocalNode(context.principal()))),
-      get("/node/usage/{task}", context -> CompletableFuture.completedStage(context.ops().usage().ofLocalTask(context.principal(), context.pathParam("task")))));
+        get(
+            "/usage",
+            context ->
+                context
+                    .ops()
+                    .usage()
+                    .ofCluster(
+                        context.principal(),
+                        !context.queryParam("tasks").equals(Optional.of("false")))),
+        get(
+            "/tasks/{ref}/usage",
+            context -> context.ops().usage().ofTask(context.principal(), context.ref())),
+        get(
+            "/node/usage",
+            context ->
+                CompletableFuture.completedStage(
+                    context.ops().usage().ofLocalNode(context.principal()))),
+        get(
+            "/node/usage/{task}",
+            context ->
+                CompletableFuture.completedStage(
+                    context
+                        .ops()
+                        .usage()
+                        .ofLocalTask(context.principal(), context.pathParam("task")))));
   }
 
   private static ApiRoute get(String path, ApiRoute.Action action) {

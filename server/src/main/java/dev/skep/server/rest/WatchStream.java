@@ -1,12 +1,12 @@
 package dev.skep.server.rest;
 
-import dev.skep.api.util.Futures;
-import dev.skep.server.http.EventStreams;
-import dev.skep.server.ops.ClusterReader;
 import dev.skep.api.state.Revision;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.store.Subscription;
+import dev.skep.api.util.Futures;
+import dev.skep.server.http.EventStreams;
+import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.watch.EventSink;
 import dev.skep.server.ops.watch.SseEncoder;
 import io.vertx.core.Context;
@@ -64,15 +64,15 @@ final class WatchStream {
 
   /** Responds to a request with a watch stream. */
   static void open(ApiRoute.Sources sources, RequestContext context) {
-HttpServerRequest request = context.routing().request();
-ClusterReader reader = context.reader();
-Revision after = after(request).orElseGet(() -> reader.state().revision());
-boolean objects = Boolean.parseBoolean(request.getParam("objects"));
+    HttpServerRequest request = context.routing().request();
+    ClusterReader reader = context.reader();
+    Revision after = after(request).orElseGet(() -> reader.state().revision());
+    boolean objects = Boolean.parseBoolean(request.getParam("objects"));
     EventStreams.open(request, Map.of(NativeApi.REVISION_HEADER, after.toString()))
         .onFailure(context.routing()::fail)
         .onSuccess(sink -> {
           if (objects) {
-            reader.watchObjects( after, sink);
+            reader.watchObjects(after, sink);
           } else {
             startStream(sources, reader, after, sink);
           }

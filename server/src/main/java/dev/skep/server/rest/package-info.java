@@ -5,7 +5,8 @@
  * <p>The package follows these rules:
  *
  * <ul>
- *   <li>Routes contain no business logic. They translate requests into calls to {@code ops}, and cluster state into views.
+ *   <li>Routes contain no business logic. They translate requests into calls to {@code ops}, and
+ *       cluster state into views.
  *   <li>Decoding and encoding run on worker threads, never on an event loop.
  *   <li>Only {@link dev.skep.server.rest.ApiErrors} maps failures to status codes and messages.
  *       Stack traces are never sent to clients.

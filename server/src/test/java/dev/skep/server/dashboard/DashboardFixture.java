@@ -1,18 +1,18 @@
 package dev.skep.server.dashboard;
 
-import dev.skep.server.ops.NodeEndpoints;
-import dev.skep.server.ops.Operations;
 import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.HijackedConnection;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.http.UnixListener;
+import dev.skep.server.ops.NodeEndpoints;
+import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.logs.FakeLogsEngine;
 import dev.skep.server.rest.InMemoryManager;
 import dev.skep.server.rest.NativeApi;
-import dev.skep.server.http.UnixListener;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.http.HttpServer;
@@ -64,16 +64,24 @@ final class DashboardFixture implements AutoCloseable {
         new ClusterLogs(
             vertx, _ -> CompletableFuture.completedStage(address), InstantSource.system());
     EngineAddress shell = EngineAddress.parse(shells.address());
-EngineAddress localAddress = EngineAddress.parse("unix://" + socket);
-NodeEndpoints endpoints = new NodeEndpoints(_ -> CompletableFuture.completedStage(shell), _ -> CompletableFuture.completedStage(localAddress), Optional.of(shell));
-api = new NativeApi(vertx, Operations.of(vertx, manager, ImageLookup.none(), logs, endpoints, InstantSource.system()));
-router = api.router();
+    EngineAddress localAddress = EngineAddress.parse("unix://" + socket);
+    NodeEndpoints endpoints =
+        new NodeEndpoints(
+            _ -> CompletableFuture.completedStage(shell),
+            _ -> CompletableFuture.completedStage(localAddress),
+            Optional.of(shell));
+    api =
+        new NativeApi(
+            vertx,
+            Operations.of(
+                vertx, manager, ImageLookup.none(), logs, endpoints, InstantSource.system()));
+    router = api.router();
     router.get(NativeApi.PREFIX + "/usage").order(OVERRIDE_ROUTE_ORDER).handler(this::usage);
     router
         .get(NativeApi.PREFIX + "/tasks/:task/usage")
         .order(OVERRIDE_ROUTE_ORDER)
         .handler(this::history);
-    
+
     new DashboardFiles().addTo(router);
     server = UnixListener.listen(vertx, socket, router::handle).await();
     manager.init(InitRequest.defaults()).toCompletableFuture().join();

@@ -1,19 +1,19 @@
 package dev.skep.server.dockerapi;
 
-import dev.skep.server.engineproxy.EngineAddressResolver;
-import dev.skep.server.ops.NodeEndpoints;
-import dev.skep.server.ops.Operations;
-import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.engineproxy.EngineAddressResolver;
+import dev.skep.server.http.UnixListener;
 import dev.skep.server.httpclient.BufferedResponse;
+import dev.skep.server.ops.NodeEndpoints;
+import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.logs.FakeLogsEngine;
 import dev.skep.server.rest.InMemoryManager;
-import dev.skep.server.http.UnixListener;
 import io.vertx.core.Handler;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Vertx;
@@ -75,8 +75,15 @@ final class DockerClient implements AutoCloseable {
                         new IllegalStateException("node is unreachable")),
             InstantSource.system());
     EngineAddressResolver local = _ -> CompletableFuture.completedStage(address);
-Operations ops = Operations.of(vertx, manager, ImageLookup.none(), logs, new NodeEndpoints(local, local, Optional.of(address)), InstantSource.system());
-new DockerApi(vertx, ops, Optional.of(address)).addTo(router);
+    Operations ops =
+        Operations.of(
+            vertx,
+            manager,
+            ImageLookup.none(),
+            logs,
+            new NodeEndpoints(local, local, Optional.of(address)),
+            InstantSource.system());
+    new DockerApi(vertx, ops, Optional.of(address)).addTo(router);
     Path path = directory.resolve("skep.sock");
     UnixListener.listen(vertx, path, router::handle).await();
     this.socket = address(path);

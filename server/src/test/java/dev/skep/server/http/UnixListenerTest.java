@@ -51,7 +51,13 @@ class UnixListenerTest {
     UnixListener.listen(
             vertx,
             socket,
-            request -> request.response().end("{\"a\":\"" + Authentication.principalOf(request).auditName().get() + "\"}"))
+            request ->
+                request
+                    .response()
+                    .end(
+                        "{\"a\":\""
+                            + Authentication.principalOf(request).auditName().get()
+                            + "\"}"))
         .await();
     assertThat(new DaemonClient(socket).get("/any").at("a").text())
         .isEqualTo("user " + System.getProperty("user.name"));

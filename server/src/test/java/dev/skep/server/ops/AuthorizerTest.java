@@ -1,5 +1,8 @@
 package dev.skep.server.ops;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import dev.skep.api.model.Node;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.rest.InMemoryManager;
@@ -7,8 +10,6 @@ import io.vertx.core.Vertx;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 class AuthorizerTest {
   private final Vertx vertx = Vertx.vertx();
@@ -22,7 +23,10 @@ class AuthorizerTest {
   }
 
   private static void assertDenied(ThrowingCallable call) {
-    assertThatThrownBy(call).isInstanceOfSatisfying(OperationException.class, failure -> assertThat(failure.reason()).isEqualTo(OperationException.Reason.DENIED));
+    assertThatThrownBy(call)
+        .isInstanceOfSatisfying(
+            OperationException.class,
+            failure -> assertThat(failure.reason()).isEqualTo(OperationException.Reason.DENIED));
   }
 
   @Test

@@ -1,6 +1,5 @@
 package dev.skep.server.rest;
 
-import dev.skep.server.http.UnixListener;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.state.ClusterState;
@@ -8,6 +7,7 @@ import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.progress.ConvergenceWaiter;
 import dev.skep.server.cluster.membership.LifecycleException;
+import dev.skep.server.http.UnixListener;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import java.io.ByteArrayInputStream;
@@ -60,9 +60,7 @@ class CliEndToEndTest {
     UnixListener.listen(
             vertx,
             files.resolve("skep.sock"),
-            new NativeApi(vertx, manager.operations(vertx))
-                    .router()
-                ::handle)
+            new NativeApi(vertx, manager.operations(vertx)).router()::handle)
         .await();
     Files.createDirectories(files.resolve("Hello World"));
     Files.writeString(files.resolve("Hello World/motd.txt"), "welcome");

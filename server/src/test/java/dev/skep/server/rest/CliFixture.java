@@ -1,6 +1,5 @@
 package dev.skep.server.rest;
 
-import dev.skep.server.http.UnixListener;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -8,6 +7,7 @@ import dev.skep.server.InProcessCli;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.http.UnixListener;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.logs.FakeLogsEngine;
@@ -56,7 +56,8 @@ final class CliFixture implements AutoCloseable {
                 CompletableFuture.completedStage(
                     SocketAddress.domainSocketAddress(address.toString())),
             InstantSource.system());
-    Router router = new NativeApi(vertx, manager.operations(vertx, images, logs, this::daemon)).router();
+    Router router =
+        new NativeApi(vertx, manager.operations(vertx, images, logs, this::daemon)).router();
     UnixListener.listen(vertx, socket(), router::handle).await();
     manager.init(InitRequest.defaults()).toCompletableFuture().join();
   }

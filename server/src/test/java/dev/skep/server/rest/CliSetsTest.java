@@ -1,6 +1,5 @@
 package dev.skep.server.rest;
 
-import dev.skep.server.http.UnixListener;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Node;
@@ -8,6 +7,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.value.Kind;
 import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
+import dev.skep.server.http.UnixListener;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import java.io.ByteArrayInputStream;
@@ -41,9 +41,7 @@ class CliSetsTest {
     UnixListener.listen(
             vertx,
             directory.resolve("skep.sock"),
-            new NativeApi(vertx, manager.operations(vertx))
-                    .router()
-                ::handle)
+            new NativeApi(vertx, manager.operations(vertx)).router()::handle)
         .await();
     write(
         "git/cluster.yml",

@@ -9,8 +9,8 @@ import dev.skep.api.wire.rest.ExecRequest;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.server.cluster.membership.InitRequest;
-import dev.skep.server.httpclient.BufferedResponse;
 import dev.skep.server.http.UnixListener;
+import dev.skep.server.httpclient.BufferedResponse;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.RequestOptions;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ContainerApiTest {
   private final Vertx vertx = Vertx.vertx();
   private final InMemoryManager manager = new InMemoryManager();
-  
+
   private final DaemonClient daemon;
   private final Path socket;
 
@@ -41,15 +41,14 @@ class ContainerApiTest {
 
   @BeforeEach
   void start() {
-    Router router =
-        new NativeApi(vertx, manager.operations(vertx)).router();
-    
+    Router router = new NativeApi(vertx, manager.operations(vertx)).router();
+
     UnixListener.listen(vertx, socket, router).await();
   }
 
   @AfterEach
   void stop() {
-    
+
     vertx.close().await();
     manager.close();
   }

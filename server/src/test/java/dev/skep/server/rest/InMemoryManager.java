@@ -1,10 +1,5 @@
 package dev.skep.server.rest;
 
-import dev.skep.server.cluster.tunnel.UnreachableException;
-import dev.skep.server.engineproxy.EngineAddressResolver;
-import dev.skep.server.ops.NodeEndpoints;
-import dev.skep.server.ops.Operations;
-import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.admission.Admission;
 import dev.skep.admission.node.NewNode;
 import dev.skep.agent.usage.UsageMeter;
@@ -34,6 +29,11 @@ import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.store.StoreAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
+import dev.skep.server.cluster.tunnel.UnreachableException;
+import dev.skep.server.engineproxy.EngineAddressResolver;
+import dev.skep.server.ops.NodeEndpoints;
+import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
 import io.vertx.core.Vertx;
 import java.time.Duration;
@@ -65,8 +65,9 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   public static final Id SELF = new Id(7, 1);
   public static final Id OTHER = new Id(7, 2);
 
-  private static final EngineAddressResolver UNREACHABLE = _ -> CompletableFuture.failedStage(new UnreachableException("node is down"));
-private static final RandomGenerator RANDOM = RandomGenerator.of("L64X128MixRandom");
+  private static final EngineAddressResolver UNREACHABLE =
+      _ -> CompletableFuture.failedStage(new UnreachableException("node is down"));
+  private static final RandomGenerator RANDOM = RandomGenerator.of("L64X128MixRandom");
 
   private final InstantSource clock = InstantSource.system();
   private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1);
@@ -129,14 +130,23 @@ private static final RandomGenerator RANDOM = RandomGenerator.of("L64X128MixRand
   }
 
   /** Returns the operations of this manager, which cannot reach any engine or other daemon. */
-public Operations operations(Vertx vertx) { return operations(vertx, ImageLookup.none(), noLogs(vertx), UNREACHABLE); }
+  public Operations operations(Vertx vertx) {
+    return operations(vertx, ImageLookup.none(), noLogs(vertx), UNREACHABLE);
+  }
 
-/** Returns the operations of this manager, with the given daemon addresses. */
-public Operations operations(Vertx vertx, ImageLookup images, ClusterLogs logs, EngineAddressResolver daemons) {
- return Operations.of(vertx, this, images, logs, new NodeEndpoints(UNREACHABLE, daemons, Optional.empty()), clock);
-}
+  /** Returns the operations of this manager, with the given daemon addresses. */
+  public Operations operations(
+      Vertx vertx, ImageLookup images, ClusterLogs logs, EngineAddressResolver daemons) {
+    return Operations.of(
+        vertx,
+        this,
+        images,
+        logs,
+        new NodeEndpoints(UNREACHABLE, daemons, Optional.empty()),
+        clock);
+  }
 
-public Store store() {
+  public Store store() {
     return store;
   }
 

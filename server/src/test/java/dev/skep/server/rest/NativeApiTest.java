@@ -1,6 +1,5 @@
 package dev.skep.server.rest;
 
-import dev.skep.server.http.UnixListener;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Task;
@@ -17,6 +16,7 @@ import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.client.EventStream;
 import dev.skep.server.cluster.membership.InitRequest;
+import dev.skep.server.http.UnixListener;
 import dev.skep.server.httpclient.BufferedResponse;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -53,11 +53,7 @@ class NativeApiTest {
   void start() {
     Path socket = files.resolve("skep.sock");
     UnixListener.listen(
-            vertx,
-            socket,
-            new NativeApi(vertx, manager.operations(vertx))
-                    .router()
-                ::handle)
+            vertx, socket, new NativeApi(vertx, manager.operations(vertx)).router()::handle)
         .await();
     daemon = new DaemonClient(socket);
   }

@@ -1,8 +1,5 @@
 package dev.skep.server.rest;
 
-import dev.skep.server.ops.NodeEndpoints;
-import dev.skep.server.ops.Operations;
-import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -18,8 +15,10 @@ import dev.skep.cli.client.DaemonException;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
-import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.http.UnixListener;
+import dev.skep.server.ops.NodeEndpoints;
+import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.images.ImageLookup;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.Router;
 import java.nio.file.Path;
@@ -27,6 +26,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -58,8 +58,15 @@ class UsageApiTest {
   @BeforeEach
   void start() {
     NodeEndpoints endpoints = new NodeEndpoints(this::daemon, this::daemon, Optional.empty());
-Operations ops = Operations.of(vertx, manager, ImageLookup.none(), InMemoryManager.noLogs(vertx), endpoints, () -> now);
-Router router = new NativeApi(vertx, ops).router();
+    Operations ops =
+        Operations.of(
+            vertx,
+            manager,
+            ImageLookup.none(),
+            InMemoryManager.noLogs(vertx),
+            endpoints,
+            () -> now);
+    Router router = new NativeApi(vertx, ops).router();
     UnixListener.listen(vertx, socket, router).await();
   }
 

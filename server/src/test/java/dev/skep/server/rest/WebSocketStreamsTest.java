@@ -1,11 +1,11 @@
 package dev.skep.server.rest;
 
-import dev.skep.server.http.UnixListener;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.HijackedConnection;
 import dev.skep.server.cluster.membership.InitRequest;
+import dev.skep.server.http.UnixListener;
 import io.vertx.core.Vertx;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -35,8 +35,7 @@ class WebSocketStreamsTest {
 
   @BeforeEach
   void start() {
-    NativeApi api =
-        new NativeApi(vertx, manager.operations(vertx));
+    NativeApi api = new NativeApi(vertx, manager.operations(vertx));
     UnixListener.listen(vertx, files.resolve("skep.sock"), api.router()).await();
     manager.init(InitRequest.defaults()).toCompletableFuture().join();
   }

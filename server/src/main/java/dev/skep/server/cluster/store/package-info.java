@@ -1,6 +1,6 @@
 /**
- * Gives the operations layer access to the cluster: reading its state, submitting user requests, and
- * staging secret and config content.
+ * Gives the operations layer access to the cluster: reading its state, submitting user requests,
+ * and staging secret and config content.
  *
  * <p>Each request is evaluated by a pure function against a single snapshot of the cluster state
  * and committed as one transaction with explicit preconditions. If a concurrent write conflicts

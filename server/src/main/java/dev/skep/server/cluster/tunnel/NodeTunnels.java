@@ -1,6 +1,5 @@
 package dev.skep.server.cluster.tunnel;
 
-import io.netty.handler.codec.http.HttpResponseStatus;
 import dev.skep.api.Id;
 import dev.skep.api.wire.agent.SessionMessage.ContainerPort;
 import dev.skep.api.wire.agent.SessionMessage.DaemonTunnelRequest;
@@ -11,6 +10,7 @@ import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
 import dev.skep.server.cluster.pki.NodeIdentity;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.vertx.core.http.HttpServerRequest;
 import java.net.URLDecoder;
@@ -61,7 +61,6 @@ public final class NodeTunnels implements AutoCloseable {
   private static final String TIMEOUT_MESSAGE =
       "the node did not connect in time; it may be overloaded, unable to reach this manager, or"
           + " running an older version of skepd";
-
 
   private record PendingRequest(Id node, CompletableFuture<PendingTunnel> tunnel) {}
 
@@ -166,7 +165,10 @@ public final class NodeTunnels implements AutoCloseable {
     if (pending == null
         || !pending.node().equals(peer.node())
         || !pendingRequests.remove(token, pending)) {
-      request.response().setStatusCode(HttpResponseStatus.FORBIDDEN.code()).end("unknown or expired tunnel token");
+      request
+          .response()
+          .setStatusCode(HttpResponseStatus.FORBIDDEN.code())
+          .end("unknown or expired tunnel token");
       return;
     }
     @Nullable String error = request.getHeader(PROBLEM_HEADER);

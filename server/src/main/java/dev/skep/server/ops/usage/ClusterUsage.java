@@ -1,6 +1,5 @@
 package dev.skep.server.ops.usage;
 
-import dev.skep.server.engineproxy.EngineAddressResolver;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.api.Id;
@@ -13,6 +12,7 @@ import dev.skep.api.wire.rest.TaskUsageView;
 import dev.skep.api.wire.rest.UsageView;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.engineproxy.EngineAddressResolver;
 import dev.skep.server.httpclient.BufferedResponse;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;

@@ -20,7 +20,7 @@ public final class InfoViews {
   private InfoViews() {}
 
   /** Returns a node's status. The state is empty unless the node is an active manager. */
-public static DaemonInfo of(NodeInfo info, String error, Optional<ClusterState> state) {
+  public static DaemonInfo of(NodeInfo info, String error, Optional<ClusterState> state) {
     return new DaemonInfo(
         info.host().skepVersion(),
         info.state().apiName(),

@@ -4,8 +4,8 @@ import io.vertx.core.buffer.Buffer;
 
 /** The destination of a stream of server-sent events. Implementations are thread-safe. */
 public interface EventSink {
-/** Writes one or more complete events. */
-void write(Buffer text);
+  /** Writes one or more complete events. */
+  void write(Buffer text);
 
   /** Writes a batch of events that is shared with other clients. */
   void write(EncodedChangeBatch batch);
@@ -27,8 +27,4 @@ void write(Buffer text);
 
   /** Sets the action to run when the stream ends. It may be called twice. */
   void onClose(Runnable action);
-
-
-
-
 }

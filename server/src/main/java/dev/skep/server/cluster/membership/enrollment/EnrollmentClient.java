@@ -1,6 +1,5 @@
 package dev.skep.server.cluster.membership.enrollment;
 
-import io.netty.handler.codec.http.HttpResponseStatus;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.LifecycleException;
@@ -9,6 +8,7 @@ import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.SwarmJoinToken;
 import dev.skep.server.httpclient.BufferedResponse;
 import io.netty.channel.ConnectTimeoutException;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientAgent;
@@ -167,7 +167,8 @@ public final class EnrollmentClient {
       }
       EnrollmentProtocol.ErrorResponse rejection =
           ApiCodec.decode(response.body().toString(), EnrollmentProtocol.ErrorResponse.class);
-      if (response.status() == HttpResponseStatus.SERVICE_UNAVAILABLE.code() || response.status() == HttpResponseStatus.TOO_MANY_REQUESTS.code()) {
+      if (response.status() == HttpResponseStatus.SERVICE_UNAVAILABLE.code()
+          || response.status() == HttpResponseStatus.TOO_MANY_REQUESTS.code()) {
         throw new IOException(address + ": " + rejection.message());
       }
       throw new LifecycleException(

@@ -1,6 +1,5 @@
 package dev.skep.server.cluster.membership.manager;
 
-import io.netty.handler.codec.http.HttpResponseStatus;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.api.model.Node;
 import dev.skep.api.store.Store;
@@ -18,6 +17,7 @@ import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.NodeIdentity;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.store.atomix.transport.RejectionLogger;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
@@ -250,15 +250,29 @@ final class ClusterServer implements AutoCloseable {
           handler.handle(ApiCodec.decode(body, EnrollmentProtocol.Request.class));
       return request.response().end(ApiCodec.encode(response));
     } catch (LifecycleException e) {
-      int status = e.reason() == Reason.TIMEOUT ? HttpResponseStatus.SERVICE_UNAVAILABLE.code() : HttpResponseStatus.BAD_REQUEST.code();
+      int status =
+          e.reason() == Reason.TIMEOUT
+              ? HttpResponseStatus.SERVICE_UNAVAILABLE.code()
+              : HttpResponseStatus.BAD_REQUEST.code();
       return reject(request, status, e.reason(), String.valueOf(e.getMessage()), e.dockerMessage());
     } catch (RejectedException e) {
-      return reject(request, HttpResponseStatus.BAD_REQUEST.code(), Reason.TOKEN_REJECTED, String.valueOf(e.getMessage()));
+      return reject(
+          request,
+          HttpResponseStatus.BAD_REQUEST.code(),
+          Reason.TOKEN_REJECTED,
+          String.valueOf(e.getMessage()));
     } catch (StoreException e) {
-      return reject(request, HttpResponseStatus.SERVICE_UNAVAILABLE.code(), Reason.TIMEOUT, String.valueOf(e.getMessage()));
+      return reject(
+          request,
+          HttpResponseStatus.SERVICE_UNAVAILABLE.code(),
+          Reason.TIMEOUT,
+          String.valueOf(e.getMessage()));
     } catch (IllegalArgumentException e) {
       return reject(
-          request, HttpResponseStatus.BAD_REQUEST.code(), Reason.TOKEN_REJECTED, "invalid request: " + e.getMessage());
+          request,
+          HttpResponseStatus.BAD_REQUEST.code(),
+          Reason.TOKEN_REJECTED,
+          "invalid request: " + e.getMessage());
     } catch (RuntimeException e) {
       LOG.error("enrollment failed", e);
       return reject(
