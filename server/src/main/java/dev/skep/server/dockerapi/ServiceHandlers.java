@@ -5,6 +5,7 @@ import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.ImageName;
 import dev.skep.api.wire.docker.InvalidFieldListener;
 import dev.skep.api.wire.docker.ReferenceResolver;
 import dev.skep.api.wire.docker.ServiceCodec;

@@ -4,6 +4,8 @@ import dev.skep.admission.Admission;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.images.ImagePinning;
+import dev.skep.admission.images.ResolveImageMode;
 import dev.skep.admission.service.ServiceEdit;
 import dev.skep.api.Id;
 import dev.skep.api.intent.Problem;
@@ -12,11 +14,8 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Kind;
-import dev.skep.api.value.RegistryName;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ServiceView;
-import dev.skep.controllers.images.ImagePinning;
-import dev.skep.controllers.images.ResolveImageMode;
 import dev.skep.manifests.flags.InvalidFlagException;
 import dev.skep.manifests.flags.ServiceChange;
 import dev.skep.manifests.support.ServiceWarnings;
@@ -215,7 +214,7 @@ public final class ServiceOperations {
     ChangeRequest change = authorizer.change(principal);
     RequestLogins logins = RequestLogins.empty();
     try {
-      logins.add(RegistryName.of(ImageName.of(auth.image())), auth.credentials());
+      logins.add(ImageName.of(auth.image()).registry(), auth.credentials());
     } catch (RejectedException e) {
       LOG.warn(
           "ignoring invalid registry credentials from {}: {}", principal.name(), e.getMessage());

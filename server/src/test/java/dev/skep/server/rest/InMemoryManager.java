@@ -36,6 +36,7 @@ import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
 import io.vertx.core.Vertx;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -67,7 +68,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
 
   private static final EngineAddressResolver UNREACHABLE =
       _ -> CompletableFuture.failedStage(new UnreachableException("node is down"));
-  private static final RandomGenerator RANDOM = RandomGenerator.of("L64X128MixRandom");
+  private static final RandomGenerator RANDOM = new SecureRandom();
 
   private final InstantSource clock = InstantSource.system();
   private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1);
