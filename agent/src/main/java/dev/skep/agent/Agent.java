@@ -1,5 +1,6 @@
 package dev.skep.agent;
 
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.agent.AssignmentCache.CachedState;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.ContainerRuntime;
@@ -51,6 +52,7 @@ public final class Agent implements AutoCloseable {
   private final Settings settings;
   private final ContainerRuntime runtime;
   private final AssignmentCache cache;
+private final CoalescingTask delayedSave;
   private final StatusOutbox outbox;
   private final LeaseManager leases;
   private final AgentScheduler scheduler;
@@ -127,6 +129,7 @@ public final class Agent implements AutoCloseable {
     this.outbox = outbox;
     this.leases = leases;
     this.scheduler = new AgentScheduler(context);
+this.delayedSave = cache.delayedSave(scheduler, this::currentState);
     this.networks =
         new NetworkReconciler(
             runtime, dataPlane, scheduler, this::onNetworksChanged, outbox::wakeSender);
@@ -212,7 +215,7 @@ public final class Agent implements AutoCloseable {
    */
   private void scheduleCacheSave() {
     if (workers.hasDesiredState()) {
-      cache.scheduleSave(scheduler, this::currentState);
+      delayedSave.request();
     }
   }
 

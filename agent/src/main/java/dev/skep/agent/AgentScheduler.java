@@ -1,5 +1,6 @@
 package dev.skep.agent;
 
+import dev.skep.api.util.CoalescingTask;
 import java.time.Duration;
 import java.time.Instant;
 
@@ -32,8 +33,8 @@ final class AgentScheduler {
    * Wraps a job that may block, so that it runs on the executor and concurrent requests are
    * coalesced.
    */
-  CoalescingJob newJob(Runnable job) {
-    return new CoalescingJob(context.executor(), job);
+  CoalescingTask newJob(Runnable job) {
+    return new CoalescingTask(context.executor(), job);
   }
 
   /** Runs a non-blocking callback at the given time. */

@@ -1,5 +1,7 @@
 package dev.skep.agent;
 
+import dev.skep.api.util.AtomicFile;
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
 import dev.skep.api.wire.agent.AssignedTask;
@@ -64,7 +66,7 @@ public final class AssignmentCache {
   private static final Duration SAVE_DELAY = Duration.ofSeconds(1);
 
   private final @Nullable Path file;
-  private final AtomicBoolean saveScheduled = new AtomicBoolean();
+  
 
   /**
    * The agent state stored in the cache file.
@@ -159,41 +161,26 @@ public final class AssignmentCache {
     return images;
   }
 
-  /** Schedules a save after a short delay, so that a burst of changes results in a single write. */
-  void scheduleSave(AgentScheduler scheduler, Supplier<CachedState> stateSupplier) {
-    if (!scheduler.isStopped() && !saveScheduled.getAndSet(true)) {
-      scheduler.schedule(SAVE_DELAY, scheduler.newJob(() -> save(stateSupplier))::request);
-    }
-  }
+  /** Returns a task that saves after a short delay, so that a burst of changes results in one write. */
+CoalescingTask delayedSave(AgentScheduler scheduler, Supplier<CachedState> stateSupplier) {
+CoalescingTask save = scheduler.newJob(() -> save(stateSupplier));
+return new CoalescingTask(run -> scheduler.schedule(SAVE_DELAY, run), save::request);
+}
 
   /**
    * Saves the current state. The file is replaced atomically, so readers see either the old or the
    * new state, even after a crash.
    */
   synchronized void save(Supplier<CachedState> stateSupplier) {
-    saveScheduled.set(false);
+    
     if (file != null) {
       write(file, stateSupplier.get());
     }
   }
 
   private static void write(Path file, CachedState state) {
-    Path tempFile = file.resolveSibling(file.getFileName() + ".next");
     try {
-      Files.deleteIfExists(tempFile);
-      try (FileChannel out =
-          FileChannel.open(
-              tempFile,
-              Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-              PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
-        ByteBuffer bytes = ByteBuffer.wrap(encode(state));
-        while (bytes.hasRemaining()) {
-          out.write(bytes);
-        }
-        out.force(true);
-      }
-      Files.move(
-          tempFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+AtomicFile.write(file, encode(state));
     } catch (IOException e) {
       LOG.warn(
           "cannot write assignment cache {}, so tasks will not be restored after a reboot if no"

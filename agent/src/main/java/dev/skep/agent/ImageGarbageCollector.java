@@ -1,5 +1,6 @@
 package dev.skep.agent;
 
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.agent.images.ImageGcPlan;
 import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.ImageStore.DiskUsage;
@@ -53,8 +54,8 @@ final class ImageGarbageCollector {
   private final Supplier<Collection<AssignedTask>> tasks;
   private final Runnable onStateChanged;
   private final Runnable onQueryPending;
-  private final CoalescingJob checkJob;
-  private final CoalescingJob cleanupJob;
+  private final CoalescingTask checkJob;
+  private final CoalescingTask cleanupJob;
 
   // The following fields are guarded by this object's monitor.
   private final Map<String, Instant> pulled = new TreeMap<>();

@@ -1,5 +1,6 @@
 package dev.skep.agent;
 
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.ContainerRuntime.NetworkResult;
 import dev.skep.agent.runtime.RuntimeFailure;
@@ -53,7 +54,8 @@ final class NetworkReconciler {
   private final AgentScheduler scheduler;
   private final Runnable onChanged;
   private final Runnable onApplied;
-  private final CoalescingJob reconcileJob;
+  private final CoalescingTask reconcileJob;
+private final CoalescingTask retry;
 
   private List<NetworkStateLine> lines = List.of();
   private long lastNumber;
@@ -77,7 +79,7 @@ final class NetworkReconciler {
    */
   private Map<Id, String> rejected = Map.of();
 
-  private boolean retryScheduled;
+  
 
   /** Whether any task has had to wait for a network since the last completed reconciliation. */
   private boolean tasksWaiting;
@@ -100,6 +102,7 @@ final class NetworkReconciler {
     this.scheduler = scheduler;
     this.onChanged = onChanged;
     this.reconcileJob = scheduler.newJob(this::reconcile);
+this.retry = new CoalescingTask(run -> scheduler.schedule(RETRY_DELAY, run), reconcileJob::request);
   }
 
   /**
@@ -284,7 +287,7 @@ final class NetworkReconciler {
       onApplied.run();
     }
     if (failure != null || !failedNetworks.isEmpty()) {
-      scheduleRetry();
+      retry.request();
     }
   }
 
@@ -353,20 +356,5 @@ final class NetworkReconciler {
     return hadWaitingTasks || !added.isEmpty();
   }
 
-  private void scheduleRetry() {
-    synchronized (this) {
-      if (retryScheduled) {
-        return;
-      }
-      retryScheduled = true;
-    }
-    scheduler.schedule(
-        RETRY_DELAY,
-        () -> {
-          synchronized (this) {
-            retryScheduled = false;
-          }
-          reconcileJob.request();
-        });
-  }
+  
 }

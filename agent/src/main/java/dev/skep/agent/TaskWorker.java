@@ -1,5 +1,7 @@
 package dev.skep.agent;
 
+import dev.skep.api.util.Backoff;
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.fencing.LeaseStatus;
 import dev.skep.agent.runtime.ContainerHandle;
@@ -36,8 +38,7 @@ final class TaskWorker {
    */
   private static final int MAX_STEPS = 64;
 
-  private static final Duration INITIAL_RETRY_DELAY = Duration.ofMillis(500);
-  private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(15);
+  private static final Backoff RETRY_BACKOFF = new Backoff(Duration.ofMillis(500), Duration.ofSeconds(15));
 
   /**
    * Delay before an intermediate task state is reported. Most startup states end within this delay
@@ -45,10 +46,7 @@ final class TaskWorker {
    */
   private static final Duration REPORT_DELAY = Duration.ofMillis(500);
 
-  /**
-   * Maximum number of times the retry delay is doubled, which is enough to reach the maximum delay.
-   */
-  private static final int MAX_DOUBLINGS = 5;
+  
 
   private final Id id;
   private final TaskRecord record;
@@ -57,7 +55,7 @@ final class TaskWorker {
   private final AgentScheduler scheduler;
   private final BiConsumer<Id, Task.Status> report;
   private final Consumer<TaskWorker> onFinished;
-  private final CoalescingJob reconcileJob;
+  private final CoalescingTask reconcileJob;
 
   /** Lock held while a report is sent, to keep reports in order. */
   private final Object reportLock = new Object();
@@ -210,7 +208,7 @@ final class TaskWorker {
       if (action instanceof TaskAction.Kill && killed) {
         // The container is being killed and its exit will trigger an event. Check again in case
         // that event is lost.
-        wakeAt(scheduler.now().plus(INITIAL_RETRY_DELAY));
+        wakeAt(scheduler.now().plus(RETRY_BACKOFF.initial()));
         return;
       }
       killed = action instanceof TaskAction.Kill;
@@ -322,10 +320,9 @@ final class TaskWorker {
   private void scheduleRetry() {
     Duration delay;
     synchronized (this) {
-      delay = INITIAL_RETRY_DELAY.multipliedBy(1L << Math.min(failedAttempts, MAX_DOUBLINGS));
-      failedAttempts++;
+      delay = RETRY_BACKOFF.delayAfter(++failedAttempts);
     }
-    wakeAt(scheduler.now().plus(delay.compareTo(MAX_RETRY_DELAY) < 0 ? delay : MAX_RETRY_DELAY));
+    wakeAt(scheduler.now().plus(delay));
   }
 
   private void wakeAt(Instant time) {

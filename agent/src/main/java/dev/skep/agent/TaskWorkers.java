@@ -1,5 +1,6 @@
 package dev.skep.agent;
 
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.agent.AssignmentCache.CachedState;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.ContainerHandle;
@@ -38,7 +39,7 @@ final class TaskWorkers {
   private final AgentScheduler scheduler;
   private final Runnable onChanged;
   private final Map<Id, TaskWorker> workers = new ConcurrentHashMap<>();
-  private final CoalescingJob scanJob;
+  private final CoalescingTask scanJob;
   private volatile AssignmentSource assignmentSource = AssignmentSource.UNKNOWN;
 
   /** Whether a full container scan has completed since the last complete assignment set arrived. */

@@ -3,7 +3,7 @@
  * Its subpackages contain the resource model, the cluster state, the store interface, the agent
  * session protocol, and the codecs.
  *
- * <p>This module contains only values and interfaces. It does not depend on threads, sockets, a
+ * <p>Apart from {@code util}, this module contains only values and interfaces. It does not depend on threads, sockets, a
  * container engine, or the wall clock.
  */
 @NullMarked

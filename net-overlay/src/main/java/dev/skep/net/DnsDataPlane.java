@@ -1,5 +1,6 @@
 package dev.skep.net;
 
+import dev.skep.api.util.Futures;
 import dev.skep.api.Id;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.net.dns.DnsServer;
@@ -32,7 +33,7 @@ public record DnsDataPlane(DataPlane kernel, DnsServer dnsServer, Consumer<NodeN
         .handle((drift, failure) -> {
           redirect.accept(desired);
           Map<Id, String> failedNetworks = updateDns(desired);
-          Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+          Throwable cause = failure == null ? null : Futures.unwrap(failure);
           if (cause instanceof PartialSyncException partial) {
             failedNetworks.putAll(partial.failedNetworks());
             throw new PartialSyncException(

@@ -5,6 +5,9 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.util.TokenBucket;
+import dev.skep.api.util.CoalescingTask;
+import dev.skep.api.util.AtomicFile;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
@@ -102,9 +105,9 @@ class LayeringTest {
         .should()
         .dependOnClassesThat(
             DescribedPredicate.describe(
-                "threads, clocks and random numbers",
+                "threads, files, clocks and random numbers",
                 type ->
-                    type.isAssignableTo(Thread.class)
+                    type.isAssignableTo(Thread.class) || type.isAssignableTo(AtomicFile.class) || type.isAssignableTo(CoalescingTask.class) || type.isAssignableTo(TokenBucket.class)
                         || type.isAssignableTo(java.util.concurrent.Executor.class)
                         || type.isAssignableTo(java.time.Clock.class)
                         || type.isAssignableTo(Random.class)

@@ -1,5 +1,6 @@
 package dev.skep.agent.docker;
 
+import dev.skep.api.util.Backoff;
 import dev.skep.agent.runtime.ContainerRuntime.Watch;
 import dev.skep.agent.runtime.ContainerRuntime.Watcher;
 import dev.skep.api.Id;
@@ -22,12 +23,8 @@ import org.slf4j.LoggerFactory;
 final class EngineEvents implements Watch {
   private static final Logger LOG = LoggerFactory.getLogger(EngineEvents.class);
 
-  private static final Duration INITIAL_RETRY_DELAY = Duration.ofMillis(100);
-
-  /**
-   * Maximum delay between reconnection attempts, so that an engine restart is detected promptly.
-   */
-  private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(2);
+  /** The maximum delay is short so that an engine restart is detected promptly. */
+private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(2));
 
   private static final String START = "start";
 
@@ -45,8 +42,8 @@ final class EngineEvents implements Watch {
   private final Thread thread;
   private volatile boolean closed;
 
-  /** Delay before the next connection attempt. Only the event thread accesses it. */
-  private Duration delay = INITIAL_RETRY_DELAY;
+  /** Failures since the last successful connection. Only the event thread accesses it. */
+private long failures;
 
   /**
    * Creates a subscription and starts it immediately.
@@ -108,18 +105,18 @@ final class EngineEvents implements Watch {
 
   private void streamEvents() {
     while (!closed) {
-      delay = backOff(delay);
+      
       try {
         engine.stream(request, this::onConnected, this::onEvent);
       } catch (IOException | RuntimeException e) {
         LOG.debug("engine event stream failed", e);
       }
-      LockSupport.parkNanos(delay.toNanos());
+      LockSupport.parkNanos(BACKOFF.delayAfter(++failures).toNanos());
     }
   }
 
   private void onConnected() {
-    delay = INITIAL_RETRY_DELAY;
+    failures = 0;
     runIfOpen(resync);
   }
 
@@ -139,8 +136,5 @@ final class EngineEvents implements Watch {
     }
   }
 
-  private static Duration backOff(Duration delay) {
-    Duration doubled = delay.multipliedBy(2);
-    return doubled.compareTo(MAX_RETRY_DELAY) < 0 ? doubled : MAX_RETRY_DELAY;
-  }
+  
 }

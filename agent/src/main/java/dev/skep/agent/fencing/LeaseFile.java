@@ -1,5 +1,6 @@
 package dev.skep.agent.fencing;
 
+import dev.skep.api.util.AtomicFile;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -69,9 +70,7 @@ final class LeaseFile {
       text.append(lease.task()).append(' ').append(container);
       text.append(' ').append(lease.deadline()).append('\n');
     }
-    Path tempFile = file.resolveSibling("leases.next");
-    Files.writeString(tempFile, withHeader(text.toString()), CHARSET);
-    Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    AtomicFile.writeWithoutSync(file, withHeader(text.toString()).getBytes(CHARSET));
   }
 
   /**

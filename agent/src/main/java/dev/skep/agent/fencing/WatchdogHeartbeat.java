@@ -1,5 +1,7 @@
 package dev.skep.agent.fencing;
 
+import java.nio.charset.StandardCharsets;
+import dev.skep.api.util.AtomicFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,10 +31,8 @@ final class WatchdogHeartbeat {
   }
 
   void write(Heartbeat heartbeat) throws IOException {
-    Path tempFile = file.resolveSibling("watchdog.heartbeat.next");
-    Files.writeString(
-        tempFile, heartbeat.pid() + " " + heartbeat.timestamp() + " " + heartbeat.version() + "\n");
-    Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    String line = heartbeat.pid() + " " + heartbeat.timestamp() + " " + heartbeat.version() + "\n";
+AtomicFile.writeWithoutSync(file, line.getBytes(StandardCharsets.US_ASCII));
   }
 
   /** Returns the latest heartbeat, or empty if the file is missing or unreadable. */

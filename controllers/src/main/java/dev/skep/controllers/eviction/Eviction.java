@@ -1,5 +1,6 @@
 package dev.skep.controllers.eviction;
 
+import dev.skep.api.util.Backoff;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
@@ -37,14 +38,8 @@ public record Eviction(
   /** Maximum number of concurrent evictions per service, so that its other tasks keep running. */
   public static final int MAX_CONCURRENT_PER_SERVICE = 10;
 
-  /** Delay before the second eviction from a slot. It doubles for each further eviction. */
-  static final Duration INITIAL_BACKOFF = Duration.ofSeconds(5);
-
-  /**
-   * Maximum delay between evictions from a slot, which ensures that required evictions finish in
-   * bounded time.
-   */
-  static final Duration MAX_BACKOFF = Duration.ofMinutes(1);
+  /** Delay between evictions from a slot. The maximum ensures that required evictions finish in bounded time. */
+private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(5), Duration.ofMinutes(1));
 
   /**
    * Returns the earliest time at which this eviction can begin. It is delayed by earlier evictions
@@ -53,7 +48,7 @@ public record Eviction(
   public Instant notBefore(ClusterState state) {
     Task newest = slot.tasks().getLast().task();
     if (newest.state().isTerminal() && !newest.equals(evicted.task())) {
-      return newest.status().at().plus(INITIAL_BACKOFF);
+      return newest.status().at().plus(BACKOFF.initial());
     }
     long previousEvictions =
         slot.tasks().stream()
@@ -63,8 +58,7 @@ public record Eviction(
     if (previousEvictions == 0) {
       return created;
     }
-    Duration backoff = INITIAL_BACKOFF.multipliedBy(1L << Math.min(previousEvictions - 1, 10));
-    return created.plus(backoff.compareTo(MAX_BACKOFF) > 0 ? MAX_BACKOFF : backoff);
+    return created.plus(BACKOFF.delayAfter(previousEvictions));
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.skep.controllers.runtime;
 
+import dev.skep.api.util.Futures;
 import dev.skep.api.Id;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -100,7 +101,7 @@ public final class ControllerDriver {
     this.settings = settings;
     this.faultListener = faultListener;
     this.wakeUp = wakeUp;
-    this.queue = new WorkQueue(settings.initialBackoff(), settings.maxBackoff());
+    this.queue = new WorkQueue(settings.backoff());
     this.quorum = new QuorumCheck(store, wakeUp);
     this.planLimit = settings.maxPlans();
   }
@@ -363,7 +364,7 @@ public final class ControllerDriver {
         if (done.error() == null) {
           onCommitSuccess(done.inFlight());
         } else {
-          onCommitFailure(done.inFlight(), cause(done.error()), now);
+          onCommitFailure(done.inFlight(), Futures.unwrap(done.error()), now);
         }
       }
     }
@@ -437,18 +438,12 @@ public final class ControllerDriver {
   }
 
   private Duration nextRetryDelay() {
-    consecutiveFailures++;
-    return RetryBackoff.delayAfter(
-        consecutiveFailures, settings.initialBackoff(), settings.maxBackoff());
+    return settings.backoff().delayAfter(++consecutiveFailures);
   }
 
   private void reportFault(String context, Throwable cause) {
     faultListener.onFault(context, cause);
   }
 
-  private static Throwable cause(Throwable error) {
-    return error instanceof CompletionException && error.getCause() != null
-        ? error.getCause()
-        : error;
-  }
+  
 }

@@ -1,5 +1,6 @@
 package dev.skep.controllers.runtime;
 
+import dev.skep.api.util.Backoff;
 import dev.skep.api.store.Store;
 import java.time.Duration;
 
@@ -63,4 +64,8 @@ public record DriverSettings(
         Duration.ofMillis(500),
         Duration.ofSeconds(1));
   }
+
+Backoff backoff() {
+return new Backoff(initialBackoff, maxBackoff);
+}
 }

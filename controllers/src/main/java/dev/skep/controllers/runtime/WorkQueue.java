@@ -1,6 +1,7 @@
 package dev.skep.controllers.runtime;
 
 import dev.skep.controllers.runtime.ErasedController.WorkItem;
+import dev.skep.api.util.Backoff;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -33,12 +34,10 @@ final class WorkQueue {
   private final PriorityQueue<Timer> timers = new PriorityQueue<>(Comparator.comparing(Timer::at));
   private final Set<WorkItem> inBackoff = new HashSet<>();
   private final Map<WorkItem, Integer> failures = new HashMap<>();
-  private final Duration initialBackoff;
-  private final Duration maxBackoff;
+  private final Backoff backoff;
 
-  WorkQueue(Duration initialBackoff, Duration maxBackoff) {
-    this.initialBackoff = initialBackoff;
-    this.maxBackoff = maxBackoff;
+WorkQueue(Backoff backoff) {
+this.backoff = backoff;
   }
 
   private record Timer(Instant at, WorkItem work) {}
@@ -121,7 +120,7 @@ final class WorkQueue {
   void backOff(WorkItem work, Instant now) {
     int consecutiveFailures = failures.merge(work, 1, Integer::sum);
     Instant until =
-        now.plus(RetryBackoff.delayAfter(consecutiveFailures, initialBackoff, maxBackoff));
+        now.plus(backoff.delayAfter(consecutiveFailures));
     inBackoff.add(work);
     remove(work);
     requeueAt(work, Optional.of(until));

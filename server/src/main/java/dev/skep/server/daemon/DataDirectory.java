@@ -1,6 +1,6 @@
 package dev.skep.server.daemon;
 
-import dev.skep.server.cluster.pki.PrivateFile;
+import dev.skep.api.util.AtomicFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -31,7 +31,7 @@ final class DataDirectory implements AutoCloseable {
   static DataDirectory lock(Path path) throws StartupException {
     Path file = path.resolve(LOCK_FILE);
     try {
-      PrivateFile.directory(path);
+      AtomicFile.directory(path);
       FileChannel channel =
           FileChannel.open(
               file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);

@@ -1,5 +1,6 @@
 package dev.skep.server.metrics;
 
+import dev.skep.api.util.Futures;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.store.Store;
@@ -76,10 +77,8 @@ public final class StoreMetrics implements AutoCloseable {
   }
 
   private static String resultLabel(@Nullable Throwable failure) {
-    return switch (failure) {
-      case null -> "applied";
-      case CompletionException wrapped when wrapped.getCause() != null ->
-          resultLabel(wrapped.getCause());
+    return switch (failure == null ? null : Futures.unwrap(failure)) {
+case null -> "applied";
       case StoreException.Conflict _ -> "conflict";
       case StoreException.Rejected _ -> "rejected";
       case StoreException.NotLeader _ -> "not_leader";

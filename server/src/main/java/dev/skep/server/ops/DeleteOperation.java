@@ -1,5 +1,6 @@
 package dev.skep.server.ops;
 
+import dev.skep.api.util.Futures;
 import dev.skep.admission.Admission;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
@@ -87,7 +88,7 @@ final class DeleteOperation {
   }
 
   private static boolean isBlockedByStoppingTasks(Throwable failure) {
-    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    Throwable cause = Futures.unwrap(failure);
     return cause instanceof RejectedException rejected
         && rejected.rejection() instanceof Rejection.Temporary;
   }

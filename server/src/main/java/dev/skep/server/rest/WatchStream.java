@@ -1,5 +1,7 @@
 package dev.skep.server.rest;
 
+import dev.skep.api.util.Futures;
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.state.Revision;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.StoreException;
@@ -53,13 +55,14 @@ final class WatchStream {
   private final WatchEventCache eventCache;
   private final Queue<CommitResult> pending = new ConcurrentLinkedQueue<>();
   private final AtomicInteger pendingCount = new AtomicInteger();
-  private final AtomicBoolean drainScheduled = new AtomicBoolean();
+  private final CoalescingTask drainTask;
   private boolean ended;
 
   private WatchStream(Context loop, EventSink sink, WatchEventCache eventCache) {
     this.loop = loop;
     this.sink = sink;
     this.eventCache = eventCache;
+this.drainTask = new CoalescingTask(run -> loop.runOnContext(_ -> run.run()), this::drain);
   }
 
   /** Responds to a request with a watch stream. */
@@ -117,12 +120,7 @@ final class WatchStream {
       throw new SlowClientException();
     }
     pending.add(committed);
-    if (drainScheduled.compareAndSet(false, true)) {
-      loop.runOnContext(ignored -> {
-        drainScheduled.set(false);
-        drain();
-      });
-    }
+    drainTask.request();
   }
 
   private void drain() {

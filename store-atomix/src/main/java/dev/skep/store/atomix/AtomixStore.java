@@ -1,5 +1,6 @@
 package dev.skep.store.atomix;
 
+import dev.skep.api.util.Futures;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LogEntry;
@@ -163,7 +164,7 @@ public final class AtomixStore implements Store {
 
   private CompletionStage<Void> translateErrors(CompletableFuture<Void> change) {
     return change.exceptionally(error -> {
-      throw switch (ProposalException.unwrap(error)) {
+      throw switch (Futures.unwrap(error)) {
         case ProposalException.OutcomeUnknown unknown ->
             new StoreException.OutcomeUnknown(LeaderRpc.message(unknown));
         case ProposalException.NoQuorum ignored -> alarms.noQuorum();

@@ -1,5 +1,6 @@
 package dev.skep.store.atomix;
 
+import dev.skep.api.util.Futures;
 import dev.skep.api.Id;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Transaction;
@@ -133,7 +134,7 @@ final class LeaderRpc {
         .handle((bytes, error) ->
             error == null
                 ? Response.decode(bytes)
-                : fromTransportError(ProposalException.unwrap(error)));
+                : fromTransportError(Futures.unwrap(error)));
   }
 
   private CompletableFuture<Response> notLeaderResponse() {
@@ -163,7 +164,7 @@ final class LeaderRpc {
     return proposed.handle((value, error) ->
         error == null
             ? new Response(Status.OK, body.apply(value))
-            : fromProposalError(ProposalException.unwrap(error)));
+            : fromProposalError(Futures.unwrap(error)));
   }
 
   private static Response fromProposalError(Throwable error) {

@@ -1,5 +1,6 @@
 package dev.skep.store.atomix;
 
+import dev.skep.api.util.Futures;
 import dev.skep.api.Id;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
@@ -102,7 +103,7 @@ final class TermTracker {
 
   private void onTermStartCompleted(long term, @Nullable Throwable error) {
     if (error != null) {
-      String reason = LeaderRpc.message(ProposalException.unwrap(error));
+      String reason = LeaderRpc.message(Futures.unwrap(error));
       if (!reason.equals(notReadyReason)) {
         LOG.info("term {} has not started yet: {}", term, reason);
       }

@@ -1,5 +1,7 @@
 package dev.skep.server.cluster.dispatcher;
 
+import dev.skep.api.util.TokenBucket;
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
@@ -78,8 +80,8 @@ public final class Dispatcher implements AutoCloseable {
   private final ReportBatcher reports;
   private final RenewalRateLimiter renewals;
   private final LeaseGranter leaseGranter;
-  private final ThrottledTask sendTask;
-  private final ThrottledTask observeTask;
+  private final CoalescingTask sendTask;
+  private final CoalescingTask observeTask;
   private final AutoCloseable leadershipListener;
   private final SessionRegistry sessions = new SessionRegistry();
   private final DuplicateNodeDetector duplicateDetector = new DuplicateNodeDetector();
@@ -120,10 +122,9 @@ public final class Dispatcher implements AutoCloseable {
     this.reports = new ReportBatcher(store, executor, random);
     this.renewals = new RenewalRateLimiter();
     this.leaseGranter = new LeaseGranter(store, executor);
-    this.sendTask = new ThrottledTask(executor, SEND_INTERVAL, SEND_BURST, this::sendMarked);
+    this.sendTask = CoalescingTask.throttled(executor, new TokenBucket(SEND_INTERVAL, SEND_BURST, System.nanoTime()), this::sendMarked);
     this.observeTask =
-        new ThrottledTask(
-            executor, OBSERVE_INTERVAL, 1, () -> observer.accept(observed.observations()));
+        CoalescingTask.throttled(executor, new TokenBucket(OBSERVE_INTERVAL, 1, System.nanoTime()), () -> observer.accept(observed.observations()));
     executor.scheduleWithFixedDelay(
         this::check, CHECK_INTERVAL.toMillis(), CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     this.leadershipListener =

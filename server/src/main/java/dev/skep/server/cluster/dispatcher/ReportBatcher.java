@@ -1,5 +1,8 @@
 package dev.skep.server.cluster.dispatcher;
 
+import dev.skep.api.util.Futures;
+import dev.skep.api.util.TokenBucket;
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
@@ -60,7 +63,7 @@ final class ReportBatcher {
   private final Store store;
   private final ScheduledExecutorService executor;
   private final RandomGenerator random;
-  private final ThrottledTask flushTask;
+  private final CoalescingTask flushTask;
   private final Deque<Entry> queue = new ArrayDeque<>();
   private int queued;
   private long generation;
@@ -76,7 +79,7 @@ final class ReportBatcher {
     this.store = store;
     this.executor = executor;
     this.random = random;
-    this.flushTask = new ThrottledTask(executor, BATCH_INTERVAL, BURST, this::flush);
+    this.flushTask = CoalescingTask.throttled(executor, new TokenBucket(BATCH_INTERVAL, BURST, System.nanoTime()), this::flush);
   }
 
   /**
@@ -188,8 +191,7 @@ final class ReportBatcher {
    * because reports have no preconditions that could become outdated.
    */
   private static boolean isRetryable(Throwable failure) {
-    @Nullable Throwable cause =
-        failure instanceof CompletionException ? failure.getCause() : failure;
+    Throwable cause = Futures.unwrap(failure);
     return cause instanceof StoreException && !(cause instanceof StoreException.Rejected);
   }
 

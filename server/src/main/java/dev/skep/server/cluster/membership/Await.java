@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership;
 
+import dev.skep.api.util.Futures;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -34,7 +35,7 @@ public final class Await {
     try {
       return stage.toCompletableFuture().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
-      if (cause(e) instanceof RuntimeException unchecked) {
+      if (Futures.unwrap(e) instanceof RuntimeException unchecked) {
         throw unchecked;
       }
       throw new IllegalStateException("unexpected checked exception or error", e);
@@ -46,14 +47,5 @@ public final class Await {
     }
   }
 
-  /**
-   * Returns the underlying cause of a failure, without any {@link ExecutionException} or {@link
-   * CompletionException} wrappers.
-   */
-  public static Throwable cause(Throwable failure) {
-    @Nullable Throwable inner = failure.getCause();
-    boolean wrapped =
-        failure instanceof ExecutionException || failure instanceof CompletionException;
-    return wrapped && inner != null ? cause(inner) : failure;
-  }
+  
 }

@@ -1,9 +1,9 @@
 package dev.skep.server.cluster.membership;
 
+import dev.skep.api.util.AtomicFile;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.Credentials;
-import dev.skep.server.cluster.pki.PrivateFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileVisitResult;
@@ -93,7 +93,7 @@ public final class MemberFiles {
       throws IOException {
     Path staging = root.resolve(STAGING_DIRECTORY);
     delete(staging);
-    PrivateFile.directory(staging);
+    AtomicFile.directory(staging);
     writeJson(staging.resolve(RECORD_FILE), record);
     credentials.save(staging.resolve(CREDENTIALS_FILE));
     if (key != null) {
@@ -102,7 +102,7 @@ public final class MemberFiles {
     if (bootstrapRecord != null) {
       writeJson(staging.resolve(BOOTSTRAP_FILE), bootstrapRecord);
     }
-    PrivateFile.rename(staging, member);
+    AtomicFile.rename(staging, member);
     deleteJoinAttempt();
   }
 
@@ -113,7 +113,7 @@ public final class MemberFiles {
   public void remove() throws IOException {
     if (isMember()) {
       Path removed = root.resolve(REMOVED_DIRECTORY_PREFIX + "." + System.nanoTime());
-      PrivateFile.rename(member, removed);
+      AtomicFile.rename(member, removed);
       delete(removed);
     }
     deleteJoinAttempt();
@@ -198,11 +198,11 @@ public final class MemberFiles {
   }
 
   private static void writeJson(Path file, Object value) throws IOException {
-    PrivateFile.write(file, ApiCodec.encode(value).getBytes(StandardCharsets.UTF_8));
+    AtomicFile.write(file, ApiCodec.encode(value).getBytes(StandardCharsets.UTF_8));
   }
 
   private static <T> T readJson(Path file, Class<T> type) throws IOException {
-    String text = PrivateFile.read(file);
+    String text = AtomicFile.read(file);
     try {
       return ApiCodec.decode(text, type);
     } catch (IllegalArgumentException e) {

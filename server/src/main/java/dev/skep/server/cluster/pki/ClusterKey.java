@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.pki;
 
+import dev.skep.api.util.AtomicFile;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import java.io.IOException;
@@ -59,7 +60,7 @@ public record ClusterKey(Id id, Bytes secret) {
 
   /** Writes the key to a file that only the user running skepd can read. */
   public void save(Path file) throws IOException {
-    PrivateFile.write(file, text().getBytes(StandardCharsets.US_ASCII));
+    AtomicFile.write(file, text().getBytes(StandardCharsets.US_ASCII));
   }
 
   /**
@@ -69,7 +70,7 @@ public record ClusterKey(Id id, Bytes secret) {
    *     includes the file name
    */
   public static ClusterKey load(Path file) throws IOException {
-    String text = PrivateFile.read(file);
+    String text = AtomicFile.read(file);
     try {
       return parse(text.strip());
     } catch (IllegalArgumentException e) {

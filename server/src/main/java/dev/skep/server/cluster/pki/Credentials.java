@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.pki;
 
+import dev.skep.api.util.AtomicFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -43,7 +44,7 @@ public record Credentials(
   /** Atomically writes the credentials to a file that only the user running skepd can read. */
   public void save(Path file) throws IOException {
     String text = Pem.of(key) + Pem.of(certificate) + Pem.of(root);
-    PrivateFile.write(file, text.getBytes(StandardCharsets.US_ASCII));
+    AtomicFile.write(file, text.getBytes(StandardCharsets.US_ASCII));
   }
 
   /**
@@ -52,7 +53,7 @@ public record Credentials(
    * @throws IOException if the file is missing or corrupt; the message includes the file name
    */
   public static Credentials load(Path file) throws IOException {
-    String text = PrivateFile.read(file);
+    String text = AtomicFile.read(file);
     try {
       List<X509Certificate> chain = Pem.certificates(text);
       if (chain.size() != 2) {

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.store;
 
+import dev.skep.api.util.Futures;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Request;
 import dev.skep.api.Id;
@@ -149,7 +150,7 @@ final class Submission {
    * failing the result.
    */
   private void handleFailure(Throwable failure, Runnable retry) {
-    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    Throwable cause = Futures.unwrap(failure);
     switch (cause) {
       case StoreException.Conflict conflict when conflicts < MAX_CONFLICTS -> {
         conflicts++;

@@ -1,5 +1,6 @@
 package dev.skep.server.leader.webhook;
 
+import dev.skep.api.util.Backoff;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Notification;
 import java.time.Duration;
@@ -31,7 +32,7 @@ record DeliveryState(
    */
   static final int CHECKPOINT_EVENTS = 100;
 
-  private static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(5);
+  private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(5));
 
   static DeliveryState of(Notification stored) {
     return new DeliveryState(stored, 0, Instant.EPOCH, Optional.empty());
@@ -128,11 +129,11 @@ record DeliveryState(
   /** Records a failure and schedules a retry with exponential backoff: 1 s, 2 s, 4 s and so on. */
   private DeliveryState afterFailure(Event event, String problem, Instant now) {
     int failureCount = failures + 1;
-    Duration delay = Duration.ofSeconds(1L << Math.min(failures, 10));
+    
     return new DeliveryState(
         failureCount < FAILURE_THRESHOLD ? notification : notification.withProblem(problem),
         failureCount,
-        now.plus(delay.compareTo(MAX_RETRY_DELAY) < 0 ? delay : MAX_RETRY_DELAY),
+        now.plus(BACKOFF.delayAfter(failureCount)),
         Optional.of(event).filter(notification.spec()::accepts));
   }
 

@@ -1,5 +1,6 @@
 package dev.skep.server.ops.logs;
 
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
@@ -71,10 +72,13 @@ public final class LogSession implements AutoCloseable {
    */
   private final Set<Id> initialTasks = new HashSet<>();
 
-  private boolean firstPass = true;
+  /** Runs after the events that are already queued on the event loop. */
+private final CoalescingTask drainTask;
+
+private final CoalescingTask delayedDrainTask;
+private boolean firstPass = true;
   private boolean limitReported;
-  private boolean drainScheduled;
-  private boolean retryScheduled;
+  
   private boolean closed;
   private long reconcileTimerId;
 
@@ -89,6 +93,8 @@ public final class LogSession implements AutoCloseable {
       InstantSource clock) {
     this.vertx = vertx;
     this.loop = vertx.getOrCreateContext();
+this.drainTask = new CoalescingTask(run -> loop.runOnContext(_ -> run.run()), this::drain);
+this.delayedDrainTask = new CoalescingTask(run -> vertx.setTimer(REORDER_WINDOW_MILLIS / 4, _ -> run.run()), this::drain);
     this.client = client;
     this.engines = engines;
     this.store = store;
@@ -103,7 +109,7 @@ public final class LogSession implements AutoCloseable {
     reconcileTimerId = vertx.setPeriodic(RECONCILE_INTERVAL_MILLIS, _ -> reconcile());
     reconcile();
     firstPass = false;
-    scheduleDrain();
+    drainTask.request();
   }
 
   private long now() {
@@ -124,7 +130,7 @@ public final class LogSession implements AutoCloseable {
       Set<Id> selectedIds = tasks.stream().map(Task::id).collect(Collectors.toSet());
       logs.values().removeIf(log -> !log.isOpen() && !selectedIds.contains(log.task().id()));
     } else if (query.follow()) {
-      scheduleDrain();
+      drainTask.request();
     }
   }
 
@@ -178,7 +184,7 @@ public final class LogSession implements AutoCloseable {
             merger,
             timeout,
             this::gap,
-            this::scheduleDrain,
+            drainTask::request,
             clock);
     logs.put(task.id(), log);
     log.open(loop, engines, client, container);
@@ -195,19 +201,6 @@ public final class LogSession implements AutoCloseable {
     }
   }
 
-  /**
-   * Schedules {@link #drain} on the event loop, so that it runs after the data already received has
-   * been processed.
-   */
-  private void scheduleDrain() {
-    if (!drainScheduled) {
-      drainScheduled = true;
-      loop.runOnContext(_ -> {
-        drainScheduled = false;
-        drain();
-      });
-    }
-  }
 
   /** Writes the available lines to the sink until it is full. */
   public void drain() {
@@ -226,14 +219,8 @@ public final class LogSession implements AutoCloseable {
     if ((!query.follow() || query.hasEnded(now)) && merger.isEmpty()) {
       close();
       sink.end();
-    } else if (query.follow() && merger.hasPendingLines() && !sink.isFull() && !retryScheduled) {
-      retryScheduled = true;
-      vertx.setTimer(
-          REORDER_WINDOW_MILLIS / 4,
-          _ -> {
-            retryScheduled = false;
-            drain();
-          });
+    } else if (query.follow() && merger.hasPendingLines() && !sink.isFull() ) {
+delayedDrainTask.request();
     }
   }
 

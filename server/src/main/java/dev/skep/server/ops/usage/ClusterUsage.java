@@ -1,5 +1,6 @@
 package dev.skep.server.ops.usage;
 
+import dev.skep.api.util.Futures;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.api.Id;
@@ -106,8 +107,8 @@ public final class ClusterUsage {
   }
 
   private static UsageView.UnresponsiveNode missing(Node node, Throwable failure) {
-    @Nullable Throwable cause = failure instanceof CompletionException ? failure.getCause() : null;
-    String reason = String.valueOf(Objects.requireNonNullElse(cause, failure).getMessage());
+    
+    String reason = String.valueOf(Futures.unwrap(failure).getMessage());
     return new UsageView.UnresponsiveNode(
         node.id().toString(), node.description().hostname(), reason);
   }

@@ -1,5 +1,6 @@
 package dev.skep.server.ops.watch;
 
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.state.Revision;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
@@ -62,7 +63,10 @@ public final class ObjectFeed {
   private final Duration pingInterval;
   private final Context loop;
   private final List<Subscriber> viewers = new ArrayList<>();
-  private final AtomicBoolean wakeScheduled = new AtomicBoolean();
+  
+/** Schedules a batch on the event loop when a store thread reports a commit. */
+private final CoalescingTask wake;
+
   private @Nullable Source source;
   private boolean throttled;
   private boolean flushPending;
@@ -94,6 +98,7 @@ public final class ObjectFeed {
     this.batchInterval = batchInterval;
     this.pingInterval = pingInterval;
     this.loop = vertx.getOrCreateContext();
+this.wake = new CoalescingTask(run -> loop.runOnContext(_ -> run.run()), this::requestFlush);
   }
 
   /** Streams the changes after a revision to a client, until either side closes the stream. */
@@ -127,7 +132,7 @@ public final class ObjectFeed {
       current.subscription().close();
       List.copyOf(viewers).forEach(viewer -> end(viewer, null));
     }
-    Subscription subscription = store.watch(store.state().revision(), _ -> wake());
+    Subscription subscription = store.watch(store.state().revision(), _ -> wake.request());
     Source opened = new Source(store, subscription);
     source = opened;
     subscription
@@ -162,15 +167,7 @@ public final class ObjectFeed {
     }
   }
 
-  /** Schedules a batch on the event loop. Called on a store thread. */
-  private void wake() {
-    if (wakeScheduled.compareAndSet(false, true)) {
-      loop.runOnContext(_ -> {
-        wakeScheduled.set(false);
-        requestFlush();
-      });
-    }
-  }
+  
 
   /** Sends pending changes now, or as soon as the batch interval has elapsed. */
   private void requestFlush() {

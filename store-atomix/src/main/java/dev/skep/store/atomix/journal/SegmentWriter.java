@@ -1,6 +1,6 @@
 package dev.skep.store.atomix.journal;
 
-import dev.skep.store.atomix.log.DurableFiles;
+import dev.skep.store.atomix.log.FileChannels;
 import dev.skep.store.atomix.log.RaftSettings;
 import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
 import io.atomix.storage.StorageException;
@@ -153,7 +153,7 @@ public final class SegmentWriter implements JournalWriter<RaftLogEntry> {
     ByteBuffer zeros = ByteBuffer.allocateDirect(PREALLOCATION_BYTES);
     for (long offset = begin; offset < end; offset += PREALLOCATION_BYTES) {
       zeros.clear().limit((int) Math.min(PREALLOCATION_BYTES, end - offset));
-      DurableFiles.writeFully(file, zeros, offset);
+      FileChannels.writeFully(file, zeros, offset);
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.skep.store.atomix.log;
 
+import dev.skep.api.util.AtomicFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -41,9 +42,9 @@ public final class DoubleBufferedFile implements AutoCloseable {
     try {
       DoubleBufferedFile file = new DoubleBufferedFile(channel);
       if (channel.size() < 2 * SLOT_BYTES) {
-        DurableFiles.writeFully(channel, ByteBuffer.allocate(2 * SLOT_BYTES), 0);
+        FileChannels.writeFully(channel, ByteBuffer.allocate(2 * SLOT_BYTES), 0);
         channel.force(true);
-        DurableFiles.syncDirectoryOf(path);
+        AtomicFile.syncParent(path);
       }
       file.load(0);
       file.load(1);
@@ -56,7 +57,7 @@ public final class DoubleBufferedFile implements AutoCloseable {
 
   private void load(int slot) throws IOException {
     ByteBuffer buffer = ByteBuffer.allocate(SLOT_BYTES);
-    DurableFiles.readFully(channel, buffer, (long) slot * SLOT_BYTES);
+    FileChannels.readFully(channel, buffer, (long) slot * SLOT_BYTES);
     buffer.flip();
     if (buffer.remaining() < SLOT_BYTES || buffer.getInt() != MAGIC) {
       return;
@@ -112,7 +113,7 @@ public final class DoubleBufferedFile implements AutoCloseable {
     ByteBuffer buffer = ByteBuffer.allocate(HEADER_BYTES + record.length + Integer.BYTES);
     buffer.putInt(MAGIC).putLong(nextSequence).putInt(record.length).put(record);
     buffer.putInt(checksum(buffer.array(), buffer.position())).flip();
-    DurableFiles.writeFully(channel, buffer, (nextSequence % 2) * SLOT_BYTES);
+    FileChannels.writeFully(channel, buffer, (nextSequence % 2) * SLOT_BYTES);
     sequence = nextSequence;
     content = Optional.of(record.clone());
   }

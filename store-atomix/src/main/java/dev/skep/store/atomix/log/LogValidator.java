@@ -1,5 +1,6 @@
 package dev.skep.store.atomix.log;
 
+import dev.skep.api.util.AtomicFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -112,7 +113,7 @@ public final class LogValidator {
       last.zeroTrailingData();
     }
     if (Files.isDirectory(directory)) {
-      DurableFiles.syncDirectory(directory);
+      AtomicFile.syncDirectory(directory);
     }
     return end;
   }
@@ -191,7 +192,7 @@ public final class LogValidator {
       Files.delete(segment.path());
     }
     SegmentFile.create(directory.resolve(prefix + "-1.log"), 1, snapshotIndex + 1, segmentBytes);
-    DurableFiles.syncDirectory(directory);
+    AtomicFile.syncDirectory(directory);
   }
 
   /**

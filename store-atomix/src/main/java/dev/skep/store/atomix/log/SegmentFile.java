@@ -56,7 +56,7 @@ record SegmentFile(
         .build();
     try (FileChannel channel =
         FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-      DurableFiles.writeFully(channel, header.clear(), 0);
+      FileChannels.writeFully(channel, header.clear(), 0);
       channel.force(true);
     }
   }
@@ -68,7 +68,7 @@ record SegmentFile(
   static Optional<Long> firstIndex(Path path) throws IOException {
     try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
       ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
-      DurableFiles.readFully(channel, header, 0);
+      FileChannels.readFully(channel, header, 0);
       long first = header.getLong(INDEX_POSITION);
       return header.hasRemaining() || header.getInt(0) != VERSION || first < 1
           ? Optional.empty()
@@ -90,7 +90,7 @@ record SegmentFile(
       if (buffer.remaining() < maxEntryBytes + ENTRY_HEADER_BYTES) {
         buffer.compact();
         int buffered = buffer.position();
-        DurableFiles.readFully(channel, buffer, fileOffset);
+        FileChannels.readFully(channel, buffer, fileOffset);
         fileOffset += buffer.position() - buffered;
         buffer.flip();
       }
@@ -117,7 +117,7 @@ record SegmentFile(
 
   private static byte[] content(FileChannel channel, long position, int length) throws IOException {
     ByteBuffer content = ByteBuffer.allocate(length);
-    DurableFiles.readFully(channel, content, position);
+    FileChannels.readFully(channel, content, position);
     return content.array();
   }
 
@@ -126,7 +126,7 @@ record SegmentFile(
     try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
       ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES);
       for (long offset = end; offset < channel.size(); offset += BLOCK_BYTES) {
-        DurableFiles.readFully(channel, block.clear(), offset);
+        FileChannels.readFully(channel, block.clear(), offset);
         int length = block.position();
         if (Arrays.mismatch(block.array(), 0, length, ZEROS, 0, length) >= 0) {
           return true;
@@ -145,7 +145,7 @@ record SegmentFile(
     try (FileChannel channel = FileChannel.open(path, StandardOpenOption.WRITE)) {
       for (long offset = end; offset < channel.size(); offset += BLOCK_BYTES) {
         int length = (int) Math.min(BLOCK_BYTES, channel.size() - offset);
-        DurableFiles.writeFully(channel, ByteBuffer.wrap(ZEROS, 0, length), offset);
+        FileChannels.writeFully(channel, ByteBuffer.wrap(ZEROS, 0, length), offset);
       }
       channel.force(false);
     }

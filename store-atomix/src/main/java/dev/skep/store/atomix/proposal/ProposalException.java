@@ -9,14 +9,7 @@ public abstract sealed class ProposalException extends RuntimeException {
     super(message, null, false, false);
   }
 
-  /**
-   * Returns the cause of a {@link CompletionException}, or the error itself if it is not wrapped.
-   */
-  public static Throwable unwrap(Throwable error) {
-    return error instanceof CompletionException wrapped && wrapped.getCause() != null
-        ? wrapped.getCause()
-        : error;
-  }
+  
 
   /** The command was not proposed because this member is not the leader. */
   public static final class NotLeader extends ProposalException {

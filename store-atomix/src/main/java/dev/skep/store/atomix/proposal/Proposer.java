@@ -1,5 +1,6 @@
 package dev.skep.store.atomix.proposal;
 
+import dev.skep.api.util.Futures;
 import dev.skep.store.atomix.log.RaftSettings;
 import dev.skep.store.atomix.proposal.LeaderOperations.NotAppendedException;
 import java.time.Duration;
@@ -240,7 +241,7 @@ public final class Proposer {
       return;
     }
     if (error != null) {
-      recordError(ProposalException.unwrap(error));
+      recordError(Futures.unwrap(error));
     }
     openNotBefore = nanoTime.getAsLong() + SESSION_RETRY_DELAY.toNanos();
   }
@@ -310,7 +311,7 @@ public final class Proposer {
     } else if (proposed != null && !hasMoreFragments) {
       batch.complete(proposed);
     } else if (error != null) {
-      onAppendFailed(current, batch, ProposalException.unwrap(error), hasMoreFragments);
+      onAppendFailed(current, batch, Futures.unwrap(error), hasMoreFragments);
     }
     completeDrainWaiters();
     sendNextIfIdle();

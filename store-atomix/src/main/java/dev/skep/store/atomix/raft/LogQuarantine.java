@@ -1,6 +1,7 @@
 package dev.skep.store.atomix.raft;
 
-import dev.skep.store.atomix.log.DurableFiles;
+import dev.skep.api.util.AtomicFile;
+import dev.skep.store.atomix.log.FileChannels;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -74,8 +75,8 @@ final class LogQuarantine {
         Files.move(from.resolve(name), to.resolve(name));
       }
     }
-    DurableFiles.syncDirectory(from);
-    DurableFiles.syncDirectory(to);
+    AtomicFile.syncDirectory(from);
+    AtomicFile.syncDirectory(to);
   }
 
   private static void delete(Path path) throws IOException {

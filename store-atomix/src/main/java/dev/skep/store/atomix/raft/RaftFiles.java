@@ -1,8 +1,9 @@
 package dev.skep.store.atomix.raft;
 
+import dev.skep.api.util.AtomicFile;
 import dev.skep.store.atomix.log.CorruptLogException;
 import dev.skep.store.atomix.log.DiskSpace;
-import dev.skep.store.atomix.log.DurableFiles;
+import dev.skep.store.atomix.log.FileChannels;
 import dev.skep.store.atomix.log.HardState;
 import dev.skep.store.atomix.log.HardStateStore;
 import dev.skep.store.atomix.log.LogPosition;
@@ -288,7 +289,7 @@ final class RaftFiles implements AutoCloseable {
               System.currentTimeMillis(),
               new ArrayList<>(Set.of(self)));
       Files.write(forceNewClusterMarker, new byte[0]);
-      DurableFiles.syncDirectoryOf(forceNewClusterMarker);
+      AtomicFile.syncParent(forceNewClusterMarker);
       meta.storeConfiguration(singleMember);
       meta.storeVote(null);
       configuration.save(singleMember);
@@ -323,7 +324,7 @@ final class RaftFiles implements AutoCloseable {
   void completeForceNewCluster() {
     try {
       if (Files.deleteIfExists(forceNewClusterMarker)) {
-        DurableFiles.syncDirectoryOf(forceNewClusterMarker);
+        AtomicFile.syncParent(forceNewClusterMarker);
       }
     } catch (IOException e) {
       throw new UncheckedIOException("failed to delete the forced-new-cluster marker file", e);

@@ -1,5 +1,6 @@
 package dev.skep.store.atomix.raft;
 
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.store.atomix.log.RaftSettings;
 import dev.skep.store.atomix.proposal.CommandCompressor;
 import dev.skep.store.atomix.proposal.Proposal;
@@ -99,7 +100,7 @@ public final class RaftNode implements AutoCloseable {
       new CommandCompressor(this::propose, Thread::startVirtualThread);
   private final AtomicBoolean stopping = new AtomicBoolean();
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
-  private final AtomicBoolean announcementScheduled = new AtomicBoolean();
+  private final CoalescingTask announcement = new CoalescingTask(run -> schedule(ANNOUNCEMENT_DELAY, run), this::announceCommitIndex);
   private boolean tickScheduled;
   private int rounds;
 
@@ -366,7 +367,7 @@ public final class RaftNode implements AutoCloseable {
     }
     CompletableFuture<ProposalResult> result = proposer.propose(proposal);
     if (!(proposal instanceof Proposal.Barrier)) {
-      result.thenRun(this::scheduleAnnouncement);
+      result.thenRun(announcement::request);
     }
     return result;
   }
@@ -406,16 +407,7 @@ public final class RaftNode implements AutoCloseable {
     });
   }
 
-  private void scheduleAnnouncement() {
-    if (!announcementScheduled.getAndSet(true)) {
-      schedule(
-          ANNOUNCEMENT_DELAY,
-          () -> {
-            announcementScheduled.set(false);
-            announceCommitIndex();
-          });
-    }
-  }
+  
 
   /**
    * Returns whether this member is the leader and has applied all previously committed entries. May

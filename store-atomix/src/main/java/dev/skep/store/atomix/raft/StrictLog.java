@@ -1,7 +1,8 @@
 package dev.skep.store.atomix.raft;
 
+import dev.skep.api.util.AtomicFile;
 import dev.skep.store.atomix.journal.SegmentWriter;
-import dev.skep.store.atomix.log.DurableFiles;
+import dev.skep.store.atomix.log.FileChannels;
 import dev.skep.store.atomix.log.LogPosition;
 import dev.skep.store.atomix.snapshot.SnapshotRetention;
 import io.atomix.protocols.raft.impl.RaftContext;
@@ -101,7 +102,7 @@ final class StrictLog {
     if (writer != prepared) {
       try {
         writer.preallocate();
-        DurableFiles.syncDirectoryOf(segment.file().file().toPath());
+        AtomicFile.syncParent(segment.file().file().toPath());
       } catch (IOException e) {
         throw new IllegalStateException(
             "failed to prepare a Raft log segment in " + journal.directory(), e);
@@ -209,7 +210,7 @@ final class StrictLog {
     zeroTruncatedTail(previousEnd);
     discardReadAhead();
     flush();
-    DurableFiles.syncDirectoryOf(current().file().file().toPath());
+    AtomicFile.syncParent(current().file().file().toPath());
     snapshotRetention.discardSegmentsAfter(end);
   }
 

@@ -1,6 +1,6 @@
 package dev.skep.store.atomix.snapshot;
 
-import dev.skep.store.atomix.log.DurableFiles;
+import dev.skep.store.atomix.log.FileChannels;
 import dev.skep.store.atomix.snapshot.files.SnapshotChain;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -72,7 +72,7 @@ public record SnapshotFile(Path path, long index) {
     }
     try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
       ByteBuffer bytes = ByteBuffer.allocate(length);
-      DurableFiles.readFully(channel, bytes, position);
+      FileChannels.readFully(channel, bytes, position);
       return bytes.hasRemaining() ? Optional.empty() : Optional.of(bytes.flip());
     }
   }

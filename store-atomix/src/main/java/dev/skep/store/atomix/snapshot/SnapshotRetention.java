@@ -1,6 +1,6 @@
 package dev.skep.store.atomix.snapshot;
 
-import dev.skep.store.atomix.log.DurableFiles;
+import dev.skep.store.atomix.log.FileChannels;
 import dev.skep.store.atomix.log.LogValidator;
 import dev.skep.store.atomix.snapshot.files.SnapshotChain;
 import dev.skep.store.atomix.snapshot.files.StateFiles;
@@ -107,7 +107,7 @@ public final class SnapshotRetention {
       try (FileChannel channel =
           FileChannel.open(
               checksumFile(snapshot), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-        DurableFiles.writeFully(channel, checksum, 0);
+        FileChannels.writeFully(channel, checksum, 0);
         channel.force(true);
       }
     } else {

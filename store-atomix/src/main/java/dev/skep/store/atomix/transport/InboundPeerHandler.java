@@ -1,5 +1,6 @@
 package dev.skep.store.atomix.transport;
 
+import dev.skep.api.util.Futures;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -61,12 +62,9 @@ final class InboundPeerHandler extends SimpleChannelInboundHandler<ByteBuf> {
     if (error == null && body != null && Frame.fits(body)) {
       return new Frame(Frame.Type.RESPONSE, request.id(), request.kind(), body);
     }
-    Throwable cause =
-        error instanceof CompletionException wrapped && wrapped.getCause() != null
-            ? wrapped.getCause()
-            : error;
+    
     String message =
-        cause == null ? "the response is too large" : String.valueOf(cause.getMessage());
+        error == null ? "the response is too large" : String.valueOf(Futures.unwrap(error).getMessage());
     return Frame.failure(request.id(), request.kind(), message);
   }
 

@@ -1,5 +1,6 @@
 package dev.skep.store.atomix.transport;
 
+import dev.skep.api.util.Backoff;
 import dev.skep.store.atomix.transport.PeerException.DeliveryStatus;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
@@ -37,13 +38,13 @@ final class PeerConnection {
   private static final Logger LOG = LoggerFactory.getLogger(PeerConnection.class);
 
   private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
-  private static final Duration INITIAL_BACKOFF = Duration.ofMillis(25);
+  
 
   /**
    * Maximum reconnect delay. It is short so that a restarted manager is reached within one or two
    * heartbeats.
    */
-  private static final Duration MAX_BACKOFF = Duration.ofMillis(500);
+  private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(25), Duration.ofMillis(500));
 
   /**
    * Maximum number of requests that can wait for a connection. A larger backlog indicates that the
@@ -73,7 +74,7 @@ final class PeerConnection {
   private boolean closed;
   private long lastId;
   private long lastReadNanos;
-  private Duration backoff = INITIAL_BACKOFF;
+  private long failures;
   private long notBeforeNanos = System.nanoTime();
   private String lastFailure = "not connected yet";
 
@@ -204,7 +205,7 @@ final class PeerConnection {
   private void onConnected(Channel newChannel) {
     connecting = false;
     channel = newChannel;
-    backoff = INITIAL_BACKOFF;
+    failures = 0;
     for (PendingRequest request = queued.poll(); request != null; request = queued.poll()) {
       send(newChannel, request);
     }
@@ -218,9 +219,7 @@ final class PeerConnection {
       LOG.info("cannot reach manager {}: {}", peer, reason);
     }
     lastFailure = reason;
-    notBeforeNanos = System.nanoTime() + backoff.toNanos();
-    backoff =
-        backoff.multipliedBy(2).compareTo(MAX_BACKOFF) < 0 ? backoff.multipliedBy(2) : MAX_BACKOFF;
+    notBeforeNanos = System.nanoTime() + BACKOFF.delayAfter(++failures).toNanos();
     List<PendingRequest> inFlight = new ArrayList<>(pending.values());
     List<PendingRequest> unsent = new ArrayList<>(queued);
     pending.clear();

@@ -1,5 +1,6 @@
 package dev.skep.store.atomix.transport;
 
+import dev.skep.api.util.Futures;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
@@ -28,8 +29,7 @@ public final class PeerException extends RuntimeException {
    * @param error the request's error, or null if it succeeded
    */
   public static boolean isRejection(@Nullable Throwable error) {
-    Throwable cause = error instanceof CompletionException ? error.getCause() : error;
-    return cause instanceof PeerException peer && peer.deliveryStatus == DeliveryStatus.REJECTED;
+    return error != null && Futures.unwrap(error) instanceof PeerException peer && peer.deliveryStatus == DeliveryStatus.REJECTED;
   }
 
   /** Returns the delivery status of the failed request. */

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.dispatcher.client;
 
+import dev.skep.api.util.Backoff;
 import dev.skep.api.Id;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
@@ -34,8 +35,7 @@ import org.slf4j.LoggerFactory;
  * thread.
  */
 public final class SessionClient implements AutoCloseable {
-  private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
-  private static final Duration MAX_BACKOFF = Duration.ofSeconds(2);
+  private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(2));
 
   /**
    * Timeout for the response to the hello message, which may be delayed until a leader election
@@ -63,7 +63,8 @@ public final class SessionClient implements AutoCloseable {
   private final ManagerLink.Connector connector;
   private final MembershipListener membership;
   private final TunnelRequestListener tunnels;
-  private final ReconnectBackoff backoff;
+  private final RandomGenerator random;
+private long failures;
   private final AtomicReference<@Nullable ManagerLink> current = new AtomicReference<>();
   private final Id process;
   private final Thread thread;
@@ -108,7 +109,7 @@ public final class SessionClient implements AutoCloseable {
     this.connector = connector;
     this.membership = membership;
     this.tunnels = tunnels;
-    this.backoff = new ReconnectBackoff(random, MIN_BACKOFF, MAX_BACKOFF);
+    this.random = random;
     this.process = Id.random(random);
     this.thread = Thread.ofVirtual().name("skep-session").unstarted(this::run);
   }
@@ -174,7 +175,7 @@ public final class SessionClient implements AutoCloseable {
       current.set(null);
     }
     managers.markFailed(address);
-    return backoff.next();
+    return BACKOFF.jitteredDelayAfter(++failures, random);
   }
 
   private Duration runSession(ManagerLink link, String address)
@@ -204,10 +205,10 @@ public final class SessionClient implements AutoCloseable {
   private Duration followRedirect(Redirect redirect) {
     managers.update(redirect.managers());
     if (redirect.leaderAddress().isEmpty()) {
-      return backoff.next();
+      return BACKOFF.jitteredDelayAfter(++failures, random);
     }
     managers.prefer(redirect.leaderAddress());
-    return ++redirects <= MAX_REDIRECTS ? Duration.ZERO : backoff.next();
+    return ++redirects <= MAX_REDIRECTS ? Duration.ZERO : BACKOFF.jitteredDelayAfter(++failures, random);
   }
 
   private Duration serve(ManagerLink link, Welcome welcome, String address)
@@ -215,7 +216,7 @@ public final class SessionClient implements AutoCloseable {
     managers.update(welcome.managers());
     membership.onSessionEstablished();
     managers.markConnected(address);
-    backoff.reset();
+    failures = 0;
     redirects = 0;
     agent.onSessionStart();
     established = true;
@@ -250,15 +251,15 @@ public final class SessionClient implements AutoCloseable {
       // The node's tasks have been rescheduled elsewhere or are no longer needed.
       stopAllTasks();
       membership.onRemoved();
-      return MAX_BACKOFF;
+      return BACKOFF.max();
     }
     if (reason.equals(Optional.of(SessionCloseCode.DUPLICATE_NODE))) {
       // The tasks are running on the original machine.
       stopAllTasks();
       membership.onDuplicateIdentity();
-      return MAX_BACKOFF;
+      return BACKOFF.max();
     }
-    return backoff.next();
+    return BACKOFF.jitteredDelayAfter(++failures, random);
   }
 
   private void stopAllTasks() {

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership.lifecycle;
 
+import dev.skep.api.util.Futures;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
@@ -80,7 +81,7 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
         pendingJoin = resumed;
         CompletableFuture.supplyAsync(() -> finishJoin(resumed), executor)
             .whenComplete((role, failure) -> {
-              if (failure != null && !(Await.cause(failure) instanceof LifecycleException)) {
+              if (failure != null && !(Futures.unwrap(failure) instanceof LifecycleException)) {
                 LOG.error("failed to join the cluster", failure);
               }
             });
@@ -195,7 +196,7 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
         .orTimeout(JOIN_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
         .exceptionallyCompose(failure ->
             CompletableFuture.failedStage(
-                failure instanceof TimeoutException ? joinTimeout() : Await.cause(failure)));
+                failure instanceof TimeoutException ? joinTimeout() : Futures.unwrap(failure)));
   }
 
   private LifecycleException joinTimeout() {

@@ -1,5 +1,8 @@
 package dev.skep.server.cluster.membership.manager;
 
+import dev.skep.api.util.Futures;
+import java.time.Duration;
+import dev.skep.api.util.TokenBucket;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.api.model.Node;
 import dev.skep.api.store.Store;
@@ -58,10 +61,10 @@ final class ClusterServer implements AutoCloseable {
   private final Handler<HttpServerRequest> api;
   private final RejectionLogger rejections;
   private final AnonymousConnections anonymousConnections;
-  private final RateLimiter enrollmentLimiter =
-      new RateLimiter(ENROLLMENT_BURST, ENROLLMENTS_PER_SECOND);
-  private final RateLimiter admissionLimiter =
-      new RateLimiter(ENROLLMENT_BURST, ADMISSIONS_PER_SECOND);
+  private final TokenBucket enrollmentLimiter =
+      new TokenBucket(Duration.ofSeconds(1).dividedBy(ENROLLMENTS_PER_SECOND), ENROLLMENT_BURST, System.nanoTime());
+  private final TokenBucket admissionLimiter =
+      new TokenBucket(Duration.ofSeconds(1).dividedBy(ADMISSIONS_PER_SECOND), ENROLLMENT_BURST, System.nanoTime());
   private final HttpServer server;
 
   /** Burst size for enrollments, large enough for a rack of new hosts to join at the same time. */
@@ -71,13 +74,13 @@ final class ClusterServer implements AutoCloseable {
    * Rate limit for enrollment attempts, which slows down token guessing and misconfigured clients.
    * A successful enrollment is refunded when it completes.
    */
-  private static final double ENROLLMENTS_PER_SECOND = 10;
+  private static final int ENROLLMENTS_PER_SECOND = 10;
 
   /**
    * Maximum rate at which successful enrollments are exempted from the enrollment rate limit. It
    * prevents a client with a valid token from keeping the leader busy signing certificates.
    */
-  private static final double ADMISSIONS_PER_SECOND = 40;
+  private static final int ADMISSIONS_PER_SECOND = 40;
 
   /**
    * Creates the server.
@@ -134,7 +137,7 @@ final class ClusterServer implements AutoCloseable {
           .get(LISTEN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
           .actualPort();
     } catch (ExecutionException e) {
-      throw new ListenException(address, Await.cause(e));
+      throw new ListenException(address, Futures.unwrap(e));
     } catch (TimeoutException | InterruptedException e) {
       throw new IOException("listen tcp " + address + ": timed out", e);
     }
@@ -203,7 +206,7 @@ final class ClusterServer implements AutoCloseable {
   }
 
   private void enroll(HttpServerRequest request) {
-    if (enrollmentLimiter.tryAcquire()) {
+    if (enrollmentLimiter.tryConsume(System.nanoTime())) {
       readAndRespond(request, this::admit);
     } else {
       reject(
@@ -216,7 +219,7 @@ final class ClusterServer implements AutoCloseable {
 
   private EnrollmentProtocol.Response admit(EnrollmentProtocol.Request request) {
     EnrollmentProtocol.Response response = enrollment.enroll(request);
-    if (!response.certificate().isEmpty() && admissionLimiter.tryAcquire()) {
+    if (!response.certificate().isEmpty() && admissionLimiter.tryConsume(System.nanoTime())) {
       enrollmentLimiter.refund();
     }
     return response;

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership.manager;
 
+import dev.skep.api.util.Futures;
 import dev.skep.api.store.Store;
 import dev.skep.server.cluster.dispatcher.Dispatcher;
 import dev.skep.server.cluster.dispatcher.HostPort;
@@ -234,7 +235,7 @@ public final class ManagerRole implements AutoCloseable {
       LOG.info("manager is up to date");
       ready.complete(null);
     } else {
-      failed(Await.cause(failure));
+      failed(Futures.unwrap(failure));
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership.manager;
 
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.admission.Admission;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
@@ -62,7 +63,7 @@ final class MembershipReconciler implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("skep-managers").factory());
   private final Map<MembershipChange, Long> dueNanos = new HashMap<>();
-  private final AtomicBoolean reconcileScheduled = new AtomicBoolean();
+  private final CoalescingTask reconcileTask = new CoalescingTask(run -> executor.schedule(run, PENDING_CHANGE_DELAY.toMillis(), TimeUnit.MILLISECONDS), this::reconcile);
   private @Nullable PeerCheckInputs lastPeerCheck;
 
   /** The inputs that determine which peers are authorized. */
@@ -84,24 +85,7 @@ final class MembershipReconciler implements AutoCloseable {
   /** Called for each commit. This method is fast and may be called from any thread. */
   void committed(CommitResult committed) {
     if (ManagerPeers.changesManagers(committed)) {
-      scheduleReconcile();
-    }
-  }
-
-  private void scheduleReconcile() {
-    if (reconcileScheduled.getAndSet(true)) {
-      return;
-    }
-    try {
-      executor.schedule(
-          () -> {
-            reconcileScheduled.set(false);
-            reconcile();
-          },
-          PENDING_CHANGE_DELAY.toMillis(),
-          TimeUnit.MILLISECONDS);
-    } catch (RejectedExecutionException e) {
-      LOG.debug("skipping manager reconciliation because the reconciler is closed");
+      reconcileTask.request();
     }
   }
 
@@ -123,7 +107,7 @@ final class MembershipReconciler implements AutoCloseable {
         dueNanos.keySet().retainAll(changes);
         changes.forEach(this::applyIfDue);
         if (!changes.isEmpty()) {
-          scheduleReconcile();
+          reconcileTask.request();
         }
       }
     } catch (RuntimeException e) {

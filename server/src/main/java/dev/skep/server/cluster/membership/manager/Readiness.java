@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership.manager;
 
+import dev.skep.api.util.Futures;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.StoreException;
 import dev.skep.server.cluster.membership.Await;
@@ -29,7 +30,7 @@ enum Readiness {
 
   /** Returns the readiness after a failed attempt to read the latest state. */
   static Readiness fromFailure(Throwable reason) {
-    return Await.cause(reason) instanceof StoreException.NoQuorum ? NO_QUORUM : LOADING;
+    return Futures.unwrap(reason) instanceof StoreException.NoQuorum ? NO_QUORUM : LOADING;
   }
 
   /**

@@ -58,20 +58,6 @@ class KnownManagersTest {
     assertThat(List.of(managers.next(), managers.next())).containsExactlyInAnyOrder("a", "d");
   }
 
-  @Test
-  void backoffGrowsToMaximumAndCanBeReset() {
-    ReconnectBackoff backoff =
-        new ReconnectBackoff(
-            new Random(1), java.time.Duration.ofMillis(100), java.time.Duration.ofSeconds(2));
-
-    assertThat(backoff.next().toMillis()).isEqualTo(100);
-    List<Long> later = IntStream.range(0, 50).mapToObj(i -> backoff.next().toMillis()).toList();
-    assertThat(later).allMatch(millis -> millis >= 100 && millis <= 2_000);
-    assertThat(later).anyMatch(millis -> millis > 1_000);
-    backoff.reset();
-    assertThat(backoff.next().toMillis()).isEqualTo(100);
-  }
-
   private static List<ManagerAddress> addresses(String... all) {
     return IntStream.range(0, all.length)
         .mapToObj(i -> new ManagerAddress(new Id(0, all[i].charAt(0)), all[i]))

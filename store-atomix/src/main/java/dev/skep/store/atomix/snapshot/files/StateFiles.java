@@ -1,6 +1,7 @@
 package dev.skep.store.atomix.snapshot.files;
 
-import dev.skep.store.atomix.log.DurableFiles;
+import dev.skep.api.util.AtomicFile;
+import dev.skep.store.atomix.log.FileChannels;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.FilterOutputStream;
@@ -101,16 +102,14 @@ public final class StateFiles {
       ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
       header.putInt(MAGIC).putInt(FORMAT).putLong(file.index()).putLong(body.length);
       header.putInt((int) body.crc.getValue()).flip();
-      DurableFiles.writeFully(channel, header, 0);
+      FileChannels.writeFully(channel, header, 0);
       channel.force(true);
     }
     return publish(tempFile, file);
   }
 
   private StateFile publish(Path tempFile, StateFile file) throws IOException {
-    Files.move(
-        tempFile, path(file), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    DurableFiles.syncDirectory(directory);
+    AtomicFile.rename(tempFile, path(file));
     return new StateFile(file.previousIndex(), file.index(), Files.size(path(file)));
   }
 
@@ -119,7 +118,7 @@ public final class StateFiles {
     try (FileChannel channel = FileChannel.open(path(file), StandardOpenOption.READ)) {
       int length = (int) Math.clamp(channel.size() - offset, 0, maxBytes);
       ByteBuffer buffer = ByteBuffer.allocate(length);
-      DurableFiles.readFully(channel, buffer, offset);
+      FileChannels.readFully(channel, buffer, offset);
       return buffer.array();
     }
   }
@@ -159,7 +158,7 @@ public final class StateFiles {
                   + " bytes, expected "
                   + remoteFile.bytes());
         }
-        DurableFiles.writeFully(channel, ByteBuffer.wrap(bytes), position);
+        FileChannels.writeFully(channel, ByteBuffer.wrap(bytes), position);
         position += bytes.length;
         if (position - flushed >= MAX_UNFLUSHED_BYTES) {
           channel.force(false);
@@ -230,7 +229,7 @@ public final class StateFiles {
   private static void verify(Path file, long index) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
       ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
-      DurableFiles.readFully(channel, header, 0);
+      FileChannels.readFully(channel, header, 0);
       header.flip();
       if (header.remaining() < HEADER_BYTES
           || header.getInt() != MAGIC

@@ -1,34 +1,52 @@
-package dev.skep.agent;
+package dev.skep.api.util;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.concurrent.RejectedExecutionException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-class CoalescingJobTest {
+class CoalescingTaskTest {
   private final Deque<Runnable> executor = new ArrayDeque<>();
   private final AtomicInteger runs = new AtomicInteger();
 
   @Test
   void coalescesPendingRequests() {
-    CoalescingJob job = new CoalescingJob(executor::add, runs::incrementAndGet);
+    CoalescingTask job = new CoalescingTask(executor::add, runs::incrementAndGet);
 
     job.request();
     job.request();
     executor.remove().run();
 
     assertThat(executor).isEmpty();
-    assertThat(runs.get()).isBetween(1, 2);
-  }
+    assertThat(runs.get()).isEqualTo(1);
+}
+
+@Test
+void rerunWaitsForTheCurrentRunAndGoesThroughTheExecutor() {
+CoalescingTask[] self = new CoalescingTask[1];
+self[0] = new CoalescingTask(executor::add, () -> { self[0].request(); assertThat(executor).isEmpty(); });
+self[0].request();
+executor.remove().run();
+assertThat(executor).hasSize(1);
+}
+
+@Test
+void dropsRequestsThatTheExecutorRejects() {
+CoalescingTask task = new CoalescingTask(_ -> { runs.incrementAndGet(); throw new RejectedExecutionException(); }, () -> {});
+task.request();
+task.request();
+assertThat(runs).hasValue(2);
+}
 
   @Test
   void rerunsOnceWhenRequestedWhileRunning() {
-    CoalescingJob[] self = new CoalescingJob[1];
+    CoalescingTask[] self = new CoalescingTask[1];
     self[0] =
-        new CoalescingJob(
+        new CoalescingTask(
             Runnable::run,
             () -> {
               if (runs.incrementAndGet() == 1) {
@@ -44,8 +62,8 @@ class CoalescingJobTest {
 
   @Test
   void runsNextRequestAfterFailure() {
-    CoalescingJob job =
-        new CoalescingJob(
+    CoalescingTask job =
+        new CoalescingTask(
             Runnable::run,
             () -> {
               if (runs.incrementAndGet() == 1) {

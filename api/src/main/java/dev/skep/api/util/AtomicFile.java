@@ -1,4 +1,4 @@
-package dev.skep.server.cluster.pki;
+package dev.skep.api.util;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,40 +17,45 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages files and directories that only the user running skepd can read. Writes are atomic and
- * durable: after a crash, a file contains either the old or the new content, and the new content is
- * on disk when the method returns.
+ * Replaces files atomically: readers see either the old or the new content. Only the owner can
+ * access the files and directories that this class creates. A file must have one writer at a time.
  */
-public final class PrivateFile {
+public final class AtomicFile {
   private static final FileAttribute<Set<PosixFilePermission>> FILE_PERMISSIONS =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
   private static final FileAttribute<Set<PosixFilePermission>> DIRECTORY_PERMISSIONS =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
 
-  private PrivateFile() {}
+  private AtomicFile() {}
 
   /**
-   * Writes a file in an existing directory. An interrupt is deferred until the write has completed.
-   */
-  public static void write(Path file, byte[] content) throws IOException {
-    runUninterruptibly(() -> writeOnce(file, content));
-  }
+ * Replaces a file in an existing directory. The new content is on disk when this method returns. An
+ * interrupt is deferred until the write has completed.
+ */
+public static void write(Path file, byte[] content) throws IOException {
+runUninterruptibly(() -> writeTemporary(file, content, true));
+rename(temporary(file), file);
+}
 
-  private static void writeOnce(Path file, byte[] content) throws IOException {
-    Path temporary = file.resolveSibling(file.getFileName() + ".next");
-    Files.deleteIfExists(temporary);
-    Files.createFile(temporary, FILE_PERMISSIONS);
-    try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
-      ByteBuffer buffer = ByteBuffer.wrap(content);
-      while (buffer.hasRemaining()) {
-        channel.write(buffer);
-      }
-      channel.force(true);
-    }
-    Files.move(
-        temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    syncParent(file);
-  }
+/** Replaces a file without waiting for the disk. After a power failure, the file can be corrupt. */
+public static void writeWithoutSync(Path file, byte[] content) throws IOException {
+runUninterruptibly(() -> writeTemporary(file, content, false));
+Files.move(temporary(file), file, StandardCopyOption.ATOMIC_MOVE);
+}
+
+private static Path temporary(Path file) {
+return file.resolveSibling(file.getFileName() + ".next");
+}
+
+private static void writeTemporary(Path file, byte[] content, boolean sync) throws IOException {
+// A file left by a crash could have other permissions.
+Files.deleteIfExists(temporary(file));
+try (FileChannel channel = FileChannel.open(temporary(file), Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), FILE_PERMISSIONS)) {
+ByteBuffer buffer = ByteBuffer.wrap(content);
+while (buffer.hasRemaining()) { channel.write(buffer); }
+if (sync) { channel.force(true); }
+}
+}
 
   /**
    * Reads a required file as UTF-8. Invalid bytes are replaced instead of rejected, so that the
@@ -98,20 +103,23 @@ public final class PrivateFile {
   }
 
   /**
-   * Atomically renames a file within a directory. The rename is on disk when this method returns.
+   * Atomically renames a file within a directory, and replaces an existing target. The rename is on disk when this method returns.
    */
   public static void rename(Path from, Path to) throws IOException {
     Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
-    runUninterruptibly(() -> syncParent(to));
+    syncParent(to);
   }
 
   /** Syncs the parent directory so that a file creation or rename survives a power failure. */
-  private static void syncParent(Path file) throws IOException {
-    @Nullable Path directory = file.toAbsolutePath().getParent();
-    if (directory != null) {
-      try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-        channel.force(true);
-      }
-    }
-  }
+  public static void syncParent(Path file) throws IOException {
+@Nullable Path directory = file.toAbsolutePath().getParent();
+if (directory != null) { syncDirectory(directory); }
+}
+
+/** Syncs a directory so that file creations, renames and deletions in it survive a power failure. */
+public static void syncDirectory(Path directory) throws IOException {
+runUninterruptibly(() -> {
+try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) { channel.force(true); }
+});
+}
 }

@@ -1,4 +1,4 @@
-package dev.skep.server.cluster.dispatcher;
+package dev.skep.api.util;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -30,7 +30,18 @@ class TokenBucketTest {
   }
 
   @Test
-  void sustainedRateMatchesInterval() {
+void refundsDoNotIncreaseBurst() {
+bucket.consume(START);
+bucket.refund();
+bucket.refund();
+for (int i = 0; i < 3; i++) { assertThat(bucket.tryConsume(START)).isTrue(); }
+assertThat(bucket.tryConsume(START)).isFalse();
+bucket.refund();
+assertThat(bucket.tryConsume(START)).isTrue();
+}
+
+@Test
+void sustainedRateMatchesInterval() {
     long now = START;
     for (int i = 0; i < 100; i++) {
       now += bucket.delayNanos(now);

@@ -6,26 +6,11 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** Utility methods for durable file I/O. */
-public final class DurableFiles {
-  private DurableFiles() {}
+/** Positional reads and writes that transfer a whole buffer. */
+public final class FileChannels {
+  private FileChannels() {}
 
-  /**
-   * Syncs a directory so that file creations, renames and deletions in it survive a power failure.
-   */
-  public static void syncDirectory(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
-    }
-  }
-
-  /** Syncs a file's parent directory so that changes to the directory survive a power failure. */
-  public static void syncDirectoryOf(Path file) throws IOException {
-    Path parent = file.toAbsolutePath().getParent();
-    if (parent != null) {
-      syncDirectory(parent);
-    }
-  }
+  
 
   /**
    * Writes all remaining bytes at the given position. A single write call may be incomplete if the
