@@ -1,12 +1,12 @@
 package dev.skep.agent;
 
-import dev.skep.api.util.CoalescingTask;
 import dev.skep.agent.AssignmentCache.CachedState;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NodeNetworks;
@@ -52,7 +52,7 @@ public final class Agent implements AutoCloseable {
   private final Settings settings;
   private final ContainerRuntime runtime;
   private final AssignmentCache cache;
-private final CoalescingTask delayedSave;
+  private final CoalescingTask delayedSave;
   private final StatusOutbox outbox;
   private final LeaseManager leases;
   private final AgentScheduler scheduler;
@@ -129,7 +129,7 @@ private final CoalescingTask delayedSave;
     this.outbox = outbox;
     this.leases = leases;
     this.scheduler = new AgentScheduler(context);
-this.delayedSave = cache.delayedSave(scheduler, this::currentState);
+    this.delayedSave = cache.delayedSave(scheduler, this::currentState);
     this.networks =
         new NetworkReconciler(
             runtime, dataPlane, scheduler, this::onNetworksChanged, outbox::wakeSender);

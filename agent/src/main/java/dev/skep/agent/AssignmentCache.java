@@ -1,9 +1,9 @@
 package dev.skep.agent;
 
-import dev.skep.api.util.AtomicFile;
-import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
+import dev.skep.api.util.AtomicFile;
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NetworkEdit;
 import dev.skep.api.wire.agent.NetworkStateLine;
@@ -18,21 +18,14 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -66,7 +59,6 @@ public final class AssignmentCache {
   private static final Duration SAVE_DELAY = Duration.ofSeconds(1);
 
   private final @Nullable Path file;
-  
 
   /**
    * The agent state stored in the cache file.
@@ -161,18 +153,20 @@ public final class AssignmentCache {
     return images;
   }
 
-  /** Returns a task that saves after a short delay, so that a burst of changes results in one write. */
-CoalescingTask delayedSave(AgentScheduler scheduler, Supplier<CachedState> stateSupplier) {
-CoalescingTask save = scheduler.newJob(() -> save(stateSupplier));
-return new CoalescingTask(run -> scheduler.schedule(SAVE_DELAY, run), save::request);
-}
+  /**
+   * Returns a task that saves after a short delay, so that a burst of changes results in one write.
+   */
+  CoalescingTask delayedSave(AgentScheduler scheduler, Supplier<CachedState> stateSupplier) {
+    CoalescingTask save = scheduler.newJob(() -> save(stateSupplier));
+    return new CoalescingTask(run -> scheduler.schedule(SAVE_DELAY, run), save::request);
+  }
 
   /**
    * Saves the current state. The file is replaced atomically, so readers see either the old or the
    * new state, even after a crash.
    */
   synchronized void save(Supplier<CachedState> stateSupplier) {
-    
+
     if (file != null) {
       write(file, stateSupplier.get());
     }
@@ -180,7 +174,7 @@ return new CoalescingTask(run -> scheduler.schedule(SAVE_DELAY, run), save::requ
 
   private static void write(Path file, CachedState state) {
     try {
-AtomicFile.write(file, encode(state));
+      AtomicFile.write(file, encode(state));
     } catch (IOException e) {
       LOG.warn(
           "cannot write assignment cache {}, so tasks will not be restored after a reboot if no"

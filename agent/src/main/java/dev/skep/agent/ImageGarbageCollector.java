@@ -1,11 +1,11 @@
 package dev.skep.agent;
 
-import dev.skep.api.util.CoalescingTask;
 import dev.skep.agent.images.ImageGcPlan;
 import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.ImageStore.DiskUsage;
 import dev.skep.agent.runtime.ImageStore.StoredImage;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage.ImageUsageRequest;

@@ -1,10 +1,10 @@
 package dev.skep.agent;
 
-import dev.skep.api.util.CoalescingTask;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.ContainerRuntime.NetworkResult;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.AssignedTask.NetworkAddress;
 import dev.skep.api.wire.agent.NetworkEdit;
@@ -55,7 +55,7 @@ final class NetworkReconciler {
   private final Runnable onChanged;
   private final Runnable onApplied;
   private final CoalescingTask reconcileJob;
-private final CoalescingTask retry;
+  private final CoalescingTask retry;
 
   private List<NetworkStateLine> lines = List.of();
   private long lastNumber;
@@ -79,8 +79,6 @@ private final CoalescingTask retry;
    */
   private Map<Id, String> rejected = Map.of();
 
-  
-
   /** Whether any task has had to wait for a network since the last completed reconciliation. */
   private boolean tasksWaiting;
 
@@ -102,7 +100,8 @@ private final CoalescingTask retry;
     this.scheduler = scheduler;
     this.onChanged = onChanged;
     this.reconcileJob = scheduler.newJob(this::reconcile);
-this.retry = new CoalescingTask(run -> scheduler.schedule(RETRY_DELAY, run), reconcileJob::request);
+    this.retry =
+        new CoalescingTask(run -> scheduler.schedule(RETRY_DELAY, run), reconcileJob::request);
   }
 
   /**
@@ -355,6 +354,4 @@ this.retry = new CoalescingTask(run -> scheduler.schedule(RETRY_DELAY, run), rec
     tasksWaiting = false;
     return hadWaitingTasks || !added.isEmpty();
   }
-
-  
 }

@@ -1,7 +1,5 @@
 package dev.skep.agent;
 
-import dev.skep.api.util.Backoff;
-import dev.skep.api.util.CoalescingTask;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.fencing.LeaseStatus;
 import dev.skep.agent.runtime.ContainerHandle;
@@ -13,6 +11,8 @@ import dev.skep.agent.task.TaskStateMachine;
 import dev.skep.api.Id;
 import dev.skep.api.model.EngineOptions.PullPolicy;
 import dev.skep.api.model.Task;
+import dev.skep.api.util.Backoff;
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.time.Duration;
@@ -38,15 +38,14 @@ final class TaskWorker {
    */
   private static final int MAX_STEPS = 64;
 
-  private static final Backoff RETRY_BACKOFF = new Backoff(Duration.ofMillis(500), Duration.ofSeconds(15));
+  private static final Backoff RETRY_BACKOFF =
+      new Backoff(Duration.ofMillis(500), Duration.ofSeconds(15));
 
   /**
    * Delay before an intermediate task state is reported. Most startup states end within this delay
    * and are never reported.
    */
   private static final Duration REPORT_DELAY = Duration.ofMillis(500);
-
-  
 
   private final Id id;
   private final TaskRecord record;

@@ -1,6 +1,5 @@
 package dev.skep.agent;
 
-import dev.skep.api.util.CoalescingTask;
 import dev.skep.agent.AssignmentCache.CachedState;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.ContainerHandle;
@@ -8,6 +7,7 @@ import dev.skep.agent.runtime.ContainerSummary;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;

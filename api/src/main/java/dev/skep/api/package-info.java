@@ -3,8 +3,8 @@
  * Its subpackages contain the resource model, the cluster state, the store interface, the agent
  * session protocol, and the codecs.
  *
- * <p>Apart from {@code util}, this module contains only values and interfaces. It does not depend on threads, sockets, a
- * container engine, or the wall clock.
+ * <p>Apart from {@code util}, this module contains only values and interfaces. It does not depend
+ * on threads, sockets, a container engine, or the wall clock.
  */
 @NullMarked
 package dev.skep.api;

@@ -1,7 +1,7 @@
 package dev.skep.net;
 
-import dev.skep.api.util.Futures;
 import dev.skep.api.Id;
+import dev.skep.api.util.Futures;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.net.dns.DnsServer;
 import java.io.IOException;

@@ -5,9 +5,6 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.util.TokenBucket;
-import dev.skep.api.util.CoalescingTask;
-import dev.skep.api.util.AtomicFile;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
@@ -15,6 +12,9 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import dev.skep.api.util.AtomicFile;
+import dev.skep.api.util.CoalescingTask;
+import dev.skep.api.util.TokenBucket;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -107,7 +107,10 @@ class LayeringTest {
             DescribedPredicate.describe(
                 "threads, files, clocks and random numbers",
                 type ->
-                    type.isAssignableTo(Thread.class) || type.isAssignableTo(AtomicFile.class) || type.isAssignableTo(CoalescingTask.class) || type.isAssignableTo(TokenBucket.class)
+                    type.isAssignableTo(Thread.class)
+                        || type.isAssignableTo(AtomicFile.class)
+                        || type.isAssignableTo(CoalescingTask.class)
+                        || type.isAssignableTo(TokenBucket.class)
                         || type.isAssignableTo(java.util.concurrent.Executor.class)
                         || type.isAssignableTo(java.time.Clock.class)
                         || type.isAssignableTo(Random.class)

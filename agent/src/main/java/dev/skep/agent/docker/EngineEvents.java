@@ -1,9 +1,9 @@
 package dev.skep.agent.docker;
 
-import dev.skep.api.util.Backoff;
 import dev.skep.agent.runtime.ContainerRuntime.Watch;
 import dev.skep.agent.runtime.ContainerRuntime.Watcher;
 import dev.skep.api.Id;
+import dev.skep.api.util.Backoff;
 import dev.skep.api.wire.json.Tree;
 import java.io.IOException;
 import java.time.Duration;
@@ -24,7 +24,7 @@ final class EngineEvents implements Watch {
   private static final Logger LOG = LoggerFactory.getLogger(EngineEvents.class);
 
   /** The maximum delay is short so that an engine restart is detected promptly. */
-private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(2));
+  private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(2));
 
   private static final String START = "start";
 
@@ -43,7 +43,7 @@ private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(100), Durat
   private volatile boolean closed;
 
   /** Failures since the last successful connection. Only the event thread accesses it. */
-private long failures;
+  private long failures;
 
   /**
    * Creates a subscription and starts it immediately.
@@ -105,7 +105,7 @@ private long failures;
 
   private void streamEvents() {
     while (!closed) {
-      
+
       try {
         engine.stream(request, this::onConnected, this::onEvent);
       } catch (IOException | RuntimeException e) {
@@ -135,6 +135,4 @@ private long failures;
       Thread.currentThread().interrupt();
     }
   }
-
-  
 }

@@ -1,11 +1,10 @@
 package dev.skep.agent.fencing;
 
-import java.nio.charset.StandardCharsets;
 import dev.skep.api.util.AtomicFile;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.Optional;
 
 /** The watchdog's heartbeat file, which contains its process ID and the time of the last write. */
@@ -32,7 +31,7 @@ final class WatchdogHeartbeat {
 
   void write(Heartbeat heartbeat) throws IOException {
     String line = heartbeat.pid() + " " + heartbeat.timestamp() + " " + heartbeat.version() + "\n";
-AtomicFile.writeWithoutSync(file, line.getBytes(StandardCharsets.US_ASCII));
+    AtomicFile.writeWithoutSync(file, line.getBytes(StandardCharsets.US_ASCII));
   }
 
   /** Returns the latest heartbeat, or empty if the file is missing or unreadable. */

@@ -29,33 +29,43 @@ public final class AtomicFile {
   private AtomicFile() {}
 
   /**
- * Replaces a file in an existing directory. The new content is on disk when this method returns. An
- * interrupt is deferred until the write has completed.
- */
-public static void write(Path file, byte[] content) throws IOException {
-runUninterruptibly(() -> writeTemporary(file, content, true));
-rename(temporary(file), file);
-}
+   * Replaces a file in an existing directory. The new content is on disk when this method returns.
+   * An interrupt is deferred until the write has completed.
+   */
+  public static void write(Path file, byte[] content) throws IOException {
+    runUninterruptibly(() -> writeTemporary(file, content, true));
+    rename(temporary(file), file);
+  }
 
-/** Replaces a file without waiting for the disk. After a power failure, the file can be corrupt. */
-public static void writeWithoutSync(Path file, byte[] content) throws IOException {
-runUninterruptibly(() -> writeTemporary(file, content, false));
-Files.move(temporary(file), file, StandardCopyOption.ATOMIC_MOVE);
-}
+  /**
+   * Replaces a file without waiting for the disk. After a power failure, the file can be corrupt.
+   */
+  public static void writeWithoutSync(Path file, byte[] content) throws IOException {
+    runUninterruptibly(() -> writeTemporary(file, content, false));
+    Files.move(temporary(file), file, StandardCopyOption.ATOMIC_MOVE);
+  }
 
-private static Path temporary(Path file) {
-return file.resolveSibling(file.getFileName() + ".next");
-}
+  private static Path temporary(Path file) {
+    return file.resolveSibling(file.getFileName() + ".next");
+  }
 
-private static void writeTemporary(Path file, byte[] content, boolean sync) throws IOException {
-// A file left by a crash could have other permissions.
-Files.deleteIfExists(temporary(file));
-try (FileChannel channel = FileChannel.open(temporary(file), Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), FILE_PERMISSIONS)) {
-ByteBuffer buffer = ByteBuffer.wrap(content);
-while (buffer.hasRemaining()) { channel.write(buffer); }
-if (sync) { channel.force(true); }
-}
-}
+  private static void writeTemporary(Path file, byte[] content, boolean sync) throws IOException {
+    // A file left by a crash could have other permissions.
+    Files.deleteIfExists(temporary(file));
+    try (FileChannel channel =
+        FileChannel.open(
+            temporary(file),
+            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+            FILE_PERMISSIONS)) {
+      ByteBuffer buffer = ByteBuffer.wrap(content);
+      while (buffer.hasRemaining()) {
+        channel.write(buffer);
+      }
+      if (sync) {
+        channel.force(true);
+      }
+    }
+  }
 
   /**
    * Reads a required file as UTF-8. Invalid bytes are replaced instead of rejected, so that the
@@ -103,7 +113,8 @@ if (sync) { channel.force(true); }
   }
 
   /**
-   * Atomically renames a file within a directory, and replaces an existing target. The rename is on disk when this method returns.
+   * Atomically renames a file within a directory, and replaces an existing target. The rename is on
+   * disk when this method returns.
    */
   public static void rename(Path from, Path to) throws IOException {
     Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
@@ -112,14 +123,20 @@ if (sync) { channel.force(true); }
 
   /** Syncs the parent directory so that a file creation or rename survives a power failure. */
   public static void syncParent(Path file) throws IOException {
-@Nullable Path directory = file.toAbsolutePath().getParent();
-if (directory != null) { syncDirectory(directory); }
-}
+    @Nullable Path directory = file.toAbsolutePath().getParent();
+    if (directory != null) {
+      syncDirectory(directory);
+    }
+  }
 
-/** Syncs a directory so that file creations, renames and deletions in it survive a power failure. */
-public static void syncDirectory(Path directory) throws IOException {
-runUninterruptibly(() -> {
-try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) { channel.force(true); }
-});
-}
+  /**
+   * Syncs a directory so that file creations, renames and deletions in it survive a power failure.
+   */
+  public static void syncDirectory(Path directory) throws IOException {
+    runUninterruptibly(() -> {
+      try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+        channel.force(true);
+      }
+    });
+  }
 }

@@ -25,6 +25,7 @@ public record Backoff(Duration initial, Duration max) {
    * clients that failed together do not retry together.
    */
   public Duration jitteredDelayAfter(long failures, RandomGenerator random) {
-    return Duration.ofMillis(random.nextLong(initial.toMillis(), delayAfter(failures).toMillis() + 1));
+    return Duration.ofMillis(
+        random.nextLong(initial.toMillis(), delayAfter(failures).toMillis() + 1));
   }
 }

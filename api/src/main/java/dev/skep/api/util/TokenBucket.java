@@ -33,18 +33,20 @@ public final class TokenBucket {
 
   /** Records an action at the given time. */
   public synchronized void consume(long now) {
-nextAllowed = (nextAllowed - now > 0 ? nextAllowed : now) + interval;
-}
+    nextAllowed = (nextAllowed - now > 0 ? nextAllowed : now) + interval;
+  }
 
-/** Records an action if it is allowed now, and returns whether it is. */
-public synchronized boolean tryConsume(long now) {
-boolean allowed = delayNanos(now) == 0;
-if (allowed) { consume(now); }
-return allowed;
-}
+  /** Records an action if it is allowed now, and returns whether it is. */
+  public synchronized boolean tryConsume(long now) {
+    boolean allowed = delayNanos(now) == 0;
+    if (allowed) {
+      consume(now);
+    }
+    return allowed;
+  }
 
-/** Returns the token of an action that turned out to be exempt. The burst size still applies. */
-public synchronized void refund() {
-nextAllowed -= interval;
-}
+  /** Returns the token of an action that turned out to be exempt. The burst size still applies. */
+  public synchronized void refund() {
+    nextAllowed -= interval;
+  }
 }

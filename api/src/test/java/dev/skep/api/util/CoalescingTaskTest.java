@@ -3,9 +3,9 @@ package dev.skep.api.util;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.concurrent.RejectedExecutionException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -23,24 +23,36 @@ class CoalescingTaskTest {
 
     assertThat(executor).isEmpty();
     assertThat(runs.get()).isEqualTo(1);
-}
+  }
 
-@Test
-void rerunWaitsForTheCurrentRunAndGoesThroughTheExecutor() {
-CoalescingTask[] self = new CoalescingTask[1];
-self[0] = new CoalescingTask(executor::add, () -> { self[0].request(); assertThat(executor).isEmpty(); });
-self[0].request();
-executor.remove().run();
-assertThat(executor).hasSize(1);
-}
+  @Test
+  void rerunWaitsForTheCurrentRunAndGoesThroughTheExecutor() {
+    CoalescingTask[] self = new CoalescingTask[1];
+    self[0] =
+        new CoalescingTask(
+            executor::add,
+            () -> {
+              self[0].request();
+              assertThat(executor).isEmpty();
+            });
+    self[0].request();
+    executor.remove().run();
+    assertThat(executor).hasSize(1);
+  }
 
-@Test
-void dropsRequestsThatTheExecutorRejects() {
-CoalescingTask task = new CoalescingTask(_ -> { runs.incrementAndGet(); throw new RejectedExecutionException(); }, () -> {});
-task.request();
-task.request();
-assertThat(runs).hasValue(2);
-}
+  @Test
+  void dropsRequestsThatTheExecutorRejects() {
+    CoalescingTask task =
+        new CoalescingTask(
+            _ -> {
+              runs.incrementAndGet();
+              throw new RejectedExecutionException();
+            },
+            () -> {});
+    task.request();
+    task.request();
+    assertThat(runs).hasValue(2);
+  }
 
   @Test
   void rerunsOnceWhenRequestedWhileRunning() {

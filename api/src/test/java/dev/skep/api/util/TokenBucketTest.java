@@ -30,18 +30,20 @@ class TokenBucketTest {
   }
 
   @Test
-void refundsDoNotIncreaseBurst() {
-bucket.consume(START);
-bucket.refund();
-bucket.refund();
-for (int i = 0; i < 3; i++) { assertThat(bucket.tryConsume(START)).isTrue(); }
-assertThat(bucket.tryConsume(START)).isFalse();
-bucket.refund();
-assertThat(bucket.tryConsume(START)).isTrue();
-}
+  void refundsDoNotIncreaseBurst() {
+    bucket.consume(START);
+    bucket.refund();
+    bucket.refund();
+    for (int i = 0; i < 3; i++) {
+      assertThat(bucket.tryConsume(START)).isTrue();
+    }
+    assertThat(bucket.tryConsume(START)).isFalse();
+    bucket.refund();
+    assertThat(bucket.tryConsume(START)).isTrue();
+  }
 
-@Test
-void sustainedRateMatchesInterval() {
+  @Test
+  void sustainedRateMatchesInterval() {
     long now = START;
     for (int i = 0; i < 100; i++) {
       now += bucket.delayNanos(now);

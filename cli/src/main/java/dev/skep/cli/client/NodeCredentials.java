@@ -1,5 +1,7 @@
 package dev.skep.cli.client;
 
+import dev.skep.api.pki.ClusterTrustManager;
+import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.wire.json.JsonReader;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -128,7 +130,9 @@ record NodeCredentials(
     SSLContext context = SSLContext.getInstance("TLSv1.3");
     context.init(
         keyManagerFactory.getKeyManagers(),
-        new TrustManager[] {new ManagerTrustManager(certificate, root)},
+        new TrustManager[] {
+          ClusterTrustManager.forManagersOf(NodeIdentity.of(certificate).cluster(), root)
+        },
         null);
     return context;
   }

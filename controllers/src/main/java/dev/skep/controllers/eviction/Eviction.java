@@ -1,12 +1,12 @@
 package dev.skep.controllers.eviction;
 
-import dev.skep.api.util.Backoff;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction.Precondition;
+import dev.skep.api.util.Backoff;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.restart.RestartController;
@@ -38,8 +38,11 @@ public record Eviction(
   /** Maximum number of concurrent evictions per service, so that its other tasks keep running. */
   public static final int MAX_CONCURRENT_PER_SERVICE = 10;
 
-  /** Delay between evictions from a slot. The maximum ensures that required evictions finish in bounded time. */
-private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(5), Duration.ofMinutes(1));
+  /**
+   * Delay between evictions from a slot. The maximum ensures that required evictions finish in
+   * bounded time.
+   */
+  private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(5), Duration.ofMinutes(1));
 
   /**
    * Returns the earliest time at which this eviction can begin. It is delayed by earlier evictions

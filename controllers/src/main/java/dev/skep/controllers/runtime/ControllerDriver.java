@@ -1,6 +1,5 @@
 package dev.skep.controllers.runtime;
 
-import dev.skep.api.util.Futures;
 import dev.skep.api.Id;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -10,6 +9,7 @@ import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
+import dev.skep.api.util.Futures;
 import dev.skep.api.value.Kind;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
@@ -23,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -444,6 +443,4 @@ public final class ControllerDriver {
   private void reportFault(String context, Throwable cause) {
     faultListener.onFault(context, cause);
   }
-
-  
 }

@@ -1,7 +1,7 @@
 package dev.skep.controllers.runtime;
 
-import dev.skep.api.util.Backoff;
 import dev.skep.api.store.Store;
+import dev.skep.api.util.Backoff;
 import java.time.Duration;
 
 /**
@@ -65,7 +65,7 @@ public record DriverSettings(
         Duration.ofSeconds(1));
   }
 
-Backoff backoff() {
-return new Backoff(initialBackoff, maxBackoff);
-}
+  Backoff backoff() {
+    return new Backoff(initialBackoff, maxBackoff);
+  }
 }

@@ -1,8 +1,7 @@
 package dev.skep.controllers.runtime;
 
-import dev.skep.controllers.runtime.ErasedController.WorkItem;
 import dev.skep.api.util.Backoff;
-import java.time.Duration;
+import dev.skep.controllers.runtime.ErasedController.WorkItem;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -36,8 +35,8 @@ final class WorkQueue {
   private final Map<WorkItem, Integer> failures = new HashMap<>();
   private final Backoff backoff;
 
-WorkQueue(Backoff backoff) {
-this.backoff = backoff;
+  WorkQueue(Backoff backoff) {
+    this.backoff = backoff;
   }
 
   private record Timer(Instant at, WorkItem work) {}
@@ -119,8 +118,7 @@ this.backoff = backoff;
   /** Delays an item with a backoff that grows with each consecutive failure. */
   void backOff(WorkItem work, Instant now) {
     int consecutiveFailures = failures.merge(work, 1, Integer::sum);
-    Instant until =
-        now.plus(backoff.delayAfter(consecutiveFailures));
+    Instant until = now.plus(backoff.delayAfter(consecutiveFailures));
     inBackoff.add(work);
     remove(work);
     requeueAt(work, Optional.of(until));

@@ -1,10 +1,10 @@
 package dev.skep.server.metrics;
 
-import dev.skep.api.util.Futures;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
+import dev.skep.api.util.Futures;
 import dev.skep.store.atomix.AtomixStore;
 import dev.skep.store.atomix.raft.MemberStatus;
 import dev.skep.store.atomix.raft.PeerReachability;
@@ -15,7 +15,6 @@ import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -78,7 +77,7 @@ public final class StoreMetrics implements AutoCloseable {
 
   private static String resultLabel(@Nullable Throwable failure) {
     return switch (failure == null ? null : Futures.unwrap(failure)) {
-case null -> "applied";
+      case null -> "applied";
       case StoreException.Conflict _ -> "conflict";
       case StoreException.Rejected _ -> "rejected";
       case StoreException.NotLeader _ -> "not_leader";

@@ -1,6 +1,5 @@
 package dev.skep.server.ops;
 
-import dev.skep.api.util.Futures;
 import dev.skep.admission.Admission;
 import dev.skep.admission.applyset.ApplyOptions;
 import dev.skep.admission.decision.RejectedException;

@@ -1,19 +1,18 @@
 package dev.skep.server.ops;
 
-import dev.skep.api.util.Futures;
 import dev.skep.admission.Admission;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.Change;
 import dev.skep.api.store.CommitResult;
+import dev.skep.api.util.Futures;
 import dev.skep.api.value.Kind;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;

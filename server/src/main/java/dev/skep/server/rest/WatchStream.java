@@ -1,11 +1,10 @@
 package dev.skep.server.rest;
 
-import dev.skep.api.util.Futures;
-import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.state.Revision;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.store.Subscription;
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.util.Futures;
 import dev.skep.server.http.EventStreams;
 import dev.skep.server.ops.ClusterReader;
@@ -19,7 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -62,7 +60,7 @@ final class WatchStream {
     this.loop = loop;
     this.sink = sink;
     this.eventCache = eventCache;
-this.drainTask = new CoalescingTask(run -> loop.runOnContext(_ -> run.run()), this::drain);
+    this.drainTask = new CoalescingTask(run -> loop.runOnContext(_ -> run.run()), this::drain);
   }
 
   /** Responds to a request with a watch stream. */

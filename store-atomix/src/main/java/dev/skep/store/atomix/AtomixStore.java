@@ -1,6 +1,5 @@
 package dev.skep.store.atomix;
 
-import dev.skep.api.util.Futures;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LogEntry;
@@ -13,6 +12,7 @@ import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.store.Subscription;
 import dev.skep.api.store.TransactionSize;
+import dev.skep.api.util.Futures;
 import dev.skep.api.wire.codec.StoreCodec;
 import dev.skep.store.atomix.log.RaftSettings;
 import dev.skep.store.atomix.proposal.ProposalException;

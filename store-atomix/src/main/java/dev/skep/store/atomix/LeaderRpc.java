@@ -1,11 +1,11 @@
 package dev.skep.store.atomix;
 
-import dev.skep.api.util.Futures;
 import dev.skep.api.Id;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.store.Leadership;
+import dev.skep.api.util.Futures;
 import dev.skep.api.wire.codec.StoreCodec;
 import dev.skep.store.atomix.PeerRequest.Response;
 import dev.skep.store.atomix.PeerRequest.Status;
@@ -132,9 +132,7 @@ final class LeaderRpc {
             body,
             ATTEMPT_TIMEOUT.plus(RaftSettings.extraTimeoutFor(body.length)))
         .handle((bytes, error) ->
-            error == null
-                ? Response.decode(bytes)
-                : fromTransportError(Futures.unwrap(error)));
+            error == null ? Response.decode(bytes) : fromTransportError(Futures.unwrap(error)));
   }
 
   private CompletableFuture<Response> notLeaderResponse() {

@@ -1,13 +1,12 @@
 package dev.skep.store.atomix;
 
-import dev.skep.api.util.Futures;
 import dev.skep.api.Id;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.Leadership;
+import dev.skep.api.util.Futures;
 import dev.skep.api.wire.codec.StoreCodec;
-import dev.skep.store.atomix.proposal.ProposalException;
 import dev.skep.store.atomix.proposal.ProposalResult;
 import dev.skep.store.atomix.raft.LeaderView;
 import java.time.Duration;

@@ -1,35 +1,24 @@
 package dev.skep.cli.command.base;
 
+import dev.skep.manifests.values.GoDuration;
+import dev.skep.manifests.values.InvalidValueException;
 import java.time.Duration;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Parses durations in Go syntax, such as {@code 90s}, {@code 1m30s} or {@code 500ms}. */
+/** Converts an option value to a non-negative duration, using {@link GoDuration}. */
 public final class DurationConverter implements ITypeConverter<Duration> {
-  private static final Pattern PART = Pattern.compile("\\G(\\d{1,9})(ms|s|m|h)");
-
   @Override
   public Duration convert(String text) {
-    Duration sum = Duration.ZERO;
-    int end = 0;
-    Matcher part = PART.matcher(text);
-    while (part.find()) {
-      long count = Long.parseLong(part.group(1));
-      sum =
-          switch (part.group(2)) {
-            case "ms" -> sum.plusMillis(count);
-            case "s" -> sum.plusSeconds(count);
-            case "m" -> sum.plusMinutes(count);
-            default -> sum.plusHours(count);
-          };
-      end = part.end();
+    try {
+      Duration duration = GoDuration.parse(text);
+      if (duration.isNegative()) {
+        throw new TypeConversionException(
+            "invalid duration '" + text + "': it must not be negative");
+      }
+      return duration;
+    } catch (InvalidValueException e) {
+      throw new TypeConversionException(e.problem());
     }
-    if (end == 0 || end < text.length()) {
-      throw new TypeConversionException(
-          "invalid duration '" + text + "': use a number and a unit, such as 90s or 1m30s");
-    }
-    return sum;
   }
 }

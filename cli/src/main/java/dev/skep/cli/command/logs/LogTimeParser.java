@@ -36,7 +36,8 @@ final class LogTimeParser {
     if (text.isEmpty()) {
       return Optional.empty();
     }
-    if (text.matches("\\d{9,11}")) {
+    // As in the Docker CLI, "0" is a Unix timestamp and not a duration.
+    if (text.matches("0|\\d{9,11}")) {
       return Optional.of(Instant.ofEpochSecond(Long.parseLong(text)));
     }
     try {

@@ -1,7 +1,5 @@
 package dev.skep.server.cluster.dispatcher;
 
-import dev.skep.api.util.TokenBucket;
-import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
@@ -12,6 +10,8 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
+import dev.skep.api.util.CoalescingTask;
+import dev.skep.api.util.TokenBucket;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.wire.agent.AssignedTask;
@@ -122,9 +122,16 @@ public final class Dispatcher implements AutoCloseable {
     this.reports = new ReportBatcher(store, executor, random);
     this.renewals = new RenewalRateLimiter();
     this.leaseGranter = new LeaseGranter(store, executor);
-    this.sendTask = CoalescingTask.throttled(executor, new TokenBucket(SEND_INTERVAL, SEND_BURST, System.nanoTime()), this::sendMarked);
+    this.sendTask =
+        CoalescingTask.throttled(
+            executor,
+            new TokenBucket(SEND_INTERVAL, SEND_BURST, System.nanoTime()),
+            this::sendMarked);
     this.observeTask =
-        CoalescingTask.throttled(executor, new TokenBucket(OBSERVE_INTERVAL, 1, System.nanoTime()), () -> observer.accept(observed.observations()));
+        CoalescingTask.throttled(
+            executor,
+            new TokenBucket(OBSERVE_INTERVAL, 1, System.nanoTime()),
+            () -> observer.accept(observed.observations()));
     executor.scheduleWithFixedDelay(
         this::check, CHECK_INTERVAL.toMillis(), CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     this.leadershipListener =

@@ -2,8 +2,8 @@ package dev.skep.server.cluster.dispatcher;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.state.ClusterState;
-import dev.skep.server.cluster.pki.NodeIdentity;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,8 +1,5 @@
 package dev.skep.server.cluster.dispatcher;
 
-import dev.skep.api.util.Futures;
-import dev.skep.api.util.TokenBucket;
-import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
@@ -10,6 +7,9 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
+import dev.skep.api.util.CoalescingTask;
+import dev.skep.api.util.Futures;
+import dev.skep.api.util.TokenBucket;
 import dev.skep.api.wire.agent.SessionMessage.Reports;
 import dev.skep.api.wire.agent.SessionMessage.TaskReport;
 import java.time.Duration;
@@ -19,11 +19,9 @@ import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -79,7 +77,9 @@ final class ReportBatcher {
     this.store = store;
     this.executor = executor;
     this.random = random;
-    this.flushTask = CoalescingTask.throttled(executor, new TokenBucket(BATCH_INTERVAL, BURST, System.nanoTime()), this::flush);
+    this.flushTask =
+        CoalescingTask.throttled(
+            executor, new TokenBucket(BATCH_INTERVAL, BURST, System.nanoTime()), this::flush);
   }
 
   /**

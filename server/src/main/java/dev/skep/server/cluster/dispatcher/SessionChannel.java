@@ -1,7 +1,7 @@
 package dev.skep.server.cluster.dispatcher;
 
+import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.wire.agent.SessionMessage;
-import dev.skep.server.cluster.pki.NodeIdentity;
 
 /** The manager's end of a connection to a node. All methods are thread-safe and non-blocking. */
 public interface SessionChannel {

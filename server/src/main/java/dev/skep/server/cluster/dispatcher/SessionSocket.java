@@ -1,8 +1,8 @@
 package dev.skep.server.cluster.dispatcher;
 
+import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.codec.SessionCodec;
-import dev.skep.server.cluster.pki.NodeIdentity;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.ServerWebSocket;

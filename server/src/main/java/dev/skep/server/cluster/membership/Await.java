@@ -2,12 +2,10 @@ package dev.skep.server.cluster.membership;
 
 import dev.skep.api.util.Futures;
 import java.time.Duration;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
 
 /** Blocks on a {@link CompletionStage}. Intended for use on virtual threads. */
 public final class Await {
@@ -46,6 +44,4 @@ public final class Await {
       throw new IllegalStateException("interrupted while waiting", e);
     }
   }
-
-  
 }

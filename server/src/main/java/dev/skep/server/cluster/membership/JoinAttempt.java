@@ -2,10 +2,10 @@ package dev.skep.server.cluster.membership;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.pki.NodeIdentity;
 import dev.skep.server.cluster.pki.ClusterCa;
 import dev.skep.server.cluster.pki.Credentials;
 import dev.skep.server.cluster.pki.EcKeys;
-import dev.skep.server.cluster.pki.NodeIdentity;
 import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.pki.SigningRequest;
 import java.security.KeyPair;

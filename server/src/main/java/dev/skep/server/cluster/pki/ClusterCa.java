@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.pki;
 
+import dev.skep.api.pki.NodeIdentity;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.security.GeneralSecurityException;

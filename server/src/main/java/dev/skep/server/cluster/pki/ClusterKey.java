@@ -1,8 +1,8 @@
 package dev.skep.server.cluster.pki;
 
-import dev.skep.api.util.AtomicFile;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
+import dev.skep.api.util.AtomicFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

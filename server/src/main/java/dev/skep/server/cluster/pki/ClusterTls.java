@@ -1,5 +1,7 @@
 package dev.skep.server.cluster.pki;
 
+import dev.skep.api.pki.ClusterTrustManager;
+import dev.skep.api.pki.NodeIdentity;
 import dev.skep.store.atomix.transport.CipherSuites;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.http.HttpServerOptions;
@@ -47,7 +49,7 @@ public final class ClusterTls {
     SSLContext context = SSLContext.getInstance(PROTOCOL);
     context.init(
         new KeyManager[] {new NodeKeyManager(credentials)},
-        new TrustManager[] {ClusterTrust.of(credentials)},
+        new TrustManager[] {trustManager()},
         null);
     return context;
   }
@@ -68,12 +70,27 @@ public final class ClusterTls {
   /** Configures client options for a new node that connects to a manager with a join token. */
   public static <O extends ClientOptionsBase> O configureEnrollmentClient(
       O options, SwarmJoinToken token) {
-    return enableTls(options, ClusterTrust.of(token));
+    // A new node knows only the digest of the root, so the root is taken from the server's chain.
+    return enableTls(
+        options,
+        ClusterTrustManager.of(chain -> {
+          X509Certificate root = chain[chain.length - 1];
+          if (chain.length < 2 || !token.matchesRoot(root)) {
+            // This message matches Docker Swarm.
+            throw new CertificateException(
+                "remote CA does not match fingerprint. Expected: " + token.rootDigest());
+          }
+          return root;
+        }));
+  }
+
+  private TrustManager trustManager() {
+    return ClusterTrustManager.of(_ -> credentials.get().root());
   }
 
   private <O extends TCPSSLOptions> O configureMember(O options) {
     options.setKeyCertOptions(KeyCertOptions.wrap(new NodeKeyManager(credentials)));
-    return enableTls(options, ClusterTrust.of(credentials));
+    return enableTls(options, trustManager());
   }
 
   private static <O extends TCPSSLOptions> O enableTls(O options, TrustManager trust) {

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.pki;
 
+import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.util.AtomicFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,5 @@
 package dev.skep.server.cluster.store;
 
-import dev.skep.api.util.Futures;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Request;
 import dev.skep.api.Id;
@@ -10,11 +9,11 @@ import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
+import dev.skep.api.util.Futures;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;

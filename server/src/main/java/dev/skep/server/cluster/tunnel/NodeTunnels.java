@@ -1,13 +1,13 @@
 package dev.skep.server.cluster.tunnel;
 
 import dev.skep.api.Id;
+import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.wire.agent.SessionMessage.ContainerPort;
 import dev.skep.api.wire.agent.SessionMessage.DaemonTunnelRequest;
 import dev.skep.api.wire.agent.SessionMessage.EngineTunnelRequest;
 import dev.skep.api.wire.agent.SessionMessage.PortTunnelRequest;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
-import dev.skep.server.cluster.pki.NodeIdentity;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.codec.http.HttpResponseStatus;

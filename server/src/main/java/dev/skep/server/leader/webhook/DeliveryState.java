@@ -1,8 +1,8 @@
 package dev.skep.server.leader.webhook;
 
-import dev.skep.api.util.Backoff;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Notification;
+import dev.skep.api.util.Backoff;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -129,7 +129,7 @@ record DeliveryState(
   /** Records a failure and schedules a retry with exponential backoff: 1 s, 2 s, 4 s and so on. */
   private DeliveryState afterFailure(Event event, String problem, Instant now) {
     int failureCount = failures + 1;
-    
+
     return new DeliveryState(
         failureCount < FAILURE_THRESHOLD ? notification : notification.withProblem(problem),
         failureCount,

@@ -1,10 +1,10 @@
 package dev.skep.server.ops.logs;
 
-import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Store;
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.value.ContainerId;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
@@ -73,12 +73,12 @@ public final class LogSession implements AutoCloseable {
   private final Set<Id> initialTasks = new HashSet<>();
 
   /** Runs after the events that are already queued on the event loop. */
-private final CoalescingTask drainTask;
+  private final CoalescingTask drainTask;
 
-private final CoalescingTask delayedDrainTask;
-private boolean firstPass = true;
+  private final CoalescingTask delayedDrainTask;
+  private boolean firstPass = true;
   private boolean limitReported;
-  
+
   private boolean closed;
   private long reconcileTimerId;
 
@@ -93,8 +93,10 @@ private boolean firstPass = true;
       InstantSource clock) {
     this.vertx = vertx;
     this.loop = vertx.getOrCreateContext();
-this.drainTask = new CoalescingTask(run -> loop.runOnContext(_ -> run.run()), this::drain);
-this.delayedDrainTask = new CoalescingTask(run -> vertx.setTimer(REORDER_WINDOW_MILLIS / 4, _ -> run.run()), this::drain);
+    this.drainTask = new CoalescingTask(run -> loop.runOnContext(_ -> run.run()), this::drain);
+    this.delayedDrainTask =
+        new CoalescingTask(
+            run -> vertx.setTimer(REORDER_WINDOW_MILLIS / 4, _ -> run.run()), this::drain);
     this.client = client;
     this.engines = engines;
     this.store = store;
@@ -201,7 +203,6 @@ this.delayedDrainTask = new CoalescingTask(run -> vertx.setTimer(REORDER_WINDOW_
     }
   }
 
-
   /** Writes the available lines to the sink until it is full. */
   public void drain() {
     if (closed) {
@@ -219,8 +220,8 @@ this.delayedDrainTask = new CoalescingTask(run -> vertx.setTimer(REORDER_WINDOW_
     if ((!query.follow() || query.hasEnded(now)) && merger.isEmpty()) {
       close();
       sink.end();
-    } else if (query.follow() && merger.hasPendingLines() && !sink.isFull() ) {
-delayedDrainTask.request();
+    } else if (query.follow() && merger.hasPendingLines() && !sink.isFull()) {
+      delayedDrainTask.request();
     }
   }
 

@@ -1,12 +1,12 @@
 package dev.skep.server.ops.usage;
 
-import dev.skep.api.util.Futures;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.util.Futures;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.rest.TaskUsageView;
@@ -24,10 +24,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -107,7 +105,7 @@ public final class ClusterUsage {
   }
 
   private static UsageView.UnresponsiveNode missing(Node node, Throwable failure) {
-    
+
     String reason = String.valueOf(Futures.unwrap(failure).getMessage());
     return new UsageView.UnresponsiveNode(
         node.id().toString(), node.description().hostname(), reason);

@@ -1,10 +1,10 @@
 package dev.skep.server.ops.watch;
 
-import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.state.Revision;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.store.Subscription;
+import dev.skep.api.util.CoalescingTask;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,9 +62,9 @@ public final class ObjectFeed {
   private final Duration pingInterval;
   private final Context loop;
   private final List<Subscriber> viewers = new ArrayList<>();
-  
-/** Schedules a batch on the event loop when a store thread reports a commit. */
-private final CoalescingTask wake;
+
+  /** Schedules a batch on the event loop when a store thread reports a commit. */
+  private final CoalescingTask wake;
 
   private @Nullable Source source;
   private boolean throttled;
@@ -98,7 +97,7 @@ private final CoalescingTask wake;
     this.batchInterval = batchInterval;
     this.pingInterval = pingInterval;
     this.loop = vertx.getOrCreateContext();
-this.wake = new CoalescingTask(run -> loop.runOnContext(_ -> run.run()), this::requestFlush);
+    this.wake = new CoalescingTask(run -> loop.runOnContext(_ -> run.run()), this::requestFlush);
   }
 
   /** Streams the changes after a revision to a client, until either side closes the stream. */
@@ -166,8 +165,6 @@ this.wake = new CoalescingTask(run -> loop.runOnContext(_ -> run.run()), this::r
       vertx.cancelTimer(pingTimerId);
     }
   }
-
-  
 
   /** Sends pending changes now, or as soon as the batch interval has elapsed. */
   private void requestFlush() {

@@ -2,8 +2,8 @@ package dev.skep.server.cluster.dispatcher;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node.Role;
+import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.wire.agent.SessionMessage;
-import dev.skep.server.cluster.pki.NodeIdentity;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;

@@ -109,10 +109,10 @@ class CliFailoverTest {
     assertThatThrownBy(() -> cluster.get("/nodes"))
         .hasMessageContaining("is skepd running?")
         .hasMessageContaining("cannot connect to skepd at 127.0.0.1:")
-        .hasMessageContaining("the peer is not a manager of this cluster");
+        .hasMessageContaining("is not a manager");
     serve(new TestCertificateAuthority(CLUSTER).tls(REMOTE_NODE, Role.MANAGER));
     assertThatThrownBy(() -> cluster.get("/nodes"))
-        .hasMessageContaining("the certificate was not issued by this cluster");
+        .hasMessageContaining("the certificate was not signed by this cluster's CA");
   }
 
   @Test

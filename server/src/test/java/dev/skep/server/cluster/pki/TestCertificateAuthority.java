@@ -2,6 +2,7 @@ package dev.skep.server.cluster.pki;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.pki.NodeIdentity;
 import java.security.KeyPair;
 import java.security.SecureRandom;
 import java.security.cert.CertificateException;

@@ -3,14 +3,10 @@ package dev.skep.store.atomix.log;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 
 /** Positional reads and writes that transfer a whole buffer. */
 public final class FileChannels {
   private FileChannels() {}
-
-  
 
   /**
    * Writes all remaining bytes at the given position. A single write call may be incomplete if the

@@ -1,15 +1,12 @@
 package dev.skep.store.atomix.proposal;
 
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 
 /** Indicates that a command was not replicated, or that its outcome is unknown. */
 public abstract sealed class ProposalException extends RuntimeException {
   private ProposalException(String message) {
     super(message, null, false, false);
   }
-
-  
 
   /** The command was not proposed because this member is not the leader. */
   public static final class NotLeader extends ProposalException {

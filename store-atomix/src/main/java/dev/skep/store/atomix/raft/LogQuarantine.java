@@ -1,7 +1,6 @@
 package dev.skep.store.atomix.raft;
 
 import dev.skep.api.util.AtomicFile;
-import dev.skep.store.atomix.log.FileChannels;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,6 @@ package dev.skep.store.atomix.raft;
 import dev.skep.api.util.AtomicFile;
 import dev.skep.store.atomix.log.CorruptLogException;
 import dev.skep.store.atomix.log.DiskSpace;
-import dev.skep.store.atomix.log.FileChannels;
 import dev.skep.store.atomix.log.HardState;
 import dev.skep.store.atomix.log.HardStateStore;
 import dev.skep.store.atomix.log.LogPosition;

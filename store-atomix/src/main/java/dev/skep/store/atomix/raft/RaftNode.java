@@ -100,7 +100,8 @@ public final class RaftNode implements AutoCloseable {
       new CommandCompressor(this::propose, Thread::startVirtualThread);
   private final AtomicBoolean stopping = new AtomicBoolean();
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
-  private final CoalescingTask announcement = new CoalescingTask(run -> schedule(ANNOUNCEMENT_DELAY, run), this::announceCommitIndex);
+  private final CoalescingTask announcement =
+      new CoalescingTask(run -> schedule(ANNOUNCEMENT_DELAY, run), this::announceCommitIndex);
   private boolean tickScheduled;
   private int rounds;
 
@@ -406,8 +407,6 @@ public final class RaftNode implements AutoCloseable {
       }
     });
   }
-
-  
 
   /**
    * Returns whether this member is the leader and has applied all previously committed entries. May

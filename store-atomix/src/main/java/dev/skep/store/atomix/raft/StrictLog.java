@@ -2,7 +2,6 @@ package dev.skep.store.atomix.raft;
 
 import dev.skep.api.util.AtomicFile;
 import dev.skep.store.atomix.journal.SegmentWriter;
-import dev.skep.store.atomix.log.FileChannels;
 import dev.skep.store.atomix.log.LogPosition;
 import dev.skep.store.atomix.snapshot.SnapshotRetention;
 import io.atomix.protocols.raft.impl.RaftContext;

@@ -6,7 +6,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import java.util.Map;
-import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,9 +61,11 @@ final class InboundPeerHandler extends SimpleChannelInboundHandler<ByteBuf> {
     if (error == null && body != null && Frame.fits(body)) {
       return new Frame(Frame.Type.RESPONSE, request.id(), request.kind(), body);
     }
-    
+
     String message =
-        error == null ? "the response is too large" : String.valueOf(Futures.unwrap(error).getMessage());
+        error == null
+            ? "the response is too large"
+            : String.valueOf(Futures.unwrap(error).getMessage());
     return Frame.failure(request.id(), request.kind(), message);
   }
 

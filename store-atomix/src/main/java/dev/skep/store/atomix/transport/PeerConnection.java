@@ -38,7 +38,6 @@ final class PeerConnection {
   private static final Logger LOG = LoggerFactory.getLogger(PeerConnection.class);
 
   private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
-  
 
   /**
    * Maximum reconnect delay. It is short so that a restarted manager is reached within one or two

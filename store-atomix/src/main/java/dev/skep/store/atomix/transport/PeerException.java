@@ -1,7 +1,6 @@
 package dev.skep.store.atomix.transport;
 
 import dev.skep.api.util.Futures;
-import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /** Indicates that a request to a peer failed. The message includes the peer and the reason. */
@@ -29,7 +28,9 @@ public final class PeerException extends RuntimeException {
    * @param error the request's error, or null if it succeeded
    */
   public static boolean isRejection(@Nullable Throwable error) {
-    return error != null && Futures.unwrap(error) instanceof PeerException peer && peer.deliveryStatus == DeliveryStatus.REJECTED;
+    return error != null
+        && Futures.unwrap(error) instanceof PeerException peer
+        && peer.deliveryStatus == DeliveryStatus.REJECTED;
   }
 
   /** Returns the delivery status of the failed request. */

@@ -1,7 +1,7 @@
 package dev.skep.server.cluster.dispatcher.client;
 
-import dev.skep.api.util.Backoff;
 import dev.skep.api.Id;
+import dev.skep.api.util.Backoff;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
@@ -64,7 +64,7 @@ public final class SessionClient implements AutoCloseable {
   private final MembershipListener membership;
   private final TunnelRequestListener tunnels;
   private final RandomGenerator random;
-private long failures;
+  private long failures;
   private final AtomicReference<@Nullable ManagerLink> current = new AtomicReference<>();
   private final Id process;
   private final Thread thread;
@@ -208,7 +208,9 @@ private long failures;
       return BACKOFF.jitteredDelayAfter(++failures, random);
     }
     managers.prefer(redirect.leaderAddress());
-    return ++redirects <= MAX_REDIRECTS ? Duration.ZERO : BACKOFF.jitteredDelayAfter(++failures, random);
+    return ++redirects <= MAX_REDIRECTS
+        ? Duration.ZERO
+        : BACKOFF.jitteredDelayAfter(++failures, random);
   }
 
   private Duration serve(ManagerLink link, Welcome welcome, String address)

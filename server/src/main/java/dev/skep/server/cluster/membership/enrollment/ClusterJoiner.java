@@ -1,6 +1,7 @@
 package dev.skep.server.cluster.membership.enrollment;
 
 import dev.skep.api.model.Node;
+import dev.skep.api.pki.NodeIdentity;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.JoinAttempt;
 import dev.skep.server.cluster.membership.LifecycleException;
@@ -11,7 +12,6 @@ import dev.skep.server.cluster.membership.MemberRecord.RaftPeer;
 import dev.skep.server.cluster.membership.NodeEnvironment;
 import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.Credentials;
-import dev.skep.server.cluster.pki.NodeIdentity;
 import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.pki.SwarmJoinToken;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package dev.skep.server.cluster.membership.enrollment;
 
 import dev.skep.api.Id;
+import dev.skep.api.pki.NodeIdentity;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.MemberRecord;
-import dev.skep.server.cluster.pki.NodeIdentity;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;

@@ -3,11 +3,12 @@ package dev.skep.server.cluster.membership.enrollment;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
+import dev.skep.api.pki.ClusterTrustManager;
+import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.state.ClusterState;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.LifecycleException.Reason;
-import dev.skep.server.cluster.pki.NodeIdentity;
 import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.pki.SigningRequest;
 import java.io.IOException;
@@ -15,14 +16,12 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
-import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.X509TrustManager;
 
 /**
  * Verifies that a node is reachable at its advertised manager addresses before it becomes a
@@ -123,7 +122,7 @@ final class ReachabilityProbe {
       socket.connect(remote, (int) CONNECT_TIMEOUT.toMillis());
       socket.setSoTimeout((int) HANDSHAKE_TIMEOUT.toMillis());
       SSLContext tls = SSLContext.getInstance("TLSv1.3");
-      tls.init(null, new TrustManager[] {new AcceptAllTrustManager()}, null);
+      tls.init(null, new TrustManager[] {ClusterTrustManager.forInspectionOnly()}, null);
       try (SSLSocket tlsSocket =
           (SSLSocket)
               tls.getSocketFactory().createSocket(socket, address.host(), address.port(), true)) {
@@ -132,29 +131,6 @@ final class ReachabilityProbe {
       }
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("TLS 1.3 is not available in this JVM", e);
-    }
-  }
-
-  /**
-   * Accepts any server certificate so that it can be inspected. No application data is sent over
-   * these connections.
-   */
-  private static final class AcceptAllTrustManager implements X509TrustManager {
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type)
-        throws CertificateException {
-      throw new CertificateException("client certificates are not supported");
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type) {
-      // The handshake proves that the server holds the private key. The caller checks its identity
-      // afterward.
-    }
-
-    @Override
-    public X509Certificate[] getAcceptedIssuers() {
-      return new X509Certificate[0];
     }
   }
 }

@@ -2,6 +2,7 @@ package dev.skep.server.cluster.membership.lifecycle;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.agent.SessionMessage.TunnelCommand;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
@@ -29,7 +30,6 @@ import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.Credentials;
 import dev.skep.server.cluster.pki.EcKeys;
-import dev.skep.server.cluster.pki.NodeIdentity;
 import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.pki.SigningRequest;
 import dev.skep.server.cluster.tunnel.NodeTunnels;

@@ -1,9 +1,9 @@
 package dev.skep.server.cluster.membership.lifecycle;
 
-import dev.skep.api.util.Futures;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.util.Futures;
 import dev.skep.server.cluster.membership.Await;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinAttempt;

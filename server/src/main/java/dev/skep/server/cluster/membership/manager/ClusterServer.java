@@ -1,12 +1,12 @@
 package dev.skep.server.cluster.membership.manager;
 
-import dev.skep.api.util.Futures;
-import java.time.Duration;
-import dev.skep.api.util.TokenBucket;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.api.model.Node;
+import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
+import dev.skep.api.util.Futures;
+import dev.skep.api.util.TokenBucket;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.server.cluster.dispatcher.Dispatcher;
 import dev.skep.server.cluster.dispatcher.HostPort;
@@ -17,7 +17,6 @@ import dev.skep.server.cluster.membership.LifecycleException.Reason;
 import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol;
 import dev.skep.server.cluster.membership.enrollment.EnrollmentService;
 import dev.skep.server.cluster.pki.ClusterTls;
-import dev.skep.server.cluster.pki.NodeIdentity;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -29,6 +28,7 @@ import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -62,9 +62,15 @@ final class ClusterServer implements AutoCloseable {
   private final RejectionLogger rejections;
   private final AnonymousConnections anonymousConnections;
   private final TokenBucket enrollmentLimiter =
-      new TokenBucket(Duration.ofSeconds(1).dividedBy(ENROLLMENTS_PER_SECOND), ENROLLMENT_BURST, System.nanoTime());
+      new TokenBucket(
+          Duration.ofSeconds(1).dividedBy(ENROLLMENTS_PER_SECOND),
+          ENROLLMENT_BURST,
+          System.nanoTime());
   private final TokenBucket admissionLimiter =
-      new TokenBucket(Duration.ofSeconds(1).dividedBy(ADMISSIONS_PER_SECOND), ENROLLMENT_BURST, System.nanoTime());
+      new TokenBucket(
+          Duration.ofSeconds(1).dividedBy(ADMISSIONS_PER_SECOND),
+          ENROLLMENT_BURST,
+          System.nanoTime());
   private final HttpServer server;
 
   /** Burst size for enrollments, large enough for a rack of new hosts to join at the same time. */

@@ -2,6 +2,7 @@ package dev.skep.server.cluster.membership.manager;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.CommitResult;
@@ -11,7 +12,6 @@ import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.MemberRecord;
 import dev.skep.server.cluster.membership.MemberRecordFile;
 import dev.skep.server.cluster.membership.enrollment.EnrollmentService;
-import dev.skep.server.cluster.pki.NodeIdentity;
 import dev.skep.store.atomix.transport.AddressBook;
 import dev.skep.store.atomix.transport.PeerVerifier;
 import java.net.InetSocketAddress;

@@ -1,10 +1,10 @@
 package dev.skep.server.cluster.membership.manager;
 
-import dev.skep.api.util.Futures;
+import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.store.Store;
+import dev.skep.api.util.Futures;
 import dev.skep.server.cluster.dispatcher.Dispatcher;
 import dev.skep.server.cluster.dispatcher.HostPort;
-import dev.skep.server.cluster.membership.Await;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.MemberRecordFile;
@@ -15,7 +15,6 @@ import dev.skep.server.cluster.membership.enrollment.MemberAddresses;
 import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
-import dev.skep.server.cluster.pki.NodeIdentity;
 import dev.skep.server.cluster.store.ChangeFeed;
 import dev.skep.server.cluster.store.StoreAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;

@@ -1,12 +1,12 @@
 package dev.skep.server.cluster.membership.manager;
 
-import dev.skep.api.util.CoalescingTask;
 import dev.skep.admission.Admission;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Revision;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Leadership;
+import dev.skep.api.util.CoalescingTask;
 import dev.skep.server.cluster.membership.manager.MembershipChange.AddMember;
 import dev.skep.server.cluster.membership.manager.MembershipChange.CompleteDemotion;
 import dev.skep.server.cluster.membership.manager.MembershipChange.MarkReachable;
@@ -22,10 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -63,7 +61,10 @@ final class MembershipReconciler implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("skep-managers").factory());
   private final Map<MembershipChange, Long> dueNanos = new HashMap<>();
-  private final CoalescingTask reconcileTask = new CoalescingTask(run -> executor.schedule(run, PENDING_CHANGE_DELAY.toMillis(), TimeUnit.MILLISECONDS), this::reconcile);
+  private final CoalescingTask reconcileTask =
+      new CoalescingTask(
+          run -> executor.schedule(run, PENDING_CHANGE_DELAY.toMillis(), TimeUnit.MILLISECONDS),
+          this::reconcile);
   private @Nullable PeerCheckInputs lastPeerCheck;
 
   /** The inputs that determine which peers are authorized. */

@@ -1,9 +1,8 @@
 package dev.skep.server.cluster.membership.manager;
 
-import dev.skep.api.util.Futures;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.StoreException;
-import dev.skep.server.cluster.membership.Await;
+import dev.skep.api.util.Futures;
 import dev.skep.server.cluster.membership.LifecycleException;
 import java.util.function.Supplier;
 

@@ -1,11 +1,11 @@
-package dev.skep.server.cluster.pki;
+package dev.skep.api.pki;
 
+import dev.skep.api.Id;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
-import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -14,42 +14,64 @@ import javax.net.ssl.X509ExtendedTrustManager;
  * be a manager so that a worker cannot impersonate one. Hostnames and addresses are not verified,
  * because a node's address can change and its identity is in the certificate subject.
  */
-final class ClusterTrust extends X509ExtendedTrustManager {
-  private final RootSelector rootSelector;
+public final class ClusterTrustManager extends X509ExtendedTrustManager {
+  private final Verifier clientVerifier;
+  private final Verifier serverVerifier;
 
-  private ClusterTrust(RootSelector rootSelector) {
-    this.rootSelector = rootSelector;
+  private ClusterTrustManager(Verifier clientVerifier, Verifier serverVerifier) {
+    this.clientVerifier = clientVerifier;
+    this.serverVerifier = serverVerifier;
   }
 
-  /** Selects the trusted root certificate for a certificate chain. */
-  private interface RootSelector {
+  private interface Verifier {
+    void verify(X509Certificate[] chain) throws CertificateException;
+  }
+
+  /** Selects the trusted root certificate for a peer's certificate chain. */
+  public interface RootSelector {
+    /**
+     * Returns the root that must have signed the first certificate of the chain.
+     *
+     * @throws CertificateException if no root is trusted for this chain
+     */
     X509Certificate select(X509Certificate[] chain) throws CertificateException;
   }
 
-  /** Creates a trust manager that trusts the root in a cluster member's credentials. */
-  static ClusterTrust of(Supplier<Credentials> credentials) {
-    return new ClusterTrust(chain -> credentials.get().root());
+  /** Returns a trust manager for a node. The root is selected on every handshake. */
+  public static ClusterTrustManager of(RootSelector root) {
+    return new ClusterTrustManager(
+        chain -> verify(chain[0], root.select(chain)),
+        chain -> verifyManager(chain[0], root.select(chain)));
   }
 
   /**
-   * Creates a trust manager that trusts the root whose digest is in the join token. A new node
-   * knows only this digest, so the root certificate is taken from the server's chain.
+   * Returns a client's trust manager that also requires the server to have the given cluster ID.
    */
-  static ClusterTrust of(SwarmJoinToken token) {
-    return new ClusterTrust(chain -> {
-      X509Certificate root = chain[chain.length - 1];
-      if (chain.length < 2 || !token.matchesRoot(root)) {
-        // This message matches Docker Swarm.
-        throw new CertificateException(
-            "remote CA does not match fingerprint. Expected: " + token.rootDigest());
-      }
-      return root;
-    });
+  public static ClusterTrustManager forManagersOf(Id cluster, X509Certificate root) {
+    return new ClusterTrustManager(
+        ClusterTrustManager::rejectClient,
+        chain -> {
+          if (!verifyManager(chain[0], root).cluster().equals(cluster)) {
+            throw new CertificateException("the peer is not a manager of this cluster");
+          }
+        });
   }
 
-  private NodeIdentity check(X509Certificate[] chain) throws CertificateException {
-    X509Certificate root = rootSelector.select(chain);
-    X509Certificate leaf = chain[0];
+  /**
+   * Returns a client's trust manager that accepts any server, so that the caller can inspect its
+   * certificate. The handshake proves only that the server holds the private key. Never send
+   * application data over such a connection.
+   */
+  public static ClusterTrustManager forInspectionOnly() {
+    return new ClusterTrustManager(ClusterTrustManager::rejectClient, _ -> {});
+  }
+
+  private static void rejectClient(X509Certificate[] chain) throws CertificateException {
+    throw new CertificateException("client certificates are not accepted");
+  }
+
+  private static NodeIdentity verify(X509Certificate leaf, X509Certificate root)
+      throws CertificateException {
     checkValidity(root);
     checkValidity(leaf);
     try {
@@ -79,47 +101,49 @@ final class ClusterTrust extends X509ExtendedTrustManager {
     }
   }
 
-  private void checkManager(X509Certificate[] chain) throws CertificateException {
-    NodeIdentity identity = check(chain);
+  private static NodeIdentity verifyManager(X509Certificate leaf, X509Certificate root)
+      throws CertificateException {
+    NodeIdentity identity = verify(leaf, root);
     if (!identity.isManager()) {
       throw new CertificateException("node " + identity.node() + " is not a manager");
     }
+    return identity;
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String authType)
       throws CertificateException {
-    check(chain);
+    clientVerifier.verify(chain);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType)
       throws CertificateException {
-    checkManager(chain);
+    serverVerifier.verify(chain);
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
       throws CertificateException {
-    check(chain);
+    clientVerifier.verify(chain);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
       throws CertificateException {
-    checkManager(chain);
+    serverVerifier.verify(chain);
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
       throws CertificateException {
-    check(chain);
+    clientVerifier.verify(chain);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
       throws CertificateException {
-    checkManager(chain);
+    serverVerifier.verify(chain);
   }
 
   /**
