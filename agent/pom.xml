@@ -21,6 +21,10 @@
     </dependency>
     <dependency>
       <groupId>com.github.docker-java</groupId>
+      <artifactId>docker-java-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.github.docker-java</groupId>
       <artifactId>docker-java-transport-zerodep</artifactId>
       <exclusions>
         <!-- JNA is needed only for Windows named pipes and for Unix sockets before Java 16. -->

@@ -78,6 +78,7 @@ final class StandInEngine {
 
   private Router routes(Router router) {
     router.route().handler(BodyHandler.create(false));
+    router.get("/images/json").handler(context -> context.end("[]"));
     STATIC_RESPONSES.forEach(
         (path, body) -> router.route(path).handler(context -> context.end(body)));
     router.get("/events").handler(this::listen);

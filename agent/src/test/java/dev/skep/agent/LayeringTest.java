@@ -14,10 +14,10 @@ class LayeringTest {
           .importPackages("dev.skep.agent");
 
   @Test
-  void onlyDockerEngineDependsOnDockerJava() {
+  void onlyDockerPackageDependsOnDockerJava() {
     noClasses()
         .that()
-        .doNotHaveFullyQualifiedName("dev.skep.agent.docker.DockerEngine")
+        .resideOutsideOfPackage("dev.skep.agent.docker")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("com.github.dockerjava..")

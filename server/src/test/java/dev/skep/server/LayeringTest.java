@@ -141,8 +141,8 @@ class LayeringTest {
         "dev.skep.agent",
         "dev.skep.api..",
         "dev.skep.net..",
-        "com.github.dockerjava.transport..",
-        "com.github.dockerjava.zerodep",
+        "com.github.dockerjava..",
+        "com.fasterxml.jackson..",
         "org.slf4j..");
   }
 

@@ -1,21 +1,29 @@
 package dev.skep.agent.docker;
 
+import static dev.skep.agent.docker.EngineModel.orEmpty;
+import static dev.skep.agent.docker.EngineModel.orZero;
+
+import com.github.dockerjava.api.command.HealthState;
+import com.github.dockerjava.api.command.InspectContainerResponse;
+import com.github.dockerjava.api.command.InspectContainerResponse.ContainerState;
+import com.github.dockerjava.api.model.ExposedPort;
+import com.github.dockerjava.api.model.NetworkSettings;
+import com.github.dockerjava.api.model.Ports.Binding;
+import dev.skep.agent.docker.EngineModel.InspectedConfig;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.ObservedContainer.Health;
 import dev.skep.api.model.Task.HostPort;
 import dev.skep.api.value.MountCredentials;
 import dev.skep.api.value.Protocol;
-import dev.skep.api.wire.json.Tree;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Parses the engine's container inspect response. */
+/** Interprets the engine's container inspect response. */
 final class ContainerInspection {
   private static final String DEFAULT_STOP_SIGNAL = "SIGTERM";
 
@@ -28,32 +36,33 @@ final class ContainerInspection {
   private ContainerInspection() {}
 
   /** Returns the observed state of the inspected container. */
-  static ObservedContainer observed(Tree inspection) {
-    Tree state = inspection.at("State");
-    String id = inspection.at("Id").text();
-    return switch (state.at("Status").text()) {
+  static ObservedContainer observed(InspectContainerResponse inspection) {
+    ContainerState state = inspection.getState();
+    String id = inspection.getId();
+    return switch (orEmpty(state.getStatus())) {
       case "created" -> new ObservedContainer.Created(id, error(state));
       // The engine is removing the container, and the removal cannot be canceled.
       case "removing" -> new ObservedContainer.Absent();
       case "exited", "dead" ->
           new ObservedContainer.Exited(
               id,
-              (int) state.at("ExitCode").number(),
-              health(state.at("Health")),
+              (int) orZero(state.getExitCodeLong()),
+              health(state.getHealth()),
               exitCause(state),
               runDuration(state));
       default ->
           new ObservedContainer.Running(
               id,
-              (int) state.at("Pid").number(),
-              health(state.at("Health")),
-              ports(inspection.at("NetworkSettings")));
+              (int) orZero(state.getPidLong()),
+              health(state.getHealth()),
+              ports(inspection.getNetworkSettings()));
     };
   }
 
   /** Returns the container's stop signal. */
-  static String stopSignal(Tree inspection) {
-    String signal = inspection.at("Config").at("StopSignal").text();
+  static String stopSignal(InspectContainerResponse inspection) {
+    String signal =
+        inspection.getConfig() instanceof InspectedConfig config ? orEmpty(config.stopSignal) : "";
     return signal.isEmpty() ? DEFAULT_STOP_SIGNAL : signal;
   }
 
@@ -63,12 +72,12 @@ final class ContainerInspection {
    * can appear to finish before it started. A larger negative difference means that the clock was
    * set back.
    */
-  private static @Nullable Duration runDuration(Tree state) {
+  private static @Nullable Duration runDuration(ContainerState state) {
     try {
       Duration duration =
           Duration.between(
-              Instant.parse(state.at("StartedAt").text()),
-              Instant.parse(state.at("FinishedAt").text()));
+              Instant.parse(orEmpty(state.getStartedAt())),
+              Instant.parse(orEmpty(state.getFinishedAt())));
       if (duration.isNegative()) {
         return duration.plus(MAX_START_TIME_LAG).isNegative() ? null : Duration.ZERO;
       }
@@ -78,19 +87,19 @@ final class ContainerInspection {
     }
   }
 
-  private static String exitCause(Tree state) {
-    if (state.at("OOMKilled").isTrue()) {
+  private static String exitCause(ContainerState state) {
+    if (Boolean.TRUE.equals(state.getOOMKilled())) {
       return "out of memory";
     }
     return error(state);
   }
 
-  private static String error(Tree state) {
-    return MountCredentials.redact(state.at("Error").text());
+  private static String error(ContainerState state) {
+    return MountCredentials.redact(orEmpty(state.getError()));
   }
 
-  private static Health health(Tree state) {
-    String status = state.at("Status").text();
+  private static Health health(@Nullable HealthState state) {
+    String status = state == null ? "" : orEmpty(state.getStatus());
     return switch (status) {
       case "starting" -> Health.STARTING;
       case "healthy" -> Health.HEALTHY;
@@ -99,12 +108,14 @@ final class ContainerInspection {
     };
   }
 
-  private static List<HostPort> ports(Tree settings) {
+  private static List<HostPort> ports(@Nullable NetworkSettings settings) {
     List<HostPort> ports = new ArrayList<>();
-    settings
-        .at("Ports")
-        .fields()
-        .forEach((exposed, bindings) -> ports.addAll(ports(exposed, bindings.items())));
+    if (settings != null && settings.getPorts() != null) {
+      settings
+          .getPorts()
+          .getBindings()
+          .forEach((exposed, bindings) -> ports.addAll(ports(exposed, orEmpty(bindings))));
+    }
     ports.sort(Comparator.comparing(HostPort::target).thenComparing(HostPort::published));
     return ports;
   }
@@ -113,22 +124,22 @@ final class ContainerInspection {
    * Returns the host ports of one exposed port. The engine may assign a different dynamic port for
    * IPv6, so IPv4 bindings take precedence.
    */
-  private static List<HostPort> ports(String exposed, List<Tree> bindings) {
-    List<Tree> ipv4 =
-        bindings.stream().filter(binding -> !binding.at("HostIp").text().contains(":")).toList();
+  private static List<HostPort> ports(ExposedPort exposed, List<Binding> bindings) {
+    List<Binding> ipv4 =
+        bindings.stream().filter(binding -> !orEmpty(binding.getHostIp()).contains(":")).toList();
     return (ipv4.isEmpty() ? bindings : ipv4)
         .stream()
-            .map(binding -> Integer.parseInt(binding.at("HostPort").text()))
+            .map(binding -> Integer.parseInt(binding.getHostPortSpec()))
             .distinct()
-            .map(published ->
-                new HostPort(protocol(exposed), published, Integer.parseInt(exposed.split("/")[0])))
+            .map(published -> new HostPort(protocol(exposed), published, exposed.getPort()))
             .toList();
   }
 
-  private static Protocol protocol(String exposed) {
-    return Arrays.stream(Protocol.values())
-        .filter(known -> exposed.endsWith("/" + known.wireName()))
-        .findFirst()
-        .orElse(Protocol.TCP);
+  private static Protocol protocol(ExposedPort exposed) {
+    return switch (exposed.getProtocol()) {
+      case TCP -> Protocol.TCP;
+      case UDP -> Protocol.UDP;
+      case SCTP -> Protocol.SCTP;
+    };
   }
 }

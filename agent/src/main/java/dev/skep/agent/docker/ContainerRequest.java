@@ -1,5 +1,15 @@
 package dev.skep.agent.docker;
 
+import static dev.skep.agent.docker.EngineModel.positive;
+import static dev.skep.agent.docker.EngineModel.positiveInt;
+
+import com.github.dockerjava.api.model.Capability;
+import com.github.dockerjava.api.model.HealthCheck;
+import com.github.dockerjava.api.model.HostConfig;
+import com.github.dockerjava.api.model.Mount;
+import com.github.dockerjava.api.model.Ulimit;
+import dev.skep.agent.docker.EngineModel.CreateContainer;
+import dev.skep.agent.docker.EngineModel.NamedLogConfig;
 import dev.skep.agent.files.PlaceholderExpander;
 import dev.skep.agent.files.TaskFiles.TaskFile;
 import dev.skep.agent.runtime.RuntimeFailure;
@@ -11,9 +21,6 @@ import dev.skep.api.validation.engine.EngineOptionValidator;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.AssignedTask;
-import dev.skep.api.wire.json.JsonObjectBuilder;
-import dev.skep.api.wire.json.Mapping;
-import dev.skep.api.wire.json.Tree;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,7 +45,7 @@ final class ContainerRequest {
   private final List<TaskFile> files;
   private final Id node;
   private final String engineVersion;
-  private final Mapping hostConfig;
+  private final HostConfig hostConfig;
 
   /** Creates the request for a task that is not attached to any cluster network. */
   ContainerRequest(AssignedTask task, Id node, Node.Description host, List<TaskFile> files)
@@ -69,34 +76,34 @@ final class ContainerRequest {
   }
 
   /**
-   * Returns the request body for {@code POST /containers/create}.
+   * Returns the command that creates the container.
    *
    * @param networkCount the number of endpoints to include; the remaining ones are connected after
    *     creation
    */
-  Mapping body(int networkCount) {
-    JsonObjectBuilder body =
-        new JsonObjectBuilder()
-            .put("Image", Tree.of(ImageName.of(container.image()).withDefaultTag()))
-            .put("Labels", Tree.ofStringMap(Labels.of(task, node)))
-            .put("Env", Tree.ofStrings(environment()))
-            .put("Tty", Tree.of(container.tty()))
-            .put("OpenStdin", Tree.of(container.openStdin()))
-            .put("StopTimeout", Tree.of(wholeSeconds(container.effectiveStopGracePeriod())))
-            .put("ExposedPorts", attachment.exposedPorts())
-            .putIfNotEmpty("Entrypoint", Tree.ofStrings(container.command()))
-            .putIfNotEmpty("Cmd", Tree.ofStrings(container.args()))
-            .putIfNotEmpty("User", Tree.of(container.user()))
-            .putIfNotEmpty("Hostname", Tree.of(container.hostname()))
-            .putIfNotEmpty("WorkingDir", Tree.of(container.workingDir()))
-            .putIfNotEmpty("StopSignal", Tree.of(container.stopSignal()))
-            .putIfNotEmpty("Domainname", Tree.of(container.engine().domainName()))
-            .put("HostConfig", hostConfig)
-            .put("NetworkingConfig.EndpointsConfig", endpoints.config(networkCount));
+  CreateContainer command(int networkCount) {
+    var command = new CreateContainer(ImageName.of(container.image()).withDefaultTag());
+    command
+        .withName(task.name())
+        .withLabels(Labels.of(task, node))
+        .withEnv(environment())
+        .withTty(container.tty())
+        .withStdinOpen(container.openStdin())
+        .withStopTimeout(wholeSeconds(container.effectiveStopGracePeriod()))
+        .withExposedPorts(List.copyOf(attachment.portBindings().getBindings().keySet()))
+        .withEntrypoint(container.command())
+        .withCmd(container.args())
+        .withUser(container.user())
+        .withHostName(container.hostname())
+        .withWorkingDir(container.workingDir())
+        .withStopSignal(container.stopSignal())
+        .withDomainName(container.engine().domainName())
+        .withHostConfig(hostConfig);
     if (container.healthCheck() != null) {
-      body.put("Healthcheck", healthCheck(container.healthCheck()));
+      command.withHealthcheck(healthCheck(container.healthCheck()));
     }
-    return body.build();
+    command.endpoints.putAll(endpoints.config(networkCount));
+    return command;
   }
 
   /** Returns the volume mounts that declare a volume configuration, with placeholders expanded. */
@@ -115,33 +122,30 @@ final class ContainerRequest {
     return env;
   }
 
-  private Mapping hostConfig() throws RuntimeFailure.Rejected {
-    JsonObjectBuilder host =
-        new JsonObjectBuilder()
-            .put("NetworkMode", Tree.of(endpoints.first().orElse(attachment.mode())))
-            .put("PortBindings", attachment.portBindings())
-            .put("Mounts", Tree.of(mounts()))
-            .put("Tmpfs", Tree.ofStringMap(tmpfs()))
-            .put("ReadonlyRootfs", Tree.of(container.readOnly()))
-            .put("GroupAdd", Tree.ofStrings(container.groups()))
-            .put("Sysctls", Tree.ofStringMap(container.sysctls()))
-            .put("CapAdd", Tree.ofStrings(capabilities(container.capabilitiesAdd())))
-            .put("CapDrop", Tree.ofStrings(capabilities(container.capabilitiesDrop())))
-            .put("Ulimits", Tree.of(ulimits()))
-            .put("ExtraHosts", Tree.ofStrings(extraHosts()))
-            .put("Dns", Tree.ofStrings(nameservers()))
-            .put("DnsSearch", Tree.ofStrings(container.dns().search()))
-            .put("DnsOptions", Tree.ofStrings(resolverOptions()));
-    if (container.init() != null) {
-      host.put("Init", Tree.of(container.init()));
-    }
+  private HostConfig hostConfig() throws RuntimeFailure.Rejected {
+    HostConfig host =
+        new HostConfig()
+            .withNetworkMode(endpoints.first().orElse(attachment.mode()))
+            .withPortBindings(attachment.portBindings())
+            .withMounts(mounts())
+            .withTmpFs(tmpfs())
+            .withReadonlyRootfs(container.readOnly())
+            .withGroupAdd(container.groups())
+            .withSysctls(container.sysctls())
+            .withCapAdd(capabilities(container.capabilitiesAdd()))
+            .withCapDrop(capabilities(container.capabilitiesDrop()))
+            .withUlimits(ulimits())
+            .withExtraHosts(extraHosts().toArray(String[]::new))
+            .withDns(nameservers())
+            .withDnsSearch(container.dns().search())
+            .withDnsOptions(resolverOptions())
+            .withInit(container.init());
     limit(host, task.spec().resources().limits());
     if (container.log() != null) {
-      host.putIfNotEmpty("LogConfig.Type", Tree.of(container.log().name()))
-          .put("LogConfig.Config", Tree.ofStringMap(container.log().options()));
+      host.withLogConfig(new NamedLogConfig(container.log().name(), container.log().options()));
     }
     EngineOptionsMapper.apply(container.engine(), host);
-    return host.build();
+    return host;
   }
 
   /**
@@ -165,23 +169,23 @@ final class ContainerRequest {
     return configured.isEmpty() && !endpoints.isEmpty() ? List.of("timeout:5") : configured;
   }
 
-  private static void limit(JsonObjectBuilder host, TaskSpec.Amount limits)
+  private static void limit(HostConfig host, TaskSpec.Amount limits)
       throws RuntimeFailure.Rejected {
     if (!limits.generic().isEmpty()) {
       throw new RuntimeFailure.Rejected(
           "cannot limit resources %s: only cpus, memory and pids support limits"
               .formatted(String.join(", ", limits.generic().keySet())));
     }
-    host.putIfNotEmpty("NanoCpus", EngineOptionsMapper.nonNegative(limits.nanoCpus()))
-        .putIfNotEmpty("Memory", EngineOptionsMapper.nonNegative(limits.memoryBytes()))
-        .putIfNotEmpty("PidsLimit", EngineOptionsMapper.nonNegative(limits.pids()));
+    host.withNanoCPUs(positive(limits.nanoCpus()))
+        .withMemory(positive(limits.memoryBytes()))
+        .withPidsLimit(positive(limits.pids()));
   }
 
-  private List<Mapping> mounts() throws RuntimeFailure.Rejected {
+  private List<Mount> mounts() throws RuntimeFailure.Rejected {
     Mounts.checkDistinct(container.mounts());
-    List<Mapping> mounts = new ArrayList<>();
+    List<Mount> mounts = new ArrayList<>();
     for (ContainerSpec.Mount mount : container.mounts()) {
-      Mapping mountSpec = Mounts.of(mount, engineVersion);
+      Mount mountSpec = Mounts.of(mount, engineVersion);
       if (Mounts.isStructured(mount)) {
         mounts.add(mountSpec);
       }
@@ -198,27 +202,20 @@ final class ContainerRequest {
         .collect(Collectors.toMap(ContainerSpec.Mount::target, Mounts::tmpfsOptions));
   }
 
-  private static List<String> capabilities(List<String> names) throws RuntimeFailure.Rejected {
-    List<String> capabilities = new ArrayList<>();
+  private static Capability[] capabilities(List<String> names) throws RuntimeFailure.Rejected {
+    List<Capability> capabilities = new ArrayList<>();
     for (String name : names) {
-      String upper = name.strip().toUpperCase(Locale.ROOT);
-      String unprefixed = upper.startsWith("CAP_") ? upper.substring("CAP_".length()) : upper;
       if (EngineOptionValidator.validateCapability(name).isPresent()) {
         throw new RuntimeFailure.Rejected("unknown capability " + name);
       }
-      capabilities.add(unprefixed);
+      capabilities.add(Capability.fromValue(name.strip().toUpperCase(Locale.ROOT)));
     }
-    return capabilities;
+    return capabilities.toArray(Capability[]::new);
   }
 
-  private List<Mapping> ulimits() {
+  private List<Ulimit> ulimits() {
     return container.ulimits().stream()
-        .map(limit ->
-            new JsonObjectBuilder()
-                .put("Name", Tree.of(limit.name()))
-                .put("Soft", Tree.of(limit.soft()))
-                .put("Hard", Tree.of(limit.hard()))
-                .build())
+        .map(limit -> new Ulimit(limit.name(), limit.soft(), limit.hard()))
         .toList();
   }
 
@@ -241,19 +238,18 @@ final class ContainerRequest {
     return hosts;
   }
 
-  private static Mapping healthCheck(ContainerSpec.HealthCheck check) {
-    return new JsonObjectBuilder()
-        .putIfNotEmpty("Test", Tree.ofStrings(check.test()))
-        .putIfNotEmpty("Interval", nanos(check.interval()))
-        .putIfNotEmpty("Timeout", nanos(check.timeout()))
-        .putIfNotEmpty("StartPeriod", nanos(check.startPeriod()))
-        .putIfNotEmpty("StartInterval", nanos(check.startInterval()))
-        .putIfNotEmpty("Retries", EngineOptionsMapper.nonNegative(check.retries()))
-        .build();
+  private static HealthCheck healthCheck(ContainerSpec.HealthCheck check) {
+    return new HealthCheck()
+        .withTest(check.test())
+        .withInterval(nanos(check.interval()))
+        .withTimeout(nanos(check.timeout()))
+        .withStartPeriod(nanos(check.startPeriod()))
+        .withStartInterval(nanos(check.startInterval()))
+        .withRetries(positiveInt(check.retries()));
   }
 
-  private static Tree nanos(@Nullable Duration duration) {
-    return Tree.of(duration == null ? 0 : duration.toNanos());
+  private static @Nullable Long nanos(@Nullable Duration duration) {
+    return duration == null ? null : duration.toNanos();
   }
 
   private static int wholeSeconds(Duration duration) {

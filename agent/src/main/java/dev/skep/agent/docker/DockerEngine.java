@@ -1,43 +1,67 @@
 package dev.skep.agent.docker;
 
-import static java.net.HttpURLConnection.HTTP_MULT_CHOICE;
 import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.github.dockerjava.api.DockerClient;
+import com.github.dockerjava.api.async.ResultCallback;
+import com.github.dockerjava.api.command.AsyncDockerCmd;
+import com.github.dockerjava.api.command.CreateContainerCmd;
+import com.github.dockerjava.api.command.SyncDockerCmd;
 import com.github.dockerjava.transport.DockerHttpClient;
 import com.github.dockerjava.zerodep.ZerodepDockerHttpClient;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.wire.json.Tree;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ProtocolException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
-/** HTTP client for a Docker Engine. It translates errors into {@link RuntimeFailure}s. */
-final class DockerEngine implements AutoCloseable {
+/**
+ * The client for one Docker Engine. It runs docker-java commands and adds timeouts, cancellation,
+ * response size limits and error classification. It is thread-safe.
+ *
+ * <p>Each method takes a function that builds a command, and executes that command: {@code
+ * engine.find(docker -> docker.inspectContainerCmd(name))}. All methods block, and an interrupt
+ * cancels the request. They throw {@link RuntimeFailure.Rejected} if the engine returns an error
+ * (see {@link EngineApiException#statusOf}), and {@link RuntimeFailure.Unavailable} if it is
+ * unreachable, times out or sends an invalid response.
+ *
+ * <p>Requests have no version prefix, so each engine uses its latest API version.
+ */
+public final class DockerEngine implements AutoCloseable {
+  /** An idle timeout for streams that may be silent indefinitely, such as events and logs. */
+  public static final Duration NO_IDLE_TIMEOUT = Duration.ofDays(36_500);
+
   /**
-   * Size of the connection pool. It exceeds the agent's concurrent tasks and pulls combined, so
-   * that no call waits for a connection.
+   * Maximum size of the connection pool, which opens connections on demand. Each stream holds one
+   * connection, so the limit is far above the number of tasks on a node.
    */
-  private static final int MAX_CONNECTIONS = 32;
+  private static final int MAX_CONNECTIONS = 1024;
+
+  /** Maximum size of a response body in bytes, enough to list about 30,000 containers. */
+  private static final int MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
+
+  /** Maximum size of one streamed item in bytes. An event consists mostly of container labels. */
+  private static final int MAX_ITEM_BYTES = 8 * 1024 * 1024;
 
   /** Timeout for a ping. A healthy engine responds in about a millisecond. */
   private static final Duration PING_TIMEOUT = Duration.ofSeconds(5);
 
   private static final String START_ENGINE_HINT = "start the Docker Engine";
 
-  private final String host;
+  private final EngineClientConfig config;
   private final Timeouts timeouts;
   private final DockerHttpClient http;
 
@@ -48,9 +72,9 @@ final class DockerEngine implements AutoCloseable {
    * @param write the timeout for requests that change state; copying an image's files into a new
    *     volume can take minutes
    */
-  record Timeouts(Duration read, Duration write) {
+  public record Timeouts(Duration read, Duration write) {
     /** Returns the default timeouts, which are far longer than a healthy engine needs. */
-    static Timeouts defaults() {
+    public static Timeouts defaults() {
       return new Timeouts(Duration.ofSeconds(30), Duration.ofMinutes(5));
     }
   }
@@ -58,155 +82,172 @@ final class DockerEngine implements AutoCloseable {
   /**
    * Creates a client that connects on first use.
    *
-   * @param host the engine's address, for example {@code unix:///var/run/docker.sock}
+   * @param host the engine's address, such as {@code unix:///var/run/docker.sock} or {@code
+   *     tcp://127.0.0.1:2375}
    */
-  DockerEngine(String host, Timeouts timeouts) {
-    this.host = host;
+  public DockerEngine(String host, Timeouts timeouts) {
+    this.config = new EngineClientConfig(URI.create(host));
     this.timeouts = timeouts;
     this.http =
         new ZerodepDockerHttpClient.Builder()
-            .dockerHost(URI.create(host))
+            .dockerHost(config.getDockerHost())
             .maxConnections(MAX_CONNECTIONS)
             .build();
   }
 
-  /** Sends a read-only request and returns the JSON response. */
-  Tree query(EngineRequest request) throws RuntimeFailure {
-    return call(timeouts.read(), () -> EngineResponseReader.parseJson(send(request)));
+  /** Runs a read-only command and returns its response. */
+  public <T> T query(Function<DockerClient, SyncDockerCmd<T>> command) throws RuntimeFailure {
+    return call(timeouts.read(), exchange -> command.apply(exchange.client()).exec());
   }
 
-  /** Sends a request for a single object. Returns empty if the object does not exist. */
-  Optional<Tree> find(EngineRequest request) throws RuntimeFailure {
+  /** Runs a command that inspects one object. Returns empty if the object does not exist. */
+  public <T> Optional<T> find(Function<DockerClient, SyncDockerCmd<T>> command)
+      throws RuntimeFailure {
+    return callUnlessMissing(exchange -> command.apply(exchange.client()).exec());
+  }
+
+  /**
+   * Inspects an object whose name is user input, because docker-java's inspect commands throw if a
+   * name contains a dollar sign. Returns empty if the object does not exist.
+   */
+  <T> Optional<T> find(String path, Class<T> type) throws RuntimeFailure {
+    return callUnlessMissing(exchange -> exchange.get(path, "", type));
+  }
+
+  private <T> Optional<T> callUnlessMissing(Function<EngineExchange, T> call)
+      throws RuntimeFailure {
     try {
-      return Optional.of(query(request));
+      return Optional.of(call(timeouts.read(), call));
     } catch (RuntimeFailure.Rejected e) {
-      if (EngineApiException.statusOf(e) != HTTP_NOT_FOUND) {
-        throw e;
-      }
+      rethrowUnless(e, HTTP_NOT_FOUND);
       return Optional.empty();
     }
   }
 
-  /** Sends a create request and returns the ID of the new object. */
-  String create(EngineRequest request) throws RuntimeFailure {
-    return call(timeouts.write(), () -> EngineResponseReader.parseJson(send(request)))
-        .at("Id")
-        .text();
+  private static void rethrowUnless(RuntimeFailure.Rejected failure, int... statuses)
+      throws RuntimeFailure.Rejected {
+    if (IntStream.of(statuses)
+        .noneMatch(status -> status == EngineApiException.statusOf(failure))) {
+      throw failure;
+    }
   }
 
   /**
-   * Sends a request that changes state.
+   * Sends a GET request for which docker-java has no suitable command.
+   *
+   * @param path the request path, not URL-encoded
+   * @param registryAuth the {@code X-Registry-Auth} header value, or an empty string for none
+   * @param type the response type, annotated for Jackson
+   */
+  public <T> T get(String path, String registryAuth, Class<T> type) throws RuntimeFailure {
+    return call(timeouts.read(), exchange -> exchange.get(path, registryAuth, type));
+  }
+
+  /** Runs a command that changes state and returns its response. */
+  public <T> T create(Function<DockerClient, SyncDockerCmd<T>> command) throws RuntimeFailure {
+    return call(timeouts.write(), exchange -> command.apply(exchange.client()).exec());
+  }
+
+  /** Creates a container from a command that was built without a client, and returns its ID. */
+  String createContainer(CreateContainerCmd command) throws RuntimeFailure {
+    return call(timeouts.write(), exchange -> exchange.createContainer(command)).getId();
+  }
+
+  /**
+   * Runs a command that changes state and discards its response.
    *
    * @param ignoredStatuses HTTP error statuses to ignore because they mean that there was nothing
    *     to do
    */
-  void run(EngineRequest request, int... ignoredStatuses) throws RuntimeFailure {
+  public <T> void run(Function<DockerClient, SyncDockerCmd<T>> command, int... ignoredStatuses)
+      throws RuntimeFailure {
     try {
-      call(timeouts.write(), () -> send(request));
+      create(command);
     } catch (RuntimeFailure.Rejected e) {
-      if (IntStream.of(ignoredStatuses)
-          .noneMatch(status -> status == EngineApiException.statusOf(e))) {
-        throw e;
-      }
+      rethrowUnless(e, ignoredStatuses);
     }
   }
 
   /**
-   * Sends a long-running request and waits as long as the engine keeps reporting progress.
+   * Runs a streaming command until its stream ends. The callbacks run on a separate thread, and
+   * nothing more is read while one of them blocks. An exception from a callback ends the stream and
+   * is rethrown.
    *
-   * @param stallTimeout the maximum time between progress messages
-   * @param progress called on another thread with each progress message
-   * @return true if the request completed, or false if it stalled and was canceled
+   * @param idleTimeout the maximum time until the first item and between items
+   * @param onOpened called once the engine has accepted the request
+   * @param consumer called with each item; docker-java reuses the payload array of a frame
+   * @return true if the stream ended, or false if it was idle for too long and was canceled
    */
-  boolean runWithProgress(EngineRequest request, Duration stallTimeout, Consumer<Tree> progress)
+  public <T> boolean stream(
+      Function<DockerClient, AsyncDockerCmd<?, T>> command,
+      Duration idleTimeout,
+      Runnable onOpened,
+      Consumer<T> consumer)
       throws RuntimeFailure, InterruptedException {
-    AtomicLong deadline = new AtomicLong(System.nanoTime() + stallTimeout.toNanos());
-    Consumer<Tree> onProgress =
-        report -> {
-          deadline.set(System.nanoTime() + stallTimeout.toNanos());
-          progress.accept(report);
-        };
-    FutureTask<Boolean> completion =
-        startAsync(() -> {
-          stream(request, () -> {}, onProgress);
-          return true;
-        });
-    try {
-      for (long remaining = stallTimeout.toNanos();
-          remaining > 0;
-          remaining = deadline.get() - System.nanoTime()) {
+    try (EngineExchange exchange = new EngineExchange(config, http, MAX_ITEM_BYTES)) {
+      StreamCallback<T> callback = new StreamCallback<>(exchange, onOpened, consumer);
+      command.apply(exchange.client()).exec(callback);
+      return callback.awaitEnd(idleTimeout);
+    } catch (ExecutionException e) {
+      throw translateFailure(e);
+    }
+  }
+
+  private static final class StreamCallback<T> implements ResultCallback<T> {
+    private final EngineExchange exchange;
+    private final Runnable onOpened;
+    private final Consumer<T> consumer;
+    private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    private volatile long lastItemNanos = System.nanoTime();
+
+    StreamCallback(EngineExchange exchange, Runnable onOpened, Consumer<T> consumer) {
+      this.exchange = exchange;
+      this.onOpened = onOpened;
+      this.consumer = consumer;
+    }
+
+    boolean awaitEnd(Duration idleTimeout) throws ExecutionException, InterruptedException {
+      for (long idle = 0; idle < idleTimeout.toNanos(); idle = System.nanoTime() - lastItemNanos) {
         try {
-          return completion.get(remaining, TimeUnit.NANOSECONDS);
+          return ended.get(idleTimeout.toNanos() - idle, TimeUnit.NANOSECONDS);
         } catch (TimeoutException _) {
-          // A progress message may have extended the deadline.
+          // An item may have arrived in the meantime.
         }
       }
       return false;
-    } catch (ExecutionException e) {
-      throw translateFailure(e);
-    } finally {
-      completion.cancel(true);
     }
-  }
 
-  /**
-   * Reads a stream of JSON objects until it ends or the calling thread is interrupted. The caller
-   * must be a virtual thread, because interrupting a platform thread does not abort a TCP read.
-   *
-   * @param onOpened called once the engine has accepted the request
-   * @throws IOException if the engine is unavailable, rejects the request or breaks the stream
-   */
-  void stream(EngineRequest request, Runnable onOpened, Consumer<Tree> consumer)
-      throws IOException {
-    try (DockerHttpClient.Response response = open(request)) {
+    @Override
+    public void onStart(Closeable stream) {
       onOpened.run();
-      EngineResponseReader.readObjects(response.getBody(), consumer);
+    }
+
+    @Override
+    public void onNext(T item) {
+      lastItemNanos = System.nanoTime();
+      exchange.resetSizeLimit();
+      consumer.accept(item);
+    }
+
+    @Override
+    public void onError(Throwable error) {
+      ended.completeExceptionally(error);
+    }
+
+    @Override
+    public void onComplete() {
+      ended.complete(true);
+    }
+
+    @Override
+    public void close() {
+      exchange.close();
     }
   }
 
-  private String send(EngineRequest request) throws IOException {
-    try (DockerHttpClient.Response response = open(request)) {
-      return EngineResponseReader.readText(response.getBody());
-    }
-  }
-
-  /**
-   * Sends a request. Callers must close the response rather than its body, because closing the body
-   * first reads it to the end.
-   */
-  private DockerHttpClient.Response open(EngineRequest request) throws IOException {
-    var builder =
-        DockerHttpClient.Request.builder().method(request.method()).path(request.target());
-    if (!request.registryAuth().isEmpty()) {
-      builder.putHeader("X-Registry-Auth", request.registryAuth());
-    }
-    if (!request.body().isEmpty()) {
-      builder
-          .putHeader("Content-Type", "application/json")
-          .bodyBytes(request.body().getBytes(StandardCharsets.UTF_8));
-    }
-    DockerHttpClient.Response response;
+  private <T> T call(Duration timeout, Function<EngineExchange, T> call) throws RuntimeFailure {
     try {
-      response = http.execute(builder.build());
-    } catch (RuntimeException e) {
-      if (e.getCause() instanceof IOException wrapped) {
-        throw wrapped;
-      }
-      throw e;
-    }
-    if (response.getStatusCode() < HTTP_MULT_CHOICE) {
-      return response;
-    }
-    try (response) {
-      throw new EngineApiException(
-          response.getStatusCode(), EngineResponseReader.readText(response.getBody()));
-    }
-  }
-
-  private <T> T call(Duration timeout, Callable<T> call) throws RuntimeFailure {
-    FutureTask<T> result = startAsync(call);
-    try {
-      return result.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      return await(timeout, call);
     } catch (ExecutionException e) {
       throw translateFailure(e);
     } catch (TimeoutException e) {
@@ -215,19 +256,17 @@ final class DockerEngine implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw unavailable("interrupted", e);
-    } finally {
-      result.cancel(true);
     }
   }
 
-  /**
-   * Runs a call on its own thread. The transport's timeouts have no effect on Unix sockets, but an
-   * interrupt aborts a read immediately.
-   */
-  private static <T> FutureTask<T> startAsync(Callable<T> call) {
-    FutureTask<T> result = new FutureTask<>(call);
-    Thread.ofVirtual().name("engine-call").start(result);
-    return result;
+  /** Runs a call on its own thread, because the transport's timeouts ignore Unix sockets. */
+  private <T> T await(Duration timeout, Function<EngineExchange, T> call)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    try (EngineExchange exchange = new EngineExchange(config, http, MAX_RESPONSE_BYTES)) {
+      return exchange
+          .start(() -> call.apply(exchange))
+          .get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    }
   }
 
   /**
@@ -238,13 +277,17 @@ final class DockerEngine implements AutoCloseable {
    * @throws RuntimeException if the failure was not caused by the engine or the connection
    */
   private RuntimeFailure translateFailure(ExecutionException failed) {
-    return switch (failed.getCause()) {
+    @Nullable Throwable cause = failed.getCause();
+    // docker-java wraps every IOException in a RuntimeException.
+    return switch (cause instanceof RuntimeException && cause.getCause() instanceof IOException io
+        ? io
+        : cause) {
       case EngineApiException e ->
           e.isServerError() && !isResponsive()
               ? unavailable(START_ENGINE_HINT, e)
               : new RuntimeFailure.Rejected(String.valueOf(e.getMessage()), e);
-      case ProtocolException e ->
-          unavailable("invalid response (" + e.getMessage() + "); check the engine logs", e);
+      case JsonProcessingException e -> invalidResponse(e.getOriginalMessage(), e);
+      case ProtocolException e -> invalidResponse(e.getMessage(), e);
       case IOException e when isPermissionDenied(e) ->
           unavailable(
               "permission denied; run skepd as root or as a member of the socket's group", e);
@@ -256,27 +299,23 @@ final class DockerEngine implements AutoCloseable {
 
   private boolean isResponsive() {
     try {
-      return call(PING_TIMEOUT, this::ping);
-    } catch (RuntimeFailure e) {
-      return false;
-    }
-  }
-
-  /**
-   * Pings the engine and returns whether it responded. This method never throws, because
-   * translating the failure would trigger another ping.
-   */
-  private boolean ping() {
-    try {
-      send(EngineRequest.get("/_ping"));
+      await(PING_TIMEOUT, exchange -> exchange.client().pingCmd().exec());
       return true;
-    } catch (IOException | RuntimeException e) {
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    } catch (ExecutionException | TimeoutException e) {
       return false;
     }
   }
 
-  private RuntimeFailure.Unavailable unavailable(String reason, Exception cause) {
-    return new RuntimeFailure.Unavailable("engine unavailable at " + host + ": " + reason, cause);
+  private RuntimeFailure invalidResponse(@Nullable String problem, Exception cause) {
+    return unavailable("invalid response (" + problem + "); check the engine logs", cause);
+  }
+
+  private RuntimeFailure unavailable(String reason, Exception cause) {
+    return new RuntimeFailure.Unavailable(
+        "engine unavailable at " + config.getDockerHost() + ": " + reason, cause);
   }
 
   private static boolean isPermissionDenied(IOException e) {
@@ -284,6 +323,7 @@ final class DockerEngine implements AutoCloseable {
         || String.valueOf(e.getMessage()).contains("Permission denied");
   }
 
+  /** Closes all connections, which makes running calls and streams fail. */
   @Override
   public void close() {
     try {

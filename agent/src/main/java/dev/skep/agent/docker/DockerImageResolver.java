@@ -1,17 +1,20 @@
 package dev.skep.agent.docker;
 
+import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static java.net.HttpURLConnection.HTTP_INTERNAL_ERROR;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.github.dockerjava.api.command.InspectImageResponse;
 import dev.skep.agent.runtime.ImageResolver;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.value.ImageName;
-import dev.skep.api.wire.json.Tree;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /** Resolves images through a Docker Engine, which queries the registries. */
 public final class DockerImageResolver implements ImageResolver {
@@ -40,8 +43,7 @@ public final class DockerImageResolver implements ImageResolver {
                 () -> HostRegistryCredentials.forCurrentUser().authHeaderFor(ImageName.of(image)));
     try {
       return parseRemote(
-          engine.query(
-              EngineRequest.get("/distribution/" + image + "/json").withRegistryAuth(header)));
+          engine.get("/distribution/" + image + "/json", header, Distribution.class));
     } catch (RuntimeFailure.Unavailable e) {
       throw e.getCause() instanceof TimeoutException
           ? new RuntimeFailure.Unavailable("request timed out", e)
@@ -56,12 +58,21 @@ public final class DockerImageResolver implements ImageResolver {
     }
   }
 
-  private static RemoteImage parseRemote(Tree response) {
+  /** The distribution inspect response, for which docker-java has no command. */
+  private record Distribution(
+      @JsonProperty("Descriptor") @Nullable Descriptor descriptor,
+      @JsonProperty("Platforms") @Nullable List<Platform> platforms) {
+    record Descriptor(@Nullable String digest) {}
+
+    record Platform(@Nullable String os, @Nullable String architecture) {}
+  }
+
+  private static RemoteImage parseRemote(Distribution response) {
     return new RemoteImage(
-        response.at("Descriptor").at("digest").text(),
-        response.at("Platforms").items().stream()
-            .filter(entry -> !entry.at("os").text().equals(NO_PLATFORM))
-            .map(entry -> platform(entry.at("os").text(), entry.at("architecture").text()))
+        response.descriptor() == null ? "" : orEmpty(response.descriptor().digest()),
+        orEmpty(response.platforms()).stream()
+            .filter(entry -> !NO_PLATFORM.equals(entry.os()))
+            .map(entry -> platform(entry.os(), entry.architecture()))
             .distinct()
             .sorted()
             .toList());
@@ -71,23 +82,23 @@ public final class DockerImageResolver implements ImageResolver {
    * Formats a platform. For 32-bit ARM only the operating system is compared, as in the Docker
    * client, because images and kernels name the variants differently.
    */
-  private static String platform(String os, String architecture) {
-    return os + "/" + (architecture.equals("arm") ? "" : architecture);
+  private static String platform(@Nullable String os, @Nullable String architecture) {
+    return orEmpty(os) + "/" + ("arm".equals(architecture) ? "" : orEmpty(architecture));
   }
 
   @Override
   public Optional<LocalImage> findLocal(String image) throws RuntimeFailure {
     return engine
-        .find(EngineRequest.get("/images/" + image + "/json"))
+        .find("/images/" + image + "/json", InspectImageResponse.class)
         .map(found -> parseLocal(image, found));
   }
 
-  private static LocalImage parseLocal(String image, Tree found) {
+  private static LocalImage parseLocal(String image, InspectImageResponse found) {
     // An image can have several names and may have been pulled under a different one.
     String repositoryPrefix = ImageName.of(image).familiar().repository() + "@";
-    List<String> digests = found.at("RepoDigests").strings();
+    List<String> digests = orEmpty(found.getRepoDigests());
     return new LocalImage(
-        platform(found.at("Os").text(), found.at("Architecture").text()),
+        platform(found.getOs(), found.getArch()),
         digests.stream().noneMatch(digest -> digest.startsWith(repositoryPrefix)));
   }
 

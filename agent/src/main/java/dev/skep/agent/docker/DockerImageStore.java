@@ -1,10 +1,14 @@
 package dev.skep.agent.docker;
 
+import static dev.skep.agent.docker.EngineModel.orEmpty;
+import static dev.skep.agent.docker.EngineModel.orZero;
 import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 
+import com.github.dockerjava.api.DockerClient;
+import com.github.dockerjava.api.model.Image;
+import dev.skep.agent.docker.EngineModel.SystemInfo;
 import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.wire.json.Tree;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -35,47 +39,40 @@ record DockerImageStore(DockerEngine engine, @Nullable Path directory) implement
 
   @Override
   public Optional<DiskUsage> disk() throws RuntimeFailure {
-    return DiskUsage.of(
-        directory != null ? directory : imageDirectory(engine.query(EngineRequest.get("/info"))));
+    return DiskUsage.of(directory != null ? directory : imageDirectory(EngineInfo.query(engine)));
   }
 
   /**
    * Returns the directory that holds the images: the engine's root directory for the classic image
    * store, or containerd's data directory for the containerd store.
    */
-  static Path imageDirectory(Tree info) {
-    Path root = Path.of(info.at("DockerRootDir").text());
-    if (info.at("DriverStatus").items().stream()
-        .noneMatch(status -> status.strings().contains(CONTAINERD_STORE))) {
+  static Path imageDirectory(SystemInfo info) {
+    Path root = Path.of(orEmpty(info.getDockerRootDir()));
+    if (orEmpty(info.getDriverStatuses()).stream()
+        .noneMatch(status -> status.contains(CONTAINERD_STORE))) {
       return root;
     }
     boolean usesSystemContainerd =
-        SYSTEM_SOCKETS.contains(info.at("Containerd").at("Address").text());
+        info.containerd != null && SYSTEM_SOCKETS.contains(orEmpty(info.containerd.address()));
     return usesSystemContainerd ? SYSTEM_CONTAINERD : root.resolve(MANAGED_CONTAINERD);
   }
 
   @Override
   public List<StoredImage> list() throws RuntimeFailure {
     Set<String> used =
-        engine
-            .query(EngineRequest.get("/containers/json").withParameter("all", "true"))
-            .items()
-            .stream()
-            .map(container -> container.at("ImageID").text())
+        engine.query(docker -> docker.listContainersCmd().withShowAll(true)).stream()
+            .map(container -> orEmpty(container.getImageId()))
             .collect(Collectors.toSet());
-    return engine.query(EngineRequest.get("/images/json")).items().stream()
+    return engine.query(DockerClient::listImagesCmd).stream()
         .map(image ->
             new StoredImage(
-                image.at("Id").text(),
-                names(image),
-                image.at("Size").number(),
-                used.contains(image.at("Id").text())))
+                image.getId(), names(image), orZero(image.getSize()), used.contains(image.getId())))
         .toList();
   }
 
-  private static List<String> names(Tree image) {
-    return Stream.of(image.at("RepoTags"), image.at("RepoDigests"))
-        .flatMap(names -> names.strings().stream())
+  private static List<String> names(Image image) {
+    return Stream.of(orEmpty(image.getRepoTags()), orEmpty(image.getRepoDigests()))
+        .flatMap(List::stream)
         .filter(name -> !name.contains(NONE))
         .toList();
   }
@@ -84,7 +81,7 @@ record DockerImageStore(DockerEngine engine, @Nullable Path directory) implement
   public void remove(StoredImage image) throws RuntimeFailure {
     for (String name : image.names()) {
       // Removing the last tag also removes the digest references.
-      engine.run(EngineRequest.delete("/images/" + name), HTTP_NOT_FOUND);
+      engine.run(docker -> docker.removeImageCmd(name), HTTP_NOT_FOUND);
     }
   }
 }

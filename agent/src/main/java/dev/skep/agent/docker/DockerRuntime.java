@@ -1,11 +1,20 @@
 package dev.skep.agent.docker;
 
+import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
 import static java.net.HttpURLConnection.HTTP_CONFLICT;
 import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 import static java.net.HttpURLConnection.HTTP_NOT_MODIFIED;
 
+import com.github.dockerjava.api.DockerClient;
+import com.github.dockerjava.api.command.InspectContainerResponse;
+import com.github.dockerjava.api.command.InspectImageResponse;
+import com.github.dockerjava.api.model.Container;
+import com.github.dockerjava.api.model.ContainerNetwork;
+import com.github.dockerjava.api.model.Version;
 import dev.skep.agent.docker.Endpoints.Endpoint;
+import dev.skep.agent.docker.EngineModel.CreateContainer;
+import dev.skep.agent.docker.EngineModel.SystemInfo;
 import dev.skep.agent.files.TaskFiles;
 import dev.skep.agent.files.TaskFiles.TaskFile;
 import dev.skep.agent.runtime.ContainerHandle;
@@ -22,8 +31,6 @@ import dev.skep.api.model.Node;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
-import dev.skep.api.wire.json.Mapping;
-import dev.skep.api.wire.json.Tree;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -54,7 +61,7 @@ public final class DockerRuntime implements ContainerRuntime {
   /**
    * Cached {@code /version} response of the current engine, or null if it has not been queried yet.
    */
-  private volatile @Nullable Tree version;
+  private volatile @Nullable Version version;
 
   /** The image directory from the most recent {@code /info} response. */
   private volatile @Nullable Path images;
@@ -111,7 +118,7 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public Node.Description describe() throws RuntimeFailure {
-    Tree info = engine.query(EngineRequest.get("/info"));
+    SystemInfo info = EngineInfo.query(engine);
     Node.Description found = EngineInfo.describe(info, settings.skepVersion());
     host = found;
     images = DockerImageStore.imageDirectory(info);
@@ -135,20 +142,19 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public List<ContainerSummary> list() throws RuntimeFailure {
-    List<Tree> containers =
-        engine
-            .query(
-                EngineRequest.get("/containers/json")
-                    .withParameter("all", "true")
-                    .withFilters(Map.of("label", Labels.filter(settings.node()))))
-            .items();
+    List<Container> containers =
+        engine.query(docker ->
+            docker
+                .listContainersCmd()
+                .withShowAll(true)
+                .withLabelFilter(Labels.filter(settings.node())));
     List<ContainerSummary> summaries = new ArrayList<>();
     Set<Id> tasks = new HashSet<>();
-    for (Tree container : containers) {
+    for (Container container : containers) {
       taskHandle(container)
           .ifPresent(handle -> {
             tasks.add(handle.task());
-            summaries.add(new ContainerSummary(handle, phase(container.at("State").text())));
+            summaries.add(new ContainerSummary(handle, phase(orEmpty(container.getState()))));
           });
     }
     for (Id task : tasksWithFiles()) {
@@ -177,7 +183,7 @@ public final class DockerRuntime implements ContainerRuntime {
   @Override
   public boolean hasImage(AssignedTask task) throws RuntimeFailure {
     String image = ImageName.of(task.spec().container().image()).withDefaultTag();
-    return engine.find(EngineRequest.get("/images/" + image + "/json")).isPresent();
+    return engine.find("/images/" + image + "/json", InspectImageResponse.class).isPresent();
   }
 
   @Override
@@ -200,20 +206,19 @@ public final class DockerRuntime implements ContainerRuntime {
     ContainerRequest request =
         new ContainerRequest(task, settings.node(), host(), written, endpoints);
     int initialCount = canCreateWithAllNetworks(endpoints) ? endpoints.all().size() : 1;
-    ObservedContainer created = createContainer(task, request.body(initialCount));
+    ObservedContainer created = createContainer(task, request.command(initialCount));
     connect(task, endpoints.all().subList(initialCount, endpoints.all().size()));
     return created;
   }
 
-  private ObservedContainer createContainer(AssignedTask task, Mapping body) throws RuntimeFailure {
+  private ObservedContainer createContainer(AssignedTask task, CreateContainer command)
+      throws RuntimeFailure {
     try {
-      boolean moveSysctls =
-          InterfaceSysctls.arePresentIn(body) && EngineInfo.supportsInterfaceSysctls(version());
-      EngineRequest request =
-          EngineRequest.post("/containers/create")
-              .withParameter("name", task.name())
-              .withBody(moveSysctls ? InterfaceSysctls.moveToEndpoints(body) : body);
-      return new ObservedContainer.Created(engine.create(request), "");
+      if (InterfaceSysctls.arePresentIn(command)
+          && EngineInfo.supportsInterfaceSysctls(version())) {
+        InterfaceSysctls.moveToEndpoints(command);
+      }
+      return new ObservedContainer.Created(engine.createContainer(command), "");
     } catch (RuntimeFailure.Rejected e) {
       if (EngineApiException.statusOf(e) == HTTP_CONFLICT) {
         return resolveNameConflict(task, e);
@@ -226,10 +231,10 @@ public final class DockerRuntime implements ContainerRuntime {
    * Returns the engine's version. It is cached until the event stream reconnects, because replacing
    * the engine always breaks that stream.
    */
-  private Tree version() throws RuntimeFailure {
-    @Nullable Tree cached = version;
+  private Version version() throws RuntimeFailure {
+    @Nullable Version cached = version;
     if (cached == null) {
-      cached = engine.query(EngineRequest.get("/version"));
+      cached = engine.query(DockerClient::versionCmd);
       version = cached;
     }
     return cached;
@@ -253,7 +258,12 @@ public final class DockerRuntime implements ContainerRuntime {
   private void connect(AssignedTask task, List<Endpoint> endpoints) throws RuntimeFailure {
     for (Endpoint endpoint : endpoints) {
       try {
-        engine.run(endpoint.connectRequest(task.name()));
+        engine.run(docker ->
+            docker
+                .connectToNetworkCmd()
+                .withNetworkId(endpoint.name())
+                .withContainerId(task.name())
+                .withContainerNetwork(new ContainerNetwork().withIpamConfig(endpoint.ipam())));
       } catch (RuntimeFailure.Rejected e) {
         if (!e.message().contains(ALREADY_CONNECTED)) {
           // Remove the container, which would otherwise start without this network.
@@ -304,7 +314,7 @@ public final class DockerRuntime implements ContainerRuntime {
    */
   private ObservedContainer resolveNameConflict(AssignedTask task, RuntimeFailure.Rejected conflict)
       throws RuntimeFailure {
-    Optional<Tree> found = find(task.name());
+    Optional<InspectContainerResponse> found = find(task.name());
     if (found.isEmpty()) {
       throw new RuntimeFailure.Unavailable("the engine is still creating container " + task.name());
     }
@@ -317,12 +327,12 @@ public final class DockerRuntime implements ContainerRuntime {
   @Override
   public void start(ContainerHandle handle) throws RuntimeFailure {
     // The container may already be running.
-    engine.run(EngineRequest.post("/containers/" + handle.name() + "/start"), HTTP_NOT_MODIFIED);
+    engine.run(docker -> docker.startContainerCmd(handle.name()), HTTP_NOT_MODIFIED);
   }
 
   @Override
   public void signal(ContainerHandle handle) throws RuntimeFailure {
-    Optional<Tree> found = inspect(handle);
+    Optional<InspectContainerResponse> found = inspect(handle);
     if (found.isPresent()) {
       sendSignal(handle, ContainerInspection.stopSignal(found.get()));
     }
@@ -338,8 +348,7 @@ public final class DockerRuntime implements ContainerRuntime {
   private void sendSignal(ContainerHandle handle, String signal) throws RuntimeFailure {
     // The container may have exited in the meantime.
     engine.run(
-        EngineRequest.post("/containers/" + handle.name() + "/kill")
-            .withParameter("signal", signal),
+        docker -> docker.killContainerCmd(handle.name()).withSignal(signal),
         HTTP_NOT_FOUND,
         HTTP_CONFLICT);
   }
@@ -351,9 +360,7 @@ public final class DockerRuntime implements ContainerRuntime {
     }
     // The container may already be deleted, or another client may be removing it.
     engine.run(
-        EngineRequest.delete("/containers/" + handle.name())
-            .withParameter("v", "true")
-            .withParameter("force", "true"),
+        docker -> docker.removeContainerCmd(handle.name()).withRemoveVolumes(true).withForce(true),
         HTTP_NOT_FOUND,
         HTTP_CONFLICT);
   }
@@ -383,26 +390,26 @@ public final class DockerRuntime implements ContainerRuntime {
    * Inspects the task's container. Returns empty if no container has the expected name or the
    * container is not owned by this task.
    */
-  private Optional<Tree> inspect(ContainerHandle handle) throws RuntimeFailure {
+  private Optional<InspectContainerResponse> inspect(ContainerHandle handle) throws RuntimeFailure {
     return find(handle.name()).filter(container -> belongsTo(container, handle.task()));
   }
 
-  private Optional<Tree> find(String name) throws RuntimeFailure {
-    return engine.find(EngineRequest.get("/containers/" + name + "/json"));
+  private Optional<InspectContainerResponse> find(String name) throws RuntimeFailure {
+    return engine.find(docker -> docker.inspectContainerCmd(name));
   }
 
-  private boolean belongsTo(Tree container, Id task) {
-    String name = stripLeadingSlash(container.at("Name").text());
-    return Labels.findOwner(name, container.at("Config").at("Labels").stringMap(), settings.node())
+  private boolean belongsTo(InspectContainerResponse container, Id task) {
+    String name = stripLeadingSlash(orEmpty(container.getName()));
+    return Labels.findOwner(name, orEmpty(container.getConfig().getLabels()), settings.node())
         .filter(taskHandle -> taskHandle.task().equals(task))
         .isPresent();
   }
 
-  private Optional<ContainerHandle> taskHandle(Tree container) {
-    for (String name : container.at("Names").strings()) {
+  private Optional<ContainerHandle> taskHandle(Container container) {
+    for (String name : orEmpty(container.getNames())) {
       Optional<ContainerHandle> taskHandle =
           Labels.findOwner(
-              stripLeadingSlash(name), container.at("Labels").stringMap(), settings.node());
+              stripLeadingSlash(name), orEmpty(container.getLabels()), settings.node());
       if (taskHandle.isPresent()) {
         return taskHandle;
       }

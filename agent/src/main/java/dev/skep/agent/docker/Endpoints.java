@@ -1,12 +1,11 @@
 package dev.skep.agent.docker;
 
+import com.github.dockerjava.api.model.ContainerNetwork;
+import dev.skep.agent.docker.EngineModel.EndpointSettings;
 import dev.skep.api.model.Network;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
-import dev.skep.api.wire.json.JsonObjectBuilder;
-import dev.skep.api.wire.json.Mapping;
-import dev.skep.api.wire.json.Tree;
 import dev.skep.net.netlink.MacAddress;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,14 +39,8 @@ record Endpoints(List<Endpoint> all) {
       return MacAddress.of(address).toString();
     }
 
-    /** Returns a request that connects an existing container to this endpoint's network. */
-    EngineRequest connectRequest(String container) {
-      return EngineRequest.post("/networks/" + name + "/connect")
-          .withBody(
-              new JsonObjectBuilder()
-                  .put("Container", Tree.of(container))
-                  .put("EndpointConfig.IPAMConfig.IPv4Address", Tree.of(address.toString()))
-                  .build());
+    ContainerNetwork.Ipam ipam() {
+      return new ContainerNetwork.Ipam().withIpv4Address(address.toString());
     }
 
     private boolean isIngress() {
@@ -117,24 +110,19 @@ record Endpoints(List<Endpoint> all) {
    *
    * @param count the number of endpoints to include
    */
-  Mapping config(int count) {
-    Map<String, Tree> config = new LinkedHashMap<>();
+  Map<String, EndpointSettings> config(int count) {
+    Map<String, EndpointSettings> config = new LinkedHashMap<>();
     for (int i = 0; i < count; i++) {
       Endpoint endpoint = all.get(i);
-      config.put(
-          endpoint.name(),
-          new JsonObjectBuilder()
-              .put("IPAMConfig.IPv4Address", Tree.of(endpoint.address().toString()))
-              .put("MacAddress", Tree.of(endpoint.hardwareAddress()))
-              // Pin the interface name, because Docker Engine 28 reassigns names on every start.
-              .put("DriverOpts", Tree.ofStringMap(Map.of(INTERFACE_NAME_OPTION, "eth" + i)))
-              // GwPriority requires API 1.48. Older engines use the network whose name sorts first
-              // as the default gateway.
-              .put(
-                  "GwPriority",
-                  Tree.of(defaultGateway().filter(endpoint::equals).isPresent() ? 1 : 0))
-              .build());
+      EndpointSettings settings = new EndpointSettings();
+      settings.withIpamConfig(endpoint.ipam()).withMacAddress(endpoint.hardwareAddress());
+      // Pin the interface name, because Docker Engine 28 reassigns names on every start.
+      settings.driverOptions.put(INTERFACE_NAME_OPTION, "eth" + i);
+      // GwPriority requires API 1.48. Older engines use the network whose name sorts first as the
+      // default gateway.
+      settings.gatewayPriority = defaultGateway().filter(endpoint::equals).isPresent() ? 1 : 0;
+      config.put(endpoint.name(), settings);
     }
-    return Tree.of(config);
+    return config;
   }
 }

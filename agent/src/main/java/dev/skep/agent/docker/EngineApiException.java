@@ -2,18 +2,18 @@ package dev.skep.agent.docker;
 
 import static java.net.HttpURLConnection.HTTP_INTERNAL_ERROR;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.value.MountCredentials;
-import dev.skep.api.wire.json.JsonReader;
-import dev.skep.api.wire.json.Tree;
 import java.io.IOException;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An error response from a Docker Engine. The exception message is the engine's error message, with
  * credentials redacted.
  */
-final class EngineApiException extends IOException {
+public final class EngineApiException extends IOException {
   private final int status;
 
   EngineApiException(int status, String body) {
@@ -25,7 +25,7 @@ final class EngineApiException extends IOException {
    * Returns the HTTP status that caused a failure, or 0 if the failure did not come from an engine
    * response.
    */
-  static int statusOf(RuntimeFailure.Rejected failure) {
+  public static int statusOf(RuntimeFailure.Rejected failure) {
     return failure.getCause() instanceof EngineApiException apiError ? apiError.status : 0;
   }
 
@@ -34,12 +34,13 @@ final class EngineApiException extends IOException {
     return status >= HTTP_INTERNAL_ERROR;
   }
 
+  private record ErrorBody(@Nullable String message) {}
+
   private static Optional<String> message(String body) {
     try {
-      return Optional.of(JsonReader.read(body).at("message"))
-          .filter(Tree::isPresent)
-          .map(Tree::text);
-    } catch (IllegalArgumentException _) {
+      return Optional.ofNullable(EngineModel.MAPPER.readValue(body, ErrorBody.class))
+          .map(ErrorBody::message);
+    } catch (JsonProcessingException _) {
       // A proxy in front of the engine may return a body that is not JSON.
       return Optional.empty();
     }

@@ -1,17 +1,23 @@
 package dev.skep.agent.docker;
 
+import static dev.skep.agent.docker.EngineModel.orEmpty;
+
+import com.github.dockerjava.api.command.EventsCmd;
+import com.github.dockerjava.api.model.Event;
+import com.github.dockerjava.api.model.EventActor;
+import com.github.dockerjava.api.model.EventType;
 import dev.skep.agent.runtime.ContainerRuntime.Watch;
 import dev.skep.agent.runtime.ContainerRuntime.Watcher;
+import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
 import dev.skep.api.util.Backoff;
-import dev.skep.api.wire.json.Tree;
-import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,34 +38,33 @@ final class EngineEvents implements Watch {
    * The container events that can change a task's state. Without this filter, health check events
    * would flood the stream.
    */
-  private static final List<String> ACTIONS =
-      List.of(START, "die", "destroy", "rename", "health_status");
+  private static final String[] ACTIONS = {START, "die", "destroy", "rename", "health_status"};
 
   private final DockerEngine engine;
-  private final EngineRequest request;
+  private final UnaryOperator<EventsCmd> filters;
   private final Runnable resync;
   private final BiConsumer<String, Map<String, String>> eventListener;
   private final Thread thread;
   private volatile boolean closed;
 
-  /** Failures since the last successful connection. Only the event thread accesses it. */
-  private long failures;
+  /** Failures since the last successful connection. */
+  private final AtomicLong failures = new AtomicLong();
 
   /**
    * Creates a subscription and starts it immediately.
    *
-   * @param filters the event filters, in Engine API format
+   * @param filters adds the event filters to the command
    * @param resync called after every connection
    * @param eventListener called with each event's action and attributes, such as the container's
    *     labels
    */
   EngineEvents(
       DockerEngine engine,
-      Map<String, List<String>> filters,
+      UnaryOperator<EventsCmd> filters,
       Runnable resync,
       BiConsumer<String, Map<String, String>> eventListener) {
     this.engine = engine;
-    this.request = EngineRequest.get("/events").withFilters(filters);
+    this.filters = filters;
     this.resync = resync;
     this.eventListener = eventListener;
     this.thread = Thread.ofVirtual().name("engine-events").start(this::streamEvents);
@@ -75,7 +80,11 @@ final class EngineEvents implements Watch {
       DockerEngine engine, Id node, Runnable onConnected, Watcher watcher) {
     return new EngineEvents(
         engine,
-        Map.of("type", List.of("container"), "event", ACTIONS, "label", Labels.filter(node)),
+        events ->
+            events
+                .withEventTypeFilter(EventType.CONTAINER)
+                .withEventFilter(ACTIONS)
+                .withLabelFilter(Labels.filter(node)),
         () -> {
           onConnected.run();
           watcher.onEventsLost();
@@ -105,34 +114,35 @@ final class EngineEvents implements Watch {
 
   private void streamEvents() {
     while (!closed) {
-
       try {
-        engine.stream(request, this::onConnected, this::onEvent);
-      } catch (IOException | RuntimeException e) {
+        engine.stream(
+            docker -> filters.apply(docker.eventsCmd()),
+            DockerEngine.NO_IDLE_TIMEOUT,
+            this::onConnected,
+            this::onEvent);
+      } catch (InterruptedException e) {
+        return;
+      } catch (RuntimeFailure | RuntimeException e) {
         LOG.debug("engine event stream failed", e);
       }
-      LockSupport.parkNanos(BACKOFF.delayAfter(++failures).toNanos());
+      LockSupport.parkNanos(BACKOFF.delayAfter(failures.incrementAndGet()).toNanos());
     }
   }
 
   private void onConnected() {
-    failures = 0;
+    failures.set(0);
     runIfOpen(resync);
   }
 
-  private void onEvent(Tree event) {
-    runIfOpen(() ->
-        eventListener.accept(
-            event.at("Action").text(), event.at("Actor").at("Attributes").stringMap()));
+  private void onEvent(Event event) {
+    @Nullable EventActor actor = event.getActor();
+    Map<String, String> attributes = actor == null ? Map.of() : orEmpty(actor.getAttributes());
+    runIfOpen(() -> eventListener.accept(orEmpty(event.getAction()), attributes));
   }
 
   private void runIfOpen(Runnable listener) {
     if (!closed) {
       listener.run();
-    }
-    if (closed) {
-      // The listener may have consumed the interrupt that stops the stream, so set it again.
-      Thread.currentThread().interrupt();
     }
   }
 }

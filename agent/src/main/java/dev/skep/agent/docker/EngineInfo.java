@@ -1,16 +1,21 @@
 package dev.skep.agent.docker;
 
+import static dev.skep.agent.docker.EngineModel.orEmpty;
+import static dev.skep.agent.docker.EngineModel.orZero;
+
+import com.github.dockerjava.api.DockerClient;
+import com.github.dockerjava.api.model.Version;
+import dev.skep.agent.docker.EngineModel.GenericResource;
+import dev.skep.agent.docker.EngineModel.SystemInfo;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Node;
-import dev.skep.api.wire.json.Scalar;
-import dev.skep.api.wire.json.Tree;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Parses the engine's {@code /info} and {@code /version} responses. */
+/** Interprets the engine's {@code /info} and {@code /version} responses. */
 final class EngineInfo {
   private static final long NANOS_PER_CPU = 1_000_000_000L;
 
@@ -28,16 +33,21 @@ final class EngineInfo {
 
   private EngineInfo() {}
 
+  /** Queries the engine's system information. */
+  static SystemInfo query(DockerEngine engine) throws RuntimeFailure {
+    return (SystemInfo) engine.query(DockerClient::infoCmd);
+  }
+
   /** Builds the node description from an {@code /info} response. */
-  static Node.Description describe(Tree info, String skepVersion) {
+  static Node.Description describe(SystemInfo info, String skepVersion) {
     return new Node.Description(
-        info.at("Name").text(),
-        info.at("OSType").text(),
-        info.at("Architecture").text(),
-        info.at("NCPU").number() * NANOS_PER_CPU,
-        info.at("MemTotal").number(),
+        orEmpty(info.getName()),
+        orEmpty(info.getOsType()),
+        orEmpty(info.getArchitecture()),
+        orZero(info.getNCPU()) * NANOS_PER_CPU,
+        orZero(info.getMemTotal()),
         genericResources(info),
-        info.at("ServerVersion").text(),
+        orEmpty(info.getServerVersion()),
         labels(info),
         plugins(info),
         "docker",
@@ -47,7 +57,7 @@ final class EngineInfo {
   }
 
   /** Rejects settings that an older engine would silently ignore. */
-  static void check(ContainerSpec container, Tree version) throws RuntimeFailure.Rejected {
+  static void check(ContainerSpec container, Version version) throws RuntimeFailure.Rejected {
     if (container.healthCheck() != null && container.healthCheck().startInterval() != null) {
       requireVersion(
           START_INTERVAL_MINOR,
@@ -67,32 +77,31 @@ final class EngineInfo {
   }
 
   /** Returns whether the engine can create a container with more than one network attached. */
-  static boolean supportsMultipleNetworks(Tree version) {
+  static boolean supportsMultipleNetworks(Version version) {
     return isAtLeast(MULTIPLE_NETWORKS_MINOR, version);
   }
 
   /** Returns whether the engine accepts per-interface sysctls as endpoint options. */
-  static boolean supportsInterfaceSysctls(Tree version) {
+  static boolean supportsInterfaceSysctls(Version version) {
     return isAtLeast(INTERFACE_SYSCTLS_MINOR, version);
   }
 
-  private static boolean isAtLeast(int requiredMinor, Tree version) {
-    String api = version.at("ApiVersion").text();
+  private static boolean isAtLeast(int requiredMinor, Version version) {
+    String api = orEmpty(version.getApiVersion());
     String minor = api.substring(api.indexOf('.') + 1);
     return !api.startsWith("1.") || Integer.parseInt(minor) >= requiredMinor;
   }
 
-  private static void requireVersion(int requiredMinor, Tree version, String problem)
+  private static void requireVersion(int requiredMinor, Version version, String problem)
       throws RuntimeFailure.Rejected {
     if (!isAtLeast(requiredMinor, version)) {
-      throw new RuntimeFailure.Rejected(
-          problem + ", but this node runs " + version.at("Version").text());
+      throw new RuntimeFailure.Rejected(problem + ", but this node runs " + version.getVersion());
     }
   }
 
-  private static Map<String, String> labels(Tree info) {
+  private static Map<String, String> labels(SystemInfo info) {
     Map<String, String> labels = new HashMap<>();
-    for (String pair : info.at("Labels").strings()) {
+    for (String pair : orEmpty(info.getLabels())) {
       int equals = pair.indexOf('=');
       labels.put(
           equals < 0 ? pair : pair.substring(0, equals),
@@ -101,32 +110,24 @@ final class EngineInfo {
     return labels;
   }
 
-  private static List<String> plugins(Tree info) {
+  private static List<String> plugins(SystemInfo info) {
     List<String> plugins = new ArrayList<>();
-    info.at("Plugins")
-        .fields()
-        .forEach((type, names) -> names.strings().forEach(name -> plugins.add(type + "/" + name)));
+    orEmpty(info.getPlugins())
+        .forEach((type, names) -> orEmpty(names).forEach(name -> plugins.add(type + "/" + name)));
     return plugins.stream().sorted().toList();
   }
 
-  /**
-   * Parses the engine's {@code node-generic-resources}. Entries have the form {@code
-   * {"DiscreteResourceSpec":{"Kind":"gpu","Value":2}}} or {@code
-   * {"NamedResourceSpec":{"Kind":"gpu","Value":"UUID1"}}}, and each named resource counts as one.
-   */
-  private static Map<String, Long> genericResources(Tree info) {
+  /** Sums the engine's {@code node-generic-resources}. Each named resource counts as one. */
+  private static Map<String, Long> genericResources(SystemInfo info) {
     Map<String, Long> resources = new HashMap<>();
-    for (Tree entry : info.at("GenericResources").items()) {
-      entry.fields().values().forEach(spec -> add(resources, spec));
+    for (var entry : orEmpty(info.genericResources)) {
+      for (GenericResource spec : entry.values()) {
+        if (spec != null && spec.kind() != null) {
+          long amount = spec.value() instanceof Number number ? number.longValue() : 1;
+          resources.merge(spec.kind(), amount, Long::sum);
+        }
+      }
     }
     return resources;
-  }
-
-  private static void add(Map<String, Long> resources, Tree spec) {
-    if (spec.at("Kind").isPresent()) {
-      long amount =
-          spec.at("Value") instanceof Scalar value && value.isNumber() ? value.number() : 1;
-      resources.merge(spec.at("Kind").text(), amount, Long::sum);
-    }
   }
 }

@@ -1,5 +1,8 @@
 package dev.skep.agent.docker;
 
+import static dev.skep.agent.docker.EngineModel.orEmpty;
+
+import com.github.dockerjava.api.command.InspectVolumeResponse;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.validation.engine.VolumeOptions;
@@ -7,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
 
@@ -32,12 +36,12 @@ record ExistingVolume(String name, String driver, Map<String, String> options) {
   /** Returns the volume with the given name, if it exists on the node. */
   static Optional<ExistingVolume> find(DockerEngine engine, String name) throws RuntimeFailure {
     return engine
-        .find(EngineRequest.get("/volumes/" + name))
+        .find("/volumes/" + name, InspectVolumeResponse.class)
         .map(found ->
             new ExistingVolume(
                 name,
-                found.at("Driver").isNull() ? VolumeOptions.LOCAL : found.at("Driver").text(),
-                found.at("Options").stringMap()));
+                Objects.requireNonNullElse(found.getDriver(), VolumeOptions.LOCAL),
+                orEmpty(found.getOptions())));
   }
 
   /**

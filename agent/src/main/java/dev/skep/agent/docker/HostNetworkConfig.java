@@ -1,17 +1,15 @@
 package dev.skep.agent.docker;
 
+import com.github.dockerjava.api.model.ExposedPort;
+import com.github.dockerjava.api.model.InternetProtocol;
+import com.github.dockerjava.api.model.Ports;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.AssignedTask.NetworkAddress;
-import dev.skep.api.wire.json.JsonObjectBuilder;
-import dev.skep.api.wire.json.Mapping;
-import dev.skep.api.wire.json.Tree;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 
 /**
@@ -91,27 +89,14 @@ record HostNetworkConfig(String mode, List<PublishedPort> ports) {
     }
   }
 
-  /** Returns the value of {@code ExposedPorts} in the Engine API. */
-  Mapping exposedPorts() {
-    return portBindings().mapValues((_, _) -> Tree.ofStringMap(Map.of()));
-  }
-
-  /** Returns the value of {@code PortBindings} in the Engine API. */
-  Mapping portBindings() {
-    Map<String, List<Tree>> byTarget = new LinkedHashMap<>();
+  /** Returns the port bindings. The engine chooses the host port of an empty binding. */
+  Ports portBindings() {
+    Ports bindings = new Ports();
     for (PublishedPort port : ports) {
-      byTarget
-          .computeIfAbsent(port.target() + "/" + port.protocol().wireName(), _ -> new ArrayList<>())
-          .add(binding(port));
+      bindings.bind(
+          new ExposedPort(port.target(), InternetProtocol.parse(port.protocol().wireName())),
+          port.published() == 0 ? Ports.Binding.empty() : Ports.Binding.bindPort(port.published()));
     }
-    JsonObjectBuilder bindings = new JsonObjectBuilder();
-    byTarget.forEach((target, all) -> bindings.put(target, Tree.of(all)));
-    return bindings.build();
-  }
-
-  /** Returns the binding for a port. If the host port is empty, the engine chooses one. */
-  private static Mapping binding(PublishedPort port) {
-    return Tree.ofStringMap(
-        Map.of("HostPort", port.published() == 0 ? "" : String.valueOf(port.published())));
+    return bindings;
   }
 }

@@ -1,12 +1,16 @@
 package dev.skep.agent.docker;
 
+import com.github.dockerjava.api.model.AuthConfig;
+import com.github.dockerjava.api.model.PullResponseItem;
+import com.github.dockerjava.api.model.ResponseItem.ErrorDetail;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.wire.docker.RegistryAuth;
-import dev.skep.api.wire.json.Tree;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -70,21 +74,20 @@ record ImagePuller(
    */
   private void attemptPull(String image, String credentials)
       throws RuntimeFailure, InterruptedException {
-    EngineRequest request =
-        EngineRequest.post("/images/create")
-            .withParameter("fromImage", image)
-            .withRegistryAuth(credentials);
     AtomicReference<String> error = new AtomicReference<>();
-    Consumer<Tree> progress =
-        report -> {
-          Tree message = report.at("errorDetail").at("message");
-          if (message.isPresent()) {
-            error.set(message.text());
-          }
-        };
+    Consumer<PullResponseItem> progress =
+        report ->
+            Optional.ofNullable(report.getErrorDetail())
+                .map(ErrorDetail::getMessage)
+                .ifPresent(error::set);
     boolean completed;
     try {
-      completed = engine.runWithProgress(request, stallTimeout, progress);
+      completed =
+          engine.stream(
+              docker -> docker.pullImageCmd(image).withAuthConfig(authConfig(credentials)),
+              stallTimeout,
+              () -> {},
+              progress);
     } catch (RuntimeFailure.Rejected rejection) {
       throw pullFailed(image, rejection.message());
     }
@@ -92,6 +95,17 @@ record ImagePuller(
         completed ? error.get() : "no progress for " + stallTimeout.toSeconds() + " s";
     if (reason != null) {
       throw pullFailed(image, reason);
+    }
+  }
+
+  private static @Nullable AuthConfig authConfig(String header) {
+    try {
+      return header.isEmpty()
+          ? null
+          : EngineModel.MAPPER.readValue(Base64.getUrlDecoder().decode(header), AuthConfig.class);
+    } catch (IOException e) {
+      // Omit the cause, because its message may quote the credentials.
+      throw new IllegalArgumentException("invalid registry credentials");
     }
   }
 

@@ -1,10 +1,14 @@
 package dev.skep.agent.docker;
 
-import dev.skep.api.wire.json.Mapping;
-import dev.skep.api.wire.json.Tree;
-import java.util.ArrayList;
+import static dev.skep.agent.docker.EngineModel.orEmpty;
+
+import com.github.dockerjava.api.model.HostConfig;
+import dev.skep.agent.docker.EngineModel.CreateContainer;
+import dev.skep.agent.docker.EngineModel.EndpointSettings;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -17,64 +21,47 @@ final class InterfaceSysctls {
   private static final Pattern NAME =
       Pattern.compile("(?<before>net\\.\\w+\\.\\w+\\.)(?<device>eth\\d+)(?<after>\\.\\w+)");
 
+  private static final String SYSCTLS_OPTION = "com.docker.network.endpoint.sysctls";
+
   private InterfaceSysctls() {}
 
   /** Returns whether the request's container sysctls include any per-interface sysctls. */
-  static boolean arePresentIn(Mapping request) {
+  static boolean arePresentIn(CreateContainer request) {
     return !names(sysctls(request)).isEmpty();
   }
 
   /**
-   * Returns a copy of the request with per-interface sysctls moved to their endpoints. Sysctls for
-   * an interface that the container will not have are left in place, so that the engine rejects
-   * them.
+   * Moves the request's per-interface sysctls to their endpoints. Sysctls for an interface that the
+   * container will not have are left in place, so that the engine rejects them.
    */
-  static Mapping moveToEndpoints(Mapping request) {
-    Mapping host = request.mappingOrEmpty("HostConfig");
-    Mapping remaining = sysctls(request);
-    Mapping endpoints = endpoints(request);
-    for (String network : endpoints.names()) {
-      Mapping endpoint = endpoints.mappingOrEmpty(network);
-      Mapping options = endpoint.mappingOrEmpty("DriverOpts");
-      List<String> moved = new ArrayList<>();
+  static void moveToEndpoints(CreateContainer request) {
+    HostConfig host = Objects.requireNonNull(request.getHostConfig());
+    Map<String, String> remaining = new TreeMap<>(sysctls(request));
+    if (request.endpoints.isEmpty()
+        && names(remaining).stream().anyMatch(name -> name.group("device").equals("eth0"))) {
+      // The container has one implicit endpoint, on the network given by its network mode.
+      EndpointSettings implicit = new EndpointSettings();
+      implicit.driverOptions.put(Endpoints.INTERFACE_NAME_OPTION, "eth0");
+      request.endpoints.put(orEmpty(host.getNetworkMode()), implicit);
+    }
+    for (EndpointSettings endpoint : request.endpoints.values()) {
+      Map<String, String> options = endpoint.driverOptions;
       for (Matcher name : names(remaining)) {
-        if (name.group("device").equals(options.text(Endpoints.INTERFACE_NAME_OPTION))) {
-          String value = remaining.text(name.group());
-          moved.add(name.group("before") + "IFNAME" + name.group("after") + "=" + value);
-          remaining = remaining.without(name.group());
+        if (name.group("device").equals(options.get(Endpoints.INTERFACE_NAME_OPTION))) {
+          String key = name.group("before") + "IFNAME" + name.group("after");
+          options.merge(
+              SYSCTLS_OPTION, key + "=" + remaining.remove(name.group()), (a, b) -> a + "," + b);
         }
       }
-      if (!moved.isEmpty()) {
-        options =
-            options.with("com.docker.network.endpoint.sysctls", Tree.of(String.join(",", moved)));
-        endpoints = endpoints.with(network, endpoint.with("DriverOpts", options));
-      }
     }
-    return request
-        .with("HostConfig", host.with("Sysctls", remaining))
-        .with("NetworkingConfig", Tree.of(Map.of("EndpointsConfig", endpoints)));
+    host.withSysctls(remaining);
   }
 
-  /**
-   * Returns the request's endpoints. A request that lists none has one implicit endpoint on the
-   * network given by its network mode.
-   */
-  private static Mapping endpoints(Mapping request) {
-    Mapping explicit = request.mappingOrEmpty("NetworkingConfig").mappingOrEmpty("EndpointsConfig");
-    Mapping implicit =
-        Tree.of(
-            Map.of(
-                "DriverOpts", Tree.ofStringMap(Map.of(Endpoints.INTERFACE_NAME_OPTION, "eth0"))));
-    return explicit.isPresent()
-        ? explicit
-        : explicit.with(request.mappingOrEmpty("HostConfig").text("NetworkMode"), implicit);
+  private static Map<String, String> sysctls(CreateContainer request) {
+    return orEmpty(Objects.requireNonNull(request.getHostConfig()).getSysctls());
   }
 
-  private static Mapping sysctls(Mapping request) {
-    return request.mappingOrEmpty("HostConfig").mappingOrEmpty("Sysctls");
-  }
-
-  private static List<Matcher> names(Mapping sysctls) {
-    return sysctls.names().stream().map(NAME::matcher).filter(Matcher::matches).toList();
+  private static List<Matcher> names(Map<String, String> sysctls) {
+    return sysctls.keySet().stream().map(NAME::matcher).filter(Matcher::matches).toList();
   }
 }

@@ -6,7 +6,6 @@ import dev.skep.api.wire.agent.AssignedTask;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -50,9 +49,9 @@ final class Labels {
     return labels;
   }
 
-  /** Returns the values for the engine's {@code label} filter that select a node's objects. */
-  static List<String> filter(Id node) {
-    return List.of(NODE + "=" + node);
+  /** Returns the label that selects a node's objects. */
+  static Map<String, String> filter(Id node) {
+    return Map.of(NODE, node.toString());
   }
 
   /**

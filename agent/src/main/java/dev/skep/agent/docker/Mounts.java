@@ -1,15 +1,25 @@
 package dev.skep.agent.docker;
 
+import static dev.skep.agent.docker.EngineModel.positive;
+import static dev.skep.agent.docker.EngineModel.positiveInt;
+
+import com.github.dockerjava.api.model.BindOptions;
+import com.github.dockerjava.api.model.BindPropagation;
+import com.github.dockerjava.api.model.Driver;
+import com.github.dockerjava.api.model.Mount;
+import com.github.dockerjava.api.model.MountType;
+import com.github.dockerjava.api.model.TmpfsOptions;
+import com.github.dockerjava.api.model.VolumeOptions;
+import dev.skep.agent.docker.EngineModel.SubpathVolumeOptions;
 import dev.skep.agent.files.TaskFiles.TaskFile;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.model.ContainerSpec.Mount;
-import dev.skep.api.wire.json.JsonObjectBuilder;
-import dev.skep.api.wire.json.Mapping;
-import dev.skep.api.wire.json.Tree;
+import dev.skep.api.model.ContainerSpec;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Converts mounts to the Engine API format, using the same validation rules and error messages as
@@ -22,8 +32,20 @@ final class Mounts {
    */
   private static final int MIN_SUBPATH_VERSION = 26;
 
-  private static final Set<String> PROPAGATIONS =
-      Set.of("private", "rprivate", "shared", "rshared", "slave", "rslave");
+  private static final Map<String, BindPropagation> PROPAGATIONS =
+      Map.of(
+          "private",
+          BindPropagation.PRIVATE,
+          "rprivate",
+          BindPropagation.R_PRIVATE,
+          "shared",
+          BindPropagation.SHARED,
+          "rshared",
+          BindPropagation.R_SHARED,
+          "slave",
+          BindPropagation.SLAVE,
+          "rslave",
+          BindPropagation.R_SLAVE);
 
   private Mounts() {}
 
@@ -31,12 +53,12 @@ final class Mounts {
    * Returns whether a mount can be expressed in {@code HostConfig.Mounts}, which supports only a
    * few tmpfs options.
    */
-  static boolean isStructured(Mount mount) {
-    return mount.type() != Mount.Type.TMPFS || mount.tmpfsOptions().isEmpty();
+  static boolean isStructured(ContainerSpec.Mount mount) {
+    return mount.type() != ContainerSpec.Mount.Type.TMPFS || mount.tmpfsOptions().isEmpty();
   }
 
   /** Returns the tmpfs options as a single string, in the format of {@code docker run --tmpfs}. */
-  static String tmpfsOptions(Mount mount) {
+  static String tmpfsOptions(ContainerSpec.Mount mount) {
     List<String> options = new ArrayList<>();
     if (mount.readOnly()) {
       options.add("ro");
@@ -57,7 +79,7 @@ final class Mounts {
    * @param engineVersion the engine version, such as {@code 28.5.2}, used to reject options that an
    *     older engine would ignore
    */
-  static Mapping of(Mount mount, String engineVersion) throws RuntimeFailure.Rejected {
+  static Mount of(ContainerSpec.Mount mount, String engineVersion) throws RuntimeFailure.Rejected {
     if (!mount.subpath().isEmpty() && isBefore(engineVersion, MIN_SUBPATH_VERSION)) {
       throw unsupported(
           mount,
@@ -79,34 +101,37 @@ final class Mounts {
   }
 
   /** Returns the read-only bind mount that exposes a secret or config file to its container. */
-  static Mapping of(TaskFile file) throws RuntimeFailure.Rejected {
-    return bind(Mount.of(Mount.Type.BIND, file.source().toString(), file.target(), true));
+  static Mount of(TaskFile file) throws RuntimeFailure.Rejected {
+    return bind(
+        ContainerSpec.Mount.of(
+            ContainerSpec.Mount.Type.BIND, file.source().toString(), file.target(), true));
   }
 
   /** Rejects mounts that share a target path, using Swarm's error message. */
-  static void checkDistinct(Iterable<Mount> mounts) throws RuntimeFailure.Rejected {
+  static void checkDistinct(Iterable<ContainerSpec.Mount> mounts) throws RuntimeFailure.Rejected {
     Set<String> targets = new HashSet<>();
-    for (Mount mount : mounts) {
+    for (ContainerSpec.Mount mount : mounts) {
       if (!targets.add(mount.target())) {
         throw new RuntimeFailure.Rejected("duplicate mount point: " + mount.target());
       }
     }
   }
 
-  private static Mapping bind(Mount mount) throws RuntimeFailure.Rejected {
+  private static Mount bind(ContainerSpec.Mount mount) throws RuntimeFailure.Rejected {
     if (!mount.source().startsWith("/")) {
       throw new RuntimeFailure.Rejected(
           "invalid bind mount source, must be an absolute path: " + mount.source());
     }
-    if (!mount.propagation().isEmpty() && !PROPAGATIONS.contains(mount.propagation())) {
+    @Nullable BindPropagation propagation = PROPAGATIONS.get(mount.propagation());
+    if (propagation == null && !mount.propagation().isEmpty()) {
       throw unsupported(mount, "unknown propagation mode \"" + mount.propagation() + "\"");
     }
-    return common("bind", mount)
-        .putIfNotEmpty("BindOptions.Propagation", Tree.of(mount.propagation()))
-        .build();
+    return common(MountType.BIND, mount)
+        .withBindOptions(
+            propagation == null ? null : new BindOptions().withPropagation(propagation));
   }
 
-  private static Mapping volume(Mount mount) throws RuntimeFailure.Rejected {
+  private static Mount volume(ContainerSpec.Mount mount) throws RuntimeFailure.Rejected {
     if (mount.source().startsWith("/")) {
       throw new RuntimeFailure.Rejected(
           "invalid volume mount source, must not be an absolute path: " + mount.source());
@@ -114,38 +139,35 @@ final class Mounts {
     if (!mount.propagation().isEmpty()) {
       throw unsupported(mount, "propagation is only supported for bind mounts");
     }
-    JsonObjectBuilder options =
-        new JsonObjectBuilder()
-            .put("NoCopy", Tree.of(mount.noCopy()))
-            .put("Labels", Tree.ofStringMap(mount.volumeLabels()))
-            .putIfNotEmpty("Subpath", Tree.of(mount.subpath()));
+    VolumeOptions options =
+        new SubpathVolumeOptions(mount.subpath())
+            .withNoCopy(mount.noCopy())
+            .withLabels(mount.volumeLabels());
     if (!mount.volumeDriver().isEmpty() || !mount.volumeOptions().isEmpty()) {
       String driver = mount.volumeDriver().isEmpty() ? "local" : mount.volumeDriver();
-      options
-          .put("DriverConfig.Name", Tree.of(driver))
-          .put("DriverConfig.Options", Tree.ofStringMap(mount.volumeOptions()));
+      options.withDriverConfig(new Driver().withName(driver).withOptions(mount.volumeOptions()));
     }
-    return common("volume", mount).put("VolumeOptions", options.build()).build();
+    return common(MountType.VOLUME, mount).withVolumeOptions(options);
   }
 
-  private static Mapping tmpfs(Mount mount) throws RuntimeFailure.Rejected {
+  private static Mount tmpfs(ContainerSpec.Mount mount) throws RuntimeFailure.Rejected {
     if (!mount.source().isEmpty()) {
       throw new RuntimeFailure.Rejected("invalid tmpfs source, source must be empty");
     }
-    return common("tmpfs", mount)
-        .putIfNotEmpty(
-            "TmpfsOptions.SizeBytes", EngineOptionsMapper.nonNegative(mount.tmpfsSizeBytes()))
-        .putIfNotEmpty("TmpfsOptions.Mode", Tree.of(mount.tmpfsMode()))
-        .build();
+    return common(MountType.TMPFS, mount)
+        .withTmpfsOptions(
+            new TmpfsOptions()
+                .withSizeBytes(positive(mount.tmpfsSizeBytes()))
+                .withMode(positiveInt(mount.tmpfsMode())));
   }
 
-  private static JsonObjectBuilder common(String type, Mount mount) {
-    return new JsonObjectBuilder()
-        .put("Type", Tree.of(type))
-        // A volume without a source is anonymous and is removed with the container.
-        .putIfNotEmpty("Source", Tree.of(mount.source()))
-        .put("Target", Tree.of(mount.target()))
-        .put("ReadOnly", Tree.of(mount.readOnly()));
+  private static Mount common(MountType type, ContainerSpec.Mount mount) {
+    // A volume without a source is anonymous and is removed with the container.
+    return new Mount()
+        .withType(type)
+        .withSource(mount.source())
+        .withTarget(mount.target())
+        .withReadOnly(mount.readOnly());
   }
 
   private static boolean isBefore(String version, int major) {
@@ -157,7 +179,7 @@ final class Mounts {
     }
   }
 
-  private static RuntimeFailure.Rejected unsupported(Mount mount, String reason) {
+  private static RuntimeFailure.Rejected unsupported(ContainerSpec.Mount mount, String reason) {
     return new RuntimeFailure.Rejected("mount " + mount.target() + ": " + reason);
   }
 }

@@ -1,8 +1,8 @@
 package dev.skep.agent.docker;
 
+import com.github.dockerjava.api.model.Network;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
-import dev.skep.api.wire.json.Tree;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -19,9 +19,9 @@ final class NetworkNames {
   private final Map<String, String> names = new ConcurrentHashMap<>();
 
   /** Updates the mapping from the engine's networks, which are keyed by cluster network ID. */
-  void update(Map<String, Tree> existing) {
+  void update(Map<String, Network> existing) {
     names.keySet().retainAll(existing.keySet());
-    existing.forEach((id, network) -> names.put(id, network.at("Name").text()));
+    existing.forEach((id, network) -> names.put(id, network.getName()));
   }
 
   /** Records the name of a newly created network. */
@@ -43,8 +43,8 @@ final class NetworkNames {
    * Returns whether the name of an existing engine network may conflict with the name of the
    * desired network.
    */
-  static boolean conflictsWith(Tree existing, Overlay desired) {
-    return existing.at("Name").text().equals(desired.name())
-        || existing.at("Name").text().equals(PREFIX + desired.name());
+  static boolean conflictsWith(Network existing, Overlay desired) {
+    return existing.getName().equals(desired.name())
+        || existing.getName().equals(PREFIX + desired.name());
   }
 }

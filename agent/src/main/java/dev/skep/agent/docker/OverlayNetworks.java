@@ -1,7 +1,10 @@
 package dev.skep.agent.docker;
 
+import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 
+import com.github.dockerjava.api.command.CreateNetworkCmd;
+import com.github.dockerjava.api.model.Network;
 import dev.skep.agent.runtime.ContainerRuntime.NetworkResult;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
@@ -10,9 +13,6 @@ import dev.skep.api.value.Cidr;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.AssignedTask.NetworkAddress;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
-import dev.skep.api.wire.json.JsonObjectBuilder;
-import dev.skep.api.wire.json.Mapping;
-import dev.skep.api.wire.json.Tree;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -74,8 +74,8 @@ final class OverlayNetworks implements AutoCloseable {
   synchronized NetworkResult reconcile(List<Overlay> desired) throws RuntimeFailure {
     known = desired.stream().collect(Collectors.toMap(Overlay::id, Function.identity()));
     lastErrors.keySet().retainAll(known.keySet());
-    Map<String, Tree> existing = existing();
-    for (Map.Entry<String, Tree> entry : List.copyOf(existing.entrySet())) {
+    Map<String, Network> existing = existing();
+    for (Map.Entry<String, Network> entry : List.copyOf(existing.entrySet())) {
       if (desired.stream().noneMatch(overlay -> isUpToDate(overlay, entry.getValue()))
           && removeUnused(entry.getValue())) {
         existing.remove(entry.getKey());
@@ -115,7 +115,7 @@ final class OverlayNetworks implements AutoCloseable {
     if (task.addresses().isEmpty()) {
       return List.of();
     }
-    Map<String, Tree> existing = existing();
+    Map<String, Network> existing = existing();
     List<Overlay> overlays = new ArrayList<>();
     for (NetworkAddress address : task.addresses()) {
       @Nullable Overlay overlay = known.get(address.network());
@@ -136,19 +136,26 @@ final class OverlayNetworks implements AutoCloseable {
   }
 
   /** Returns this node's engine networks, keyed by cluster network ID. */
-  private Map<String, Tree> existing() throws RuntimeFailure {
-    List<Tree> found =
-        engine
-            .query(EngineRequest.get("/networks").withFilters(Map.of("label", Labels.filter(node))))
-            .items();
-    Map<String, Tree> existing = new HashMap<>();
-    found.forEach(network -> existing.put(network.at("Labels").at(NETWORK_LABEL).text(), network));
+  private Map<String, Network> existing() throws RuntimeFailure {
+    List<Network> found =
+        engine.query(docker ->
+            docker.listNetworksCmd().withFilter("label", List.of(Labels.NODE + "=" + node)));
+    Map<String, Network> existing = new HashMap<>();
+    found.forEach(network -> existing.put(clusterNetworkId(network), network));
     names.update(existing);
     return existing;
   }
 
-  private static boolean belongsTo(Overlay overlay, Tree network) {
-    return overlay.id().toString().equals(network.at("Labels").at(NETWORK_LABEL).text());
+  private static String clusterNetworkId(Network network) {
+    return orEmpty(network.getLabels()).getOrDefault(NETWORK_LABEL, "");
+  }
+
+  private static List<Network.Ipam.Config> subnets(Network network) {
+    return network.getIpam() == null ? List.of() : orEmpty(network.getIpam().getConfig());
+  }
+
+  private static boolean belongsTo(Overlay overlay, Network network) {
+    return overlay.id().toString().equals(clusterNetworkId(network));
   }
 
   /**
@@ -156,32 +163,33 @@ final class OverlayNetworks implements AutoCloseable {
    * still exists in the engine. The engine does not allow two networks to share a name, VNI or
    * subnet. The old network is removed once it has no containers.
    */
-  private Optional<String> conflict(Overlay desired, Collection<Tree> existing) {
+  private Optional<String> conflict(Overlay desired, Collection<Network> existing) {
     return existing.stream()
         .filter(network ->
             known.values().stream().noneMatch(candidate -> belongsTo(candidate, network)))
         .filter(network -> conflictsWith(network, desired))
         .map(network ->
             "a container on this node is still attached to the conflicting old network "
-                + network.at("Name").text()
+                + network.getName()
                 + "; remove the container (see docker network inspect "
-                + network.at("Name").text()
+                + network.getName()
                 + ")")
         .findFirst();
   }
 
-  private static boolean conflictsWith(Tree existing, Overlay desired) {
+  private static boolean conflictsWith(Network existing, Overlay desired) {
     return NetworkNames.conflictsWith(existing, desired)
-        || OverlayBridge.name(desired).equals(existing.at("Options").at(BRIDGE_NAME_OPTION).text())
-        || existing.at("IPAM").at("Config").items().stream()
-            .flatMap(config -> Cidr.tryParse(config.at("Subnet").text()).stream())
+        || OverlayBridge.name(desired)
+            .equals(orEmpty(existing.getOptions()).get(BRIDGE_NAME_OPTION))
+        || subnets(existing).stream()
+            .flatMap(config -> Cidr.tryParse(orEmpty(config.getSubnet())).stream())
             .anyMatch(desired.subnets().getFirst().range()::overlaps);
   }
 
-  private static boolean isUpToDate(Overlay overlay, Tree network) {
+  private static boolean isUpToDate(Overlay overlay, Network network) {
     return belongsTo(overlay, network)
-        && network.at("IPAM").at("Config").items().stream()
-            .anyMatch(config -> allocationRange(overlay).equals(config.at("IPRange").text()));
+        && subnets(network).stream()
+            .anyMatch(config -> allocationRange(overlay).equals(config.getIpRange()));
   }
 
   /**
@@ -196,7 +204,7 @@ final class OverlayNetworks implements AutoCloseable {
         : standalone.toString();
   }
 
-  private void ensure(Overlay overlay, @Nullable Tree existing) throws RuntimeFailure {
+  private void ensure(Overlay overlay, @Nullable Network existing) throws RuntimeFailure {
     if (existing != null && belongsTo(overlay, existing)) {
       return;
     }
@@ -223,7 +231,7 @@ final class OverlayNetworks implements AutoCloseable {
 
   private void create(Overlay overlay) throws RuntimeFailure {
     String name = NetworkNames.choose(engine, overlay);
-    engine.run(EngineRequest.post("/networks/create").withBody(request(name, overlay)));
+    engine.run(docker -> configure(docker.createNetworkCmd().withName(name), overlay));
     names.register(overlay, name);
   }
 
@@ -238,14 +246,13 @@ final class OverlayNetworks implements AutoCloseable {
             + suggestedFix);
   }
 
-  private Mapping request(String name, Overlay overlay) {
+  private CreateNetworkCmd configure(CreateNetworkCmd command, Overlay overlay) {
     var subnet = overlay.subnets().getFirst();
-    Mapping addresses =
-        new JsonObjectBuilder()
-            .put("Subnet", Tree.of(subnet.range().toString()))
-            .put("IPRange", Tree.of(allocationRange(overlay)))
-            .put("Gateway", Tree.of(subnet.gateway().toString()))
-            .build();
+    var addresses =
+        new Network.Ipam.Config()
+            .withSubnet(subnet.range().toString())
+            .withIpRange(allocationRange(overlay))
+            .withGateway(subnet.gateway().toString());
     var options =
         Map.of(
             BRIDGE_NAME_OPTION,
@@ -253,15 +260,13 @@ final class OverlayNetworks implements AutoCloseable {
             OverlayOptions.MTU,
             String.valueOf(mtu.applyAsInt(overlay)));
     var labels = Map.of(Labels.NODE, node.toString(), NETWORK_LABEL, overlay.id().toString());
-    return new JsonObjectBuilder()
-        .put("Name", Tree.of(name))
-        .put("CheckDuplicate", Tree.of(true))
-        .put("Driver", Tree.of("bridge"))
-        .put("Internal", Tree.of(overlay.internal()))
-        .put("IPAM.Config", Tree.of(List.of(addresses)))
-        .put("Options", Tree.ofStringMap(options))
-        .put("Labels", Tree.ofStringMap(labels))
-        .build();
+    return command
+        .withCheckDuplicate(true)
+        .withDriver("bridge")
+        .withInternal(overlay.internal())
+        .withIpam(new Network.Ipam().withConfig(addresses))
+        .withOptions(options)
+        .withLabels(labels);
   }
 
   private static String suggestedFix(Overlay overlay, String error) {
@@ -281,13 +286,13 @@ final class OverlayNetworks implements AutoCloseable {
    * Removes a network and returns whether the removal succeeded. If the network is still in use,
    * the next reconciliation tries again.
    */
-  private boolean removeUnused(Tree network) throws RuntimeFailure {
+  private boolean removeUnused(Network network) throws RuntimeFailure {
     try {
       // Another client may already have removed the network.
-      engine.run(EngineRequest.delete("/networks/" + network.at("Id").text()), HTTP_NOT_FOUND);
+      engine.run(docker -> docker.removeNetworkCmd(network.getId()), HTTP_NOT_FOUND);
       return true;
     } catch (RuntimeFailure.Rejected e) {
-      LOG.debug("cannot remove network {} yet: {}", network.at("Name").text(), e.message());
+      LOG.debug("cannot remove network {} yet: {}", network.getName(), e.message());
       return false;
     }
   }

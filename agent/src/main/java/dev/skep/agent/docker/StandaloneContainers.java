@@ -1,10 +1,14 @@
 package dev.skep.agent.docker;
 
+import static dev.skep.agent.docker.EngineModel.orEmpty;
+
+import com.github.dockerjava.api.model.EventType;
+import com.github.dockerjava.api.model.Network;
+import com.github.dockerjava.api.model.Network.ContainerNetworkConfig;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
-import dev.skep.api.wire.json.Tree;
 import dev.skep.net.netlink.InterfaceAddresses;
 import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
 import dev.skep.net.netlink.KernelException;
@@ -68,7 +72,10 @@ final class StandaloneContainers implements AutoCloseable {
       events =
           new EngineEvents(
               engine,
-              Map.of("type", List.of("container", "network"), "event", List.of("start", "connect")),
+              command ->
+                  command
+                      .withEventTypeFilter(EventType.CONTAINER, EventType.NETWORK)
+                      .withEventFilter("start", "connect"),
               this::syncMacAddresses,
               (action, attributes) -> syncMacAddresses());
     }
@@ -93,17 +100,19 @@ final class StandaloneContainers implements AutoCloseable {
     }
   }
 
-  private Map<String, Tree> attachedContainers(Overlay overlay) throws RuntimeFailure {
+  private Map<String, ContainerNetworkConfig> attachedContainers(Overlay overlay)
+      throws RuntimeFailure {
+    String name = attachable.getOrDefault(overlay, overlay.name());
     return engine
-        .find(EngineRequest.get("/networks/" + attachable.getOrDefault(overlay, overlay.name())))
-        .map(network -> network.at("Containers").fields())
+        .find(docker -> docker.inspectNetworkCmd().withNetworkId(name))
+        .map(Network::getContainers)
         .orElse(Map.of());
   }
 
-  private void syncMacAddresses(String container, Tree member, Cidr standaloneRange)
-      throws RuntimeFailure {
+  private void syncMacAddresses(
+      String container, ContainerNetworkConfig member, Cidr standaloneRange) throws RuntimeFailure {
     Optional<Ipv4> address =
-        Ipv4.tryParse(member.at("IPv4Address").text().replaceAll("/.*", ""))
+        Ipv4.tryParse(orEmpty(member.getIpv4Address()).replaceAll("/.*", ""))
             .filter(standaloneRange::contains);
     if (address.isEmpty()) {
       return;
@@ -130,8 +139,8 @@ final class StandaloneContainers implements AutoCloseable {
 
   private long pid(String container) throws RuntimeFailure {
     return engine
-        .find(EngineRequest.get("/containers/" + container + "/json"))
-        .map(found -> found.at("State").at("Pid").number())
+        .find(docker -> docker.inspectContainerCmd(container))
+        .map(found -> found.getState().getPidLong())
         .orElse(0L);
   }
 

@@ -1,6 +1,6 @@
 /**
- * Runs tasks as Docker Engine containers. Requests and responses are JSON trees, and only {@code
- * DockerEngine} sends them, using the docker-java transport.
+ * Runs tasks as Docker Engine containers. Requests and responses are docker-java's commands and
+ * model, and only {@link dev.skep.agent.docker.DockerEngine} executes them.
  *
  * <p>Invariants:
  *

@@ -2,12 +2,11 @@ package dev.skep.agent.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.github.dockerjava.api.command.InspectContainerResponse;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.ObservedContainer.Health;
 import dev.skep.api.model.Task.HostPort;
 import dev.skep.api.value.Protocol;
-import dev.skep.api.wire.json.JsonReader;
-import dev.skep.api.wire.json.Tree;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -98,6 +97,23 @@ class ContainerInspectionTest {
     assertThat(ContainerInspection.stopSignal(read("{'Config':{}}"))).isEqualTo("SIGTERM");
   }
 
+  @Test
+  void toleratesValuesThatDockerJavaCannotParse() {
+    String json =
+        """
+        {'Id':'c1','State':{'Status':'running','Pid':7},
+         'Config':{'ExposedPorts':{'8000-8010/tcp':{}}},
+         'HostConfig':{'CapAdd':['CAP_FUTURE'],'Binds':['/a:/b:idmap'],'Mounts':[{'Type':'future'}]},
+         'NetworkSettings':{'Networks':{'n':{'Links':['db']}},
+           'Ports':{'9/sctp':[{'HostIp':'::','HostPort':'99'}]}}}
+        """;
+
+    assertThat(ContainerInspection.observed(read(json)))
+        .isEqualTo(
+            new ObservedContainer.Running(
+                "c1", 7, Health.NONE, List.of(new HostPort(Protocol.SCTP, 99, 9))));
+  }
+
   private static ObservedContainer observed(String state) {
     return observed(state, "{}");
   }
@@ -107,7 +123,7 @@ class ContainerInspectionTest {
         read("{'Id':'c1','State':" + state + ",'NetworkSettings':{'Ports':" + ports + "}}"));
   }
 
-  private static Tree read(String json) {
-    return JsonReader.read(json.replace('\'', '"'));
+  private static InspectContainerResponse read(String json) {
+    return EngineJson.read(json, InspectContainerResponse.class);
   }
 }

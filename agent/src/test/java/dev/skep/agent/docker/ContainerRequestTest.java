@@ -17,7 +17,7 @@ import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.json.JsonReader;
-import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.Tree;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -124,7 +124,7 @@ class ContainerRequestTest {
     HostNetworkConfig networkConfig = HostNetworkConfig.of(task);
 
     assertThat(networkConfig.mode()).isEqualTo("bridge");
-    assertThat(networkConfig.portBindings().at("80/tcp").items()).hasSize(2);
+    assertThat(EngineJson.written(networkConfig.portBindings()).at("80/tcp").items()).hasSize(2);
   }
 
   @Test
@@ -133,17 +133,32 @@ class ContainerRequestTest {
         Tasks.task(
             1, container -> container.log(new ContainerSpec.LogDriver("acme/pigeon:2", Map.of())));
 
-    assertThat(request(task).body(0).at("HostConfig").at("LogConfig").at("Type").text())
+    assertThat(
+            EngineJson.written(request(task).command(0))
+                .at("HostConfig")
+                .at("LogConfig")
+                .at("Type")
+                .text())
         .isEqualTo("acme/pigeon:2");
   }
 
   @Test
   void serializesAllFieldsInEngineApiFormat() throws Exception {
-    String written = JsonWriter.compact(FullContainer.request().body(2));
-
-    assertThat(JsonReader.read(written))
+    assertThat(EngineJson.written(FullContainer.request().command(2)))
         .isEqualTo(
             JsonReader.read(Files.readString(Path.of("src/test/resources/full-container.json"))));
+  }
+
+  @Test
+  void omitsUnsetFieldsSoThatImageDefaultsApply() throws Exception {
+    Tree body =
+        EngineJson.written(
+            request(Tasks.task(1, container -> container.command(List.of()).args(List.of())))
+                .command(0));
+
+    assertThat(body.fields()).doesNotContainKeys("Entrypoint", "Cmd", "User", "Healthcheck");
+    assertThat(body.at("HostConfig").fields())
+        .containsOnlyKeys("NetworkMode", "ReadonlyRootfs", "Privileged");
   }
 
   @Test

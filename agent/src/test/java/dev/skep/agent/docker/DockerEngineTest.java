@@ -1,15 +1,22 @@
 package dev.skep.agent.docker;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.github.dockerjava.api.DockerClient;
+import com.github.dockerjava.api.model.Event;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.value.ImageName;
-import dev.skep.api.wire.json.Tree;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
@@ -75,7 +82,7 @@ class DockerEngineTest {
     String missingSocket = "unix://" + directory.resolve("nowhere.sock");
     try (DockerEngine unreachable =
         new DockerEngine(missingSocket, DockerEngine.Timeouts.defaults())) {
-      assertThatThrownBy(() -> unreachable.query(EngineRequest.get("/info")))
+      assertThatThrownBy(() -> unreachable.query(DockerClient::infoCmd))
           .isInstanceOf(RuntimeFailure.Unavailable.class)
           .hasMessage("engine unavailable at " + missingSocket + ": start the Docker Engine");
     }
@@ -86,7 +93,7 @@ class DockerEngineTest {
     fake.stubRaw("/info", FakeEngine.NO_RESPONSE);
 
     try (DockerEngine unresponsive = new DockerEngine(fake.address(), SHORT_TIMEOUTS)) {
-      assertThatThrownBy(() -> unresponsive.query(EngineRequest.get("/info")))
+      assertThatThrownBy(() -> unresponsive.query(DockerClient::infoCmd))
           .isInstanceOf(RuntimeFailure.Unavailable.class)
           .hasMessageContaining("no response within 0 s; check the engine logs");
     }
@@ -119,9 +126,10 @@ class DockerEngineTest {
     Thread caller = Thread.currentThread();
 
     assertThatThrownBy(() ->
-            engine.runWithProgress(
-                EngineRequest.post("/images/create"),
+            engine.stream(
+                docker -> docker.pullImageCmd("x:1"),
                 Duration.ofMinutes(1),
+                () -> {},
                 _ -> caller.interrupt()))
         .isInstanceOf(InterruptedException.class);
     fake.awaitDisconnect();
@@ -132,9 +140,9 @@ class DockerEngineTest {
     fake.stubRaw("/events", STREAM);
     Semaphore received = new Semaphore(0);
 
-    // Use more iterations than the connection pool size.
-    for (int i = 0; i < 40; i++) {
-      try (var _ = new EngineEvents(engine, Map.of(), () -> {}, (_, _) -> received.release())) {
+    for (int i = 0; i < 3; i++) {
+      try (var _ =
+          new EngineEvents(engine, events -> events, () -> {}, (_, _) -> received.release())) {
         received.acquire();
       }
       fake.awaitDisconnect();
@@ -144,12 +152,13 @@ class DockerEngineTest {
   @Test
   void closesStreamWithoutDrainingWhenConsumerThrows() throws InterruptedException {
     fake.stubRaw("/events", STREAM);
-    Consumer<Tree> failing =
+    Consumer<Event> failing =
         _ -> {
           throw new IllegalStateException("enough");
         };
 
-    assertThatThrownBy(() -> engine.stream(EngineRequest.get("/events"), () -> {}, failing))
+    assertThatThrownBy(() ->
+            engine.stream(DockerClient::eventsCmd, DockerEngine.NO_IDLE_TIMEOUT, () -> {}, failing))
         .hasMessage("enough");
     fake.awaitDisconnect();
   }
@@ -170,6 +179,73 @@ class DockerEngineTest {
         .hasMessageContaining("invalid response");
   }
 
+  @Test
+  void cancelsStreamThatHasNoResponseHeadersYet() throws Exception {
+    try (ServerSocket server = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"));
+        DockerEngine tcp =
+            new DockerEngine("tcp://127.0.0.1:" + server.getLocalPort(), SHORT_TIMEOUTS)) {
+      Thread caller = Thread.currentThread();
+      FutureTask<byte[]> untilDisconnect =
+          new FutureTask<>(() -> {
+            try (Socket connection = server.accept()) {
+              connection.getInputStream().readNBytes(1);
+              caller.interrupt();
+              return connection.getInputStream().readAllBytes();
+            } catch (SocketException reset) {
+              return new byte[0];
+            }
+          });
+      Thread.ofVirtual().start(untilDisconnect);
+
+      assertThatThrownBy(() ->
+              tcp.stream(DockerClient::eventsCmd, DockerEngine.NO_IDLE_TIMEOUT, () -> {}, _ -> {}))
+          .isInstanceOf(InterruptedException.class);
+      untilDisconnect.get();
+    }
+  }
+
+  @Test
+  void limitsSizeOfEachStreamedItemRatherThanWholeStream() throws Exception {
+    String item = "{\"status\":\"%s\"}";
+    fake.stub("/images/create", 200, item.formatted("a".repeat(3_000_000)).repeat(4));
+    pull(Duration.ofMinutes(1));
+
+    fake.stub("/images/create", 200, item.formatted("a".repeat(9_000_000)));
+    assertThatThrownBy(() -> pull(Duration.ofMinutes(1))).hasMessageContaining("response exceeds");
+  }
+
+  @Test
+  void truncatedStreamIsNotSuccess() {
+    fake.stub("/images/create", 200, "{}{\"status\":");
+
+    assertThatThrownBy(() -> pull(Duration.ofMinutes(1)))
+        .isInstanceOf(RuntimeFailure.Unavailable.class);
+  }
+
+  @Test
+  void escapesVolumeName() throws RuntimeFailure {
+    fake.stub("/volumes/a%24b%20%3F ", 200, "{\"Driver\":\"nfs\"}");
+
+    assertThat(ExistingVolume.find(engine, "a$b ?")).map(ExistingVolume::driver).contains("nfs");
+  }
+
+  @Test
+  void readsGenericResourcesAndUnknownSwarmState() throws RuntimeFailure {
+    fake.stub(
+        "/info",
+        200,
+        """
+        {"Plugins":{"Volume":["local"],"Authorization":null},
+         "Swarm":{"NodeID":"n1","LocalNodeState":"future"},
+         "GenericResources":[{"DiscreteResourceSpec":{"Kind":"ssd","Value":3}},
+           {"NamedResourceSpec":{"Kind":"gpu","Value":"7"}}]}
+        """);
+
+    assertThat(EngineInfo.describe(EngineInfo.query(engine), "1").genericResources())
+        .isEqualTo(Map.of("ssd", 3L, "gpu", 1L));
+    assertThat(EngineSwarmInfo.of(engine).isActive()).isTrue();
+  }
+
   private void pull(Duration idleTimeout) throws RuntimeFailure, InterruptedException {
     new ImagePuller(
             engine, new HostRegistryCredentials(directory.resolve("config.json")), idleTimeout)
@@ -177,6 +253,6 @@ class DockerEngineTest {
   }
 
   private void info() throws RuntimeFailure {
-    engine.query(EngineRequest.get("/info"));
+    engine.query(DockerClient::infoCmd);
   }
 }

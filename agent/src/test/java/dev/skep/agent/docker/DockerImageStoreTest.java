@@ -2,7 +2,6 @@ package dev.skep.agent.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.wire.json.JsonReader;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -20,6 +19,7 @@ class DockerImageStoreTest {
         {"DockerRootDir":"/data/docker","DriverStatus":[["%s","%s"]],"Containerd":{"Address":"%s"}}
         """
             .formatted(status, value, containerd);
-    assertThat(DockerImageStore.imageDirectory(JsonReader.read(info))).hasToString(directory);
+    assertThat(DockerImageStore.imageDirectory(EngineJson.read(info, EngineModel.SystemInfo.class)))
+        .hasToString(directory);
   }
 }

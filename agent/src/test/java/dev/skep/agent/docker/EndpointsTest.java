@@ -43,7 +43,7 @@ class EndpointsTest {
     Endpoints endpoints = endpointsFor(networks);
 
     String first =
-        endpoints.config(endpoints.all().size()).fields().entrySet().stream()
+        EngineJson.written(endpoints.config(endpoints.all().size())).fields().entrySet().stream()
             .filter(entry -> entry.getValue().at("GwPriority").number() == 1)
             .map(Map.Entry::getKey)
             .findFirst()
@@ -54,7 +54,7 @@ class EndpointsTest {
 
   @Test
   void derivesMacAddressFromIpAddress() {
-    Tree endpoint = endpointsFor("front").config(1).at("front");
+    Tree endpoint = EngineJson.written(endpointsFor("front").config(1)).at("front");
 
     assertThat(endpoint.at("IPAMConfig").at("IPv4Address").text()).isEqualTo("10.77.1.101");
     assertThat(endpoint.at("MacAddress").text()).isEqualTo("02:42:0a:4d:01:65");

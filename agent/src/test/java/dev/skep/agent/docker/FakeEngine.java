@@ -3,7 +3,6 @@ package dev.skep.agent.docker;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
-import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
@@ -93,7 +92,7 @@ final class FakeEngine implements AutoCloseable {
               .map(Map.Entry::getValue)
               .findFirst()
               .orElse("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nOK");
-      connection.write(ByteBuffer.wrap(response.getBytes(StandardCharsets.UTF_8)));
+      Channels.newOutputStream(connection).write(response.getBytes(StandardCharsets.UTF_8));
       if (!response.contains("Connection: close")) {
         lines.forEachRemaining(_ -> {});
         disconnects.release();

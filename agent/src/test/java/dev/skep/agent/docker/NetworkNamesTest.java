@@ -2,10 +2,10 @@ package dev.skep.agent.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.github.dockerjava.api.model.Network;
 import dev.skep.agent.Tasks;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
-import dev.skep.api.wire.json.Tree;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -51,7 +51,7 @@ class NetworkNamesTest {
     names.register(PUBLIC, "skep-public");
     assertThat(names.nameOf(PUBLIC)).isEqualTo("skep-public");
 
-    Tree older = Tree.ofStringMap(Map.of("Name", "public"));
+    Network older = EngineJson.read("{'Name':'public'}", Network.class);
     names.update(Map.of(PUBLIC.id().toString(), older));
     assertThat(names.nameOf(PUBLIC)).isEqualTo("public");
   }

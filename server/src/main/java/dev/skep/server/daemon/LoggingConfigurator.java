@@ -39,6 +39,9 @@ public final class LoggingConfigurator extends ContextAwareBase implements Confi
           // At lower levels, this logger reports every idle connection that it closes.
           "io.vertx.core.http",
           Level.ERROR,
+          // At debug level, docker-java logs environment variables and registry credentials.
+          "com.github.dockerjava",
+          Level.WARN,
           // Policy errors are already returned to the policy's author, so logging them adds
           // nothing.
           "com.networknt",
