@@ -48,6 +48,7 @@
     <jackson2.version>2.21.0</jackson2.version>
     <jackson3.version>3.1.4</jackson3.version>
     <jmh.version>1.37</jmh.version>
+    <jna.version>5.18.1</jna.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <prometheus.version>1.10.0</prometheus.version>
@@ -115,6 +116,8 @@
         <scope>import</scope>
       </dependency>
 
+      <dependency><groupId>net.java.dev.jna</groupId><artifactId>jna</artifactId><version>${jna.version}</version></dependency>
+
       <dependency><groupId>dev.skep</groupId><artifactId>skep-api</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.skep</groupId><artifactId>skep-api</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>dev.skep</groupId><artifactId>skep-schemas</artifactId><version>${project.version}</version></dependency>
@@ -127,6 +130,7 @@
       <dependency><groupId>dev.skep</groupId><artifactId>skep-server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.skep</groupId><artifactId>skep-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.skep</groupId><artifactId>skep-testbed</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.skep</groupId><artifactId>skep-testbed</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
 
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
       <dependency><groupId>io.vavr</groupId><artifactId>vavr</artifactId><version>${vavr.version}</version></dependency>
@@ -253,6 +257,10 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
+            <environmentVariables>
+              <!-- Ryuk's image would need a registry. Testcontainers cleans up in a shutdown hook instead. -->
+              <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
+            </environmentVariables>
             <argLine>${skep.test.jvm}</argLine>
             <!-- Integration tests can run in parallel: they mostly wait, and each class has its own
                  hosts, ports, and directories. Alphabetical order happens to start the slowest first. -->

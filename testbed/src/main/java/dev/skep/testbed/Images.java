@@ -64,7 +64,7 @@ public final class Images {
   }
 
   /** Builds the base layer of all images from this machine's BusyBox. */
-  static ImageSet buildBase() {
+  public static ImageSet buildBase() {
     Path busybox =
         Prerequisites.staticBusybox()
             .orElseThrow(() ->

@@ -1,14 +1,10 @@
 package dev.skep.agent.docker;
 
-import static dev.skep.agent.Tasks.file;
 import static dev.skep.agent.Tasks.fullAssignment;
 import static dev.skep.agent.Tasks.incrementalAssignment;
-import static dev.skep.agent.Tasks.payload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.skep.agent.AssignmentCache;
 import dev.skep.agent.Tasks;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
@@ -27,9 +23,10 @@ import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.testbed.Images;
-import dev.skep.testbed.process.Prerequisites;
+import dev.skep.testbed.testcontainers.EngineFixture;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -38,34 +35,31 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.UnaryOperator;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.testcontainers.containers.GenericContainer;
 
 /** Tests the Docker runtime against one real engine. Each test must leave no containers behind. */
+@Tag("engine")
 class DockerRuntimeIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir static Path directory;
-  private static EngineUnderTest engine;
+  @AutoClose private static EngineFixture fixture;
+  @AutoClose private static EngineUnderTest engine;
   private EngineUnderTest.RunningAgent node;
 
   @BeforeAll
   static void startEngine() throws IOException {
-    assumeTrue(Prerequisites.isRoot(), "starting a dedicated Docker Engine requires root on Linux");
-    engine = new EngineUnderTest();
-  }
-
-  @AfterAll
-  static void stopEngine() throws IOException {
-    if (engine != null) {
-      engine.close();
-    }
+    fixture = new EngineFixture();
+    engine = new EngineUnderTest(fixture, directory);
   }
 
   @BeforeEach
@@ -78,7 +72,7 @@ class DockerRuntimeIT {
     node.agent.assign(fullAssignment());
     await().atMost(TIMEOUT).until(node.agent::isIdle);
     node.close();
-    assertThat(engine.containers()).isEmpty();
+    assertThat(fixture.containers()).isEmpty();
     assertThat(engine.taskFiles()).isEmptyDirectory();
   }
 
@@ -86,10 +80,10 @@ class DockerRuntimeIT {
   void describesHost() {
     Node.Description description = node.agent.describe();
 
-    assertThat(description.hostname()).isEqualTo("node-1");
+    assertThat(description.hostname()).isEqualTo(fixture.info().getName());
     assertThat(description.os()).isEqualTo("linux");
     assertThat(description.nanoCpus())
-        .isEqualTo(Runtime.getRuntime().availableProcessors() * 1_000_000_000L);
+        .isEqualTo(Objects.requireNonNull(fixture.info().getNCPU()) * 1_000_000_000L);
     assertThat(description.memoryBytes()).isGreaterThan(1L << 28);
     assertThat(description.engineVersion()).isNotEmpty();
     assertThat(description.plugins()).contains("Volume/local", "Network/bridge", "Log/json-file");
@@ -99,12 +93,12 @@ class DockerRuntimeIT {
   @Test
   void pullsImageAndRunsContainerWithSwarmNameAndLabels() {
     AssignedTask task = task(1, "skep/pause:1", container -> container.labels(Map.of("a", "b")));
-    engine.host.docker("rmi", "-f", engine.image("skep/pause:1"));
+    engine.docker("rmi", "-f", fixture.image("skep/pause:1"));
 
     node.agent.assign(fullAssignment(task));
-    awaitState(task, "running");
+    node.awaitState(task, "running");
 
-    assertThat(engine.containers()).containsExactly(task.name());
+    assertThat(fixture.containers()).containsExactly(task.name());
     assertThat(engine.inspect(task, "{{range $k, $v := .Config.Labels}}{{$k}}={{$v}}\n{{end}}"))
         .contains(
             "a=b\n",
@@ -122,11 +116,11 @@ class DockerRuntimeIT {
 
   @Test
   void pullsImageByDigest() {
-    String pinned = engine.testBed.images().pinned(Images.STANDARD.get(1));
+    String pinned = fixture.pinned(Images.STANDARD.get(1));
     AssignedTask task = Tasks.task(1, container -> container.image(pinned));
 
     node.agent.assign(fullAssignment(task));
-    awaitState(task, "running");
+    node.awaitState(task, "running");
 
     assertThat(engine.inspect(task, "{{.Config.Image}}")).isEqualTo(pinned);
   }
@@ -136,11 +130,11 @@ class DockerRuntimeIT {
     AssignedTask task = pause(1);
 
     node.agent.assign(fullAssignment(task.withDesired(TaskState.READY)));
-    awaitState(task, "ready");
+    node.awaitState(task, "ready");
     assertThat(engine.inspect(task, "{{.State.Status}}")).isEqualTo("created");
 
     node.agent.assign(incrementalAssignment(2, task));
-    awaitState(task, "running");
+    node.awaitState(task, "running");
   }
 
   @Test
@@ -153,8 +147,8 @@ class DockerRuntimeIT {
 
     node.agent.assign(fullAssignment(fails, completes, outOfMemory));
 
-    awaitState(fails, "failed: task: non-zero exit (3)");
-    awaitState(completes, "complete");
+    node.awaitState(fails, "failed: task: non-zero exit (3)");
+    node.awaitState(completes, "complete");
     // Whether the engine detects the OOM kill in time depends on its version.
     await()
         .atMost(TIMEOUT)
@@ -181,14 +175,14 @@ class DockerRuntimeIT {
     AssignedTask overlay =
         Tasks.task(
             4,
-            container -> container.image(engine.image("skep/pause:1")),
+            container -> container.image(fixture.image("skep/pause:1")),
             List.of(new NetworkAttachment("backend", List.of())),
             List.of(),
             TaskSpec.Resources.none());
 
     node.agent.assign(fullAssignment(missingImage, missingCommand, relative, overlay));
 
-    awaitState(missingImage, "rejected: No such image: 127.0.0.1:1/nosuchimage:1");
+    node.awaitState(missingImage, "rejected: No such image: 127.0.0.1:1/nosuchimage:1");
     assertThat(node.status(missingImage).message())
         .startsWith("failed to pull 127.0.0.1:1/nosuchimage:1: ")
         .contains("connection refused");
@@ -198,11 +192,11 @@ class DockerRuntimeIT {
             assertThat(node.state(missingCommand))
                 .startsWith("failed: starting container failed: ")
                 .contains("/no/such/program"));
-    awaitState(relative, "rejected: invalid bind mount source, must be an absolute path: rel");
+    node.awaitState(relative, "rejected: invalid bind mount source, must be an absolute path: rel");
     assertThat(node.status(relative).misconfigured()).isTrue();
     assertThat(node.status(missingCommand).misconfigured()).isTrue();
     assertThat(node.status(missingImage).misconfigured()).isFalse();
-    awaitState(
+    node.awaitState(
         overlay,
         "rejected: network backend: this node can only attach tasks to the bridge, host and none"
             + " networks");
@@ -217,13 +211,13 @@ class DockerRuntimeIT {
             container -> container.stopSignal("SIGUSR1"),
             TaskSpec.Resources.none());
     node.agent.assign(fullAssignment(task));
-    awaitState(task, "running");
+    node.awaitState(task, "running");
 
     // PID 1 ignores signals until it has installed a handler.
     await().atMost(TIMEOUT).until(() -> engine.exec(task, "ls", "/").contains("traps-set"));
 
     node.agent.assign(incrementalAssignment(2, task.withDesired(TaskState.SHUTDOWN)));
-    awaitState(task, "shutdown");
+    node.awaitState(task, "shutdown");
     assertThat(engine.inspect(task, "{{.State.Status}} {{.State.ExitCode}}")).isEqualTo("exited 7");
 
     node.agent.assign(new Assignments(3, false, List.of(), List.of(task.id()), List.of()));
@@ -239,57 +233,15 @@ class DockerRuntimeIT {
             container -> container.stopGracePeriod(Duration.ofMillis(1500)),
             TaskSpec.Resources.none());
     node.agent.assign(fullAssignment(task));
-    awaitState(task, "running");
+    node.awaitState(task, "running");
 
     Instant begin = Instant.now();
     node.agent.assign(incrementalAssignment(2, task.withDesired(TaskState.SHUTDOWN)));
-    awaitState(task, "shutdown");
+    node.awaitState(task, "shutdown");
 
     assertThat(Duration.between(begin, Instant.now()))
         .isGreaterThanOrEqualTo(Duration.ofMillis(1500));
     assertThat(engine.inspect(task, "{{.State.ExitCode}}")).isEqualTo("137");
-  }
-
-  @Test
-  void mountsSecretsAndConfigsWithPermissionsUntilShutdown() throws IOException {
-    AssignedTask task =
-        task(
-            1,
-            "skep/pause:1",
-            container ->
-                container
-                    .readOnly(true)
-                    .secrets(
-                        List.of(
-                            file("db", "db-password", "1000", "1001", 0440),
-                            file("tls", "/etc/tls/key", "0", "0", 0400)))
-                    .configs(List.of(file("conf", "/etc/app.conf", "0", "0", 0444))));
-
-    node.agent.assign(
-        fullAssignment(
-            List.of(payload("db", "s3cret"), payload("tls", "key\n"), payload("conf", "a = 1\n")),
-            task));
-    awaitState(task, "running");
-
-    String list = "stat -c '%n %u %g %a' /run/secrets/db-password /etc/tls/key /etc/app.conf";
-    assertThat(engine.exec(task, "sh", "-c", list))
-        .isEqualTo(
-            """
-            /run/secrets/db-password 1000 1001 440
-            /etc/tls/key 0 0 400
-            /etc/app.conf 0 0 444\
-            """);
-    assertThat(engine.exec(task, "cat", "/run/secrets/db-password", "/etc/app.conf"))
-        .isEqualTo("s3creta = 1");
-    assertThat(engine.exec(task, "sh", "-c", "echo x 2>&1 >/run/secrets/db-password || true"))
-        .contains("Read-only file system");
-    Path files = engine.taskFiles();
-    assertThat(Files.getPosixFilePermissions(files)).hasSize(3);
-    assertThat(files).isNotEmptyDirectory();
-
-    node.agent.assign(incrementalAssignment(2, task.withDesired(TaskState.SHUTDOWN)));
-    awaitState(task, "shutdown");
-    await().atMost(TIMEOUT).untilAsserted(() -> assertThat(files).isEmptyDirectory());
   }
 
   @Test
@@ -304,10 +256,10 @@ class DockerRuntimeIT {
                     .env(List.of("WHERE={{.Node.Hostname}}", "TIER={{.Service.Labels.tier}}")));
 
     node.agent.assign(fullAssignment(task));
-    awaitState(task, "running");
+    node.awaitState(task, "running");
 
     assertThat(engine.exec(task, "sh", "-c", "echo $(hostname) $WHERE $TIER"))
-        .isEqualTo("web-1 node-1 front");
+        .isEqualTo("web-1 " + fixture.info().getName() + " front");
   }
 
   @Test
@@ -325,7 +277,7 @@ class DockerRuntimeIT {
                             List.of("192.0.2.1"), List.of(), List.of("ndots:3"))));
 
     node.agent.assign(fullAssignment(task));
-    awaitState(task, "running");
+    node.awaitState(task, "running");
 
     assertThat(
             engine.inspect(
@@ -355,7 +307,7 @@ class DockerRuntimeIT {
             .withDesired(TaskState.READY);
 
     node.agent.assign(fullAssignment(task));
-    awaitState(task, "ready");
+    node.awaitState(task, "ready");
 
     assertThat(engine.inspect(task, "{{.HostConfig.Privileged}}")).isEqualTo("true");
   }
@@ -387,7 +339,7 @@ class DockerRuntimeIT {
 
     node.agent.assign(fullAssignment(task));
 
-    awaitState(task, "rejected: No such image: 127.0.0.1:1/absent:1");
+    node.awaitState(task, "rejected: No such image: 127.0.0.1:1/absent:1");
     assertThat(node.status(task).message()).doesNotContain("failed to pull");
   }
 
@@ -416,7 +368,7 @@ class DockerRuntimeIT {
     List<Mount> mounts =
         List.of(
             Mount.of(Mount.Type.BIND, data.toString(), "/data", true),
-            Mount.of(Mount.Type.VOLUME, "vol-{{.Task.Slot}}", "/vol", false)
+            Mount.of(Mount.Type.VOLUME, fixture.uniqueName("vol-{{.Task.Slot}}"), "/vol", false)
                 .withNoCopy(true)
                 .withVolumeLabels(Map.of("made-by", "test"))
                 .withVolumeDriver("local")
@@ -431,7 +383,7 @@ class DockerRuntimeIT {
     AssignedTask task = task(1, "skep/pause:1", container -> container.mounts(mounts));
 
     node.agent.assign(fullAssignment(task));
-    awaitState(task, "running");
+    node.awaitState(task, "running");
 
     assertThat(engine.exec(task, "cat", "/data/file")).isEqualTo("bound");
     assertThat(engine.exec(task, "sh", "-c", "stat -c %a /scratch; mount | grep -E 'vol|scratch'"))
@@ -439,8 +391,12 @@ class DockerRuntimeIT {
         .contains("size=1024k", "size=2048k");
     assertThat(
             engine
-                .host
-                .docker("volume", "inspect", "-f", "{{.Driver}} {{.Labels}}", "vol-1")
+                .docker(
+                    "volume",
+                    "inspect",
+                    "-f",
+                    "{{.Driver}} {{.Labels}}",
+                    fixture.uniqueName("vol-1"))
                 .text())
         .isEqualTo("local map[made-by:test]");
     assertThat(engine.exec(task, "sh", "-c", "stat -c '%a %u' /programs; mount | grep programs"))
@@ -455,26 +411,27 @@ class DockerRuntimeIT {
             container ->
                 container.mounts(
                     List.of(
-                        Mount.of(Mount.Type.VOLUME, "vol-1", "/vol", false)
+                        Mount.of(Mount.Type.VOLUME, fixture.uniqueName("vol-1"), "/vol", false)
                             .withVolumeOptions(
                                 Map.of("type", "tmpfs", "device", "tmpfs", "o", "size=2m")))));
     node.agent.assign(fullAssignment(task, larger));
-    awaitState(
+    node.awaitState(
         larger,
-        "rejected: volume vol-1 already exists on node-1 with different options: remove it or use a"
+        "rejected: volume "
+            + fixture.uniqueName("vol-1")
+            + " already exists on "
+            + fixture.info().getName()
+            + " with different options: remove it or use a"
             + " different name (mismatched: o)");
     assertThat(node.status(larger).misconfigured()).isTrue();
-    node.agent.assign(fullAssignment());
-    await().atMost(TIMEOUT).until(node.agent::isIdle);
-    engine.host.docker("volume", "rm", "vol-1").orThrow();
   }
 
   @Test
   void mountsVolumeSubpathUnlessEngineIsTooOld() {
-    Mount whole = Mount.of(Mount.Type.VOLUME, "parts", "/all", false);
+    Mount whole = Mount.of(Mount.Type.VOLUME, fixture.uniqueName("parts"), "/all", false);
     AssignedTask fills = task(1, "skep/pause:1", container -> container.mounts(List.of(whole)));
     node.agent.assign(fullAssignment(fills));
-    awaitState(fills, "running");
+    node.awaitState(fills, "running");
     engine.exec(fills, "sh", "-c", "mkdir /all/a && echo part > /all/a/file");
     Mount part = whole.withTarget("/part").withSubpath("a");
     AssignedTask reads = task(2, "skep/pause:1", container -> container.mounts(List.of(part)));
@@ -488,12 +445,9 @@ class DockerRuntimeIT {
           .untilAsserted(
               () -> assertThat(node.state(reads)).contains("would mount the whole volume"));
     } else {
-      awaitState(reads, "running");
+      node.awaitState(reads, "running");
       assertThat(engine.exec(reads, "cat", "/part/file")).isEqualTo("part");
     }
-    node.agent.assign(fullAssignment());
-    await().atMost(TIMEOUT).until(node.agent::isIdle);
-    engine.host.docker("volume", "rm", "parts").orThrow();
   }
 
   @Test
@@ -507,7 +461,7 @@ class DockerRuntimeIT {
             1,
             container ->
                 container
-                    .image(engine.image("skep/pause:1"))
+                    .image(fixture.image("skep/pause:1"))
                     .user("1000:1000")
                     .groups(List.of("2000"))
                     .workingDir("/tmp")
@@ -528,7 +482,7 @@ class DockerRuntimeIT {
             resources);
 
     node.agent.assign(fullAssignment(task));
-    awaitState(task, "running");
+    node.awaitState(task, "running");
 
     assertThat(
             engine.inspect(
@@ -551,22 +505,23 @@ class DockerRuntimeIT {
 
   @Test
   void taskIsReachableOnFixedAndDynamicHostPorts() throws IOException {
+    int fixedPort = freePort();
     AssignedTask task =
         Tasks.task(
             1,
-            container -> container.image(engine.image("skep/web:1")),
+            container -> container.image(fixture.image("skep/web:1")),
             List.of(),
             List.of(
-                new PublishedPort(Protocol.TCP, 80, 8080, PublishMode.HOST),
+                new PublishedPort(Protocol.TCP, 80, fixedPort, PublishMode.HOST),
                 new PublishedPort(Protocol.TCP, 80, 0, PublishMode.HOST)),
             TaskSpec.Resources.none());
 
     node.agent.assign(fullAssignment(task));
-    awaitState(task, "running");
+    node.awaitState(task, "running");
 
     List<HostPort> ports = node.status(task).ports();
     assertThat(ports).hasSize(2).extracting(HostPort::target).containsOnly(80);
-    assertThat(ports).extracting(HostPort::published).contains(8080);
+    assertThat(ports).extracting(HostPort::published).contains(fixedPort);
     for (HostPort port : ports) {
       await().atMost(TIMEOUT).until(() -> httpGet(port.published()).contains("web:1"));
     }
@@ -590,14 +545,14 @@ class DockerRuntimeIT {
             TaskSpec.Resources.none());
 
     node.agent.assign(fullAssignment(task));
-    awaitState(task, "starting");
+    node.awaitState(task, "starting");
     await().atMost(TIMEOUT).until(() -> engine.inspect(task, "{{.State.Running}}").equals("true"));
     assertThat(node.state(task)).isEqualTo("starting");
     engine.exec(task, "touch", "/tmp/well");
-    awaitState(task, "running");
+    node.awaitState(task, "running");
 
     engine.exec(task, "rm", "/tmp/well");
-    awaitState(task, "failed: task: unhealthy container");
+    node.awaitState(task, "failed: task: unhealthy container");
   }
 
   @Test
@@ -605,17 +560,17 @@ class DockerRuntimeIT {
     AssignedTask runs = pause(1);
     AssignedTask ends = pause(2);
     node.agent.assign(fullAssignment(runs, ends));
-    awaitState(runs, "running");
-    awaitState(ends, "running");
+    node.awaitState(runs, "running");
+    node.awaitState(ends, "running");
     String before = engine.inspect(runs, "{{.Id}} {{.State.StartedAt}} {{.State.Pid}}");
 
     node.close();
-    engine.host.docker("kill", "--signal", "KILL", ends.name()).orThrow();
+    engine.docker("kill", "--signal", "KILL", ends.name()).orThrow();
     node = engine.start();
     node.agent.assign(fullAssignment(runs, ends));
 
-    awaitState(runs, "running");
-    awaitState(ends, "failed: task: non-zero exit (137)");
+    node.awaitState(runs, "running");
+    node.awaitState(ends, "failed: task: non-zero exit (137)");
     assertThat(engine.inspect(runs, "{{.Id}} {{.State.StartedAt}} {{.State.Pid}}"))
         .isEqualTo(before);
   }
@@ -625,51 +580,27 @@ class DockerRuntimeIT {
     AssignedTask stale = pause(1);
     AssignedTask desired = pause(2);
     node.agent.assign(fullAssignment(stale));
-    awaitState(stale, "running");
+    node.awaitState(stale, "running");
     node.close();
+    String derived = fixture.uniqueName("derived");
     // An image committed from a task's container inherits the container's labels.
-    engine.host.docker("commit", stale.name(), "derived").orThrow();
-    engine.host.docker("run", "-d", "--name", "derived", "derived").orThrow();
-    try (GenericContainer<?> foreign = new GenericContainer<>(engine.image("skep/pause:1"))) {
-      foreign.withImagePullPolicy(image -> false).start();
+    engine.docker("commit", stale.name(), derived).orThrow();
+    engine.docker("run", "-d", "--name", derived, derived).orThrow();
+    try (GenericContainer<?> foreign = fixture.container("skep/pause:1")) {
+      foreign.start();
 
       node = engine.start();
       node.agent.assign(fullAssignment(desired));
-      awaitState(desired, "running");
+      node.awaitState(desired, "running");
       await().atMost(TIMEOUT).until(() -> node.agent.isIdle() || !engine.exists(stale.name()));
 
-      assertThat(engine.containers())
+      assertThat(fixture.containers())
           .containsExactlyInAnyOrder(
-              desired.name(), "derived", foreign.getContainerName().substring(1));
+              desired.name(), derived, foreign.getContainerName().substring(1));
       assertThat(foreign.isRunning()).isTrue();
     }
-    engine.host.docker("rm", "-f", "derived").orThrow();
-    engine.host.docker("rmi", "derived").orThrow();
-  }
-
-  @Test
-  void restartsTasksAfterRebootWithoutManagers() throws IOException {
-    AssignmentCache cache = AssignmentCache.inFile(directory.resolve("assignments"));
-    AssignedTask runs = pause(1);
-    AssignedTask ended = task(2, "skep/job:1", container -> container);
-    node.close();
-    node = engine.start(cache);
-    node.agent.assign(fullAssignment(runs, ended));
-    awaitState(runs, "running");
-    awaitState(ended, "complete");
-    String before = engine.inspect(runs, "{{.Id}}");
-
-    node.close();
-    engine.host.killHard();
-    engine.host.boot();
-    node = engine.start(cache);
-
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> engine.container(runs.name()).filter(id -> !id.equals(before)).isPresent());
-    awaitState(runs, "running");
-    assertThat(engine.inspect(runs, "{{.State.Running}}")).isEqualTo("true");
-    assertThat(engine.inspect(ended, "{{.State.Status}} {{.RestartCount}}")).isEqualTo("exited 0");
+    engine.docker("rm", "-f", derived).orThrow();
+    engine.docker("rmi", derived).orThrow();
   }
 
   @Test
@@ -677,47 +608,15 @@ class DockerRuntimeIT {
     AssignedTask removed = pause(1);
     AssignedTask killed = pause(2);
     node.agent.assign(fullAssignment(removed, killed));
-    awaitState(removed, "running");
-    awaitState(killed, "running");
+    node.awaitState(removed, "running");
+    node.awaitState(killed, "running");
 
-    engine.host.docker("kill", killed.name()).orThrow();
-    awaitState(killed, "failed: task: non-zero exit (137)");
-    engine.host.docker("rm", "-f", removed.name()).orThrow();
+    engine.docker("kill", killed.name()).orThrow();
+    node.awaitState(killed, "failed: task: non-zero exit (137)");
+    engine.docker("rm", "-f", removed.name()).orThrow();
     await()
         .atMost(TIMEOUT)
         .untilAsserted(() -> assertThat(node.state(removed)).startsWith("failed: task: "));
-  }
-
-  @Test
-  void reportsEngineOutageAndResumesAfterRecovery() {
-    AssignedTask before = pause(1);
-    AssignedTask duringOutage = pause(2);
-    node.agent.assign(fullAssignment(before));
-    awaitState(before, "running");
-    String container = engine.inspect(before, "{{.Id}} {{.State.StartedAt}}");
-
-    engine.host.killEngine();
-    node.agent.assign(incrementalAssignment(2, duringOutage));
-    await()
-        .atMost(TIMEOUT)
-        .until(() ->
-            node.agent
-                .problem()
-                .equals(
-                    java.util.Optional.of(
-                        "engine unavailable at unix://"
-                            + engine.host.dockerSocket()
-                            + ": start the Docker Engine")));
-    assertThat(node.state(before)).isEqualTo("running");
-    assertThat(node.agent.describe().nanoCpus()).isPositive();
-
-    engine.host.restartEngine();
-    awaitState(duringOutage, "running");
-    await().atMost(TIMEOUT).until(() -> node.agent.problem().isEmpty());
-    assertThat(node.state(before)).isEqualTo("running");
-    assertThat(engine.inspect(before, "{{.Id}} {{.State.StartedAt}}")).isEqualTo(container);
-    engine.host.docker("kill", before.name()).orThrow();
-    awaitState(before, "failed: task: non-zero exit (137)");
   }
 
   @Test
@@ -725,7 +624,7 @@ class DockerRuntimeIT {
     AssignedTask first = pause(1);
     AssignedTask plain = pause(2);
     Mount volume =
-        Mount.of(Mount.Type.VOLUME, "counted", "/data", false)
+        Mount.of(Mount.Type.VOLUME, fixture.uniqueName("counted"), "/data", false)
             .withVolumeLabels(Map.of("com.docker.stack.namespace", "counted"));
     AssignedTask withVolume =
         task(3, "skep/pause:1", container -> container.mounts(List.of(volume)));
@@ -733,11 +632,11 @@ class DockerRuntimeIT {
     try (RecordingEngineProxy calls = engine.startRecordingProxy()) {
       node = engine.start(calls);
       node.agent.assign(fullAssignment(first));
-      awaitState(first, "running");
+      node.awaitState(first, "running");
       calls.drainCalls();
 
       node.agent.assign(incrementalAssignment(2, plain));
-      awaitState(plain, "running");
+      node.awaitState(plain, "running");
       assertThat(calls.drainCalls())
           .containsExactly(
               "POST /containers/create?name=" + plain.name(),
@@ -745,13 +644,14 @@ class DockerRuntimeIT {
               "GET /containers/" + plain.name() + "/json");
 
       node.agent.assign(incrementalAssignment(3, withVolume));
-      awaitState(withVolume, "running");
-      assertThat(calls.drainCalls()).hasSize(4).contains("GET /volumes/counted");
+      node.awaitState(withVolume, "running");
+      assertThat(calls.drainCalls())
+          .hasSize(4)
+          .contains("GET /volumes/" + fixture.uniqueName("counted"));
       node.agent.assign(fullAssignment());
       await().atMost(TIMEOUT).until(node.agent::isIdle);
       node.close();
     }
-    engine.host.docker("volume", "rm", "counted").orThrow();
     node = engine.start();
   }
 
@@ -761,7 +661,7 @@ class DockerRuntimeIT {
 
   private static AssignedTask task(
       int number, String image, UnaryOperator<ContainerSpecBuilder> settings) {
-    return Tasks.task(number, container -> settings.apply(container.image(engine.image(image))));
+    return Tasks.task(number, container -> settings.apply(container.image(fixture.image(image))));
   }
 
   private static AssignedTask shell(
@@ -774,7 +674,7 @@ class DockerRuntimeIT {
         container ->
             settings.apply(
                 container
-                    .image(engine.image("skep/pause:1"))
+                    .image(fixture.image("skep/pause:1"))
                     .command(List.of("sh", "-c"))
                     .args(List.of(script))),
         List.of(),
@@ -787,16 +687,15 @@ class DockerRuntimeIT {
         new TaskSpec.Amount(0, bytes, 0, Map.of()), TaskSpec.Amount.zero());
   }
 
-  private void awaitState(AssignedTask task, String expected) {
-    await()
-        .atMost(TIMEOUT)
-        .pollInterval(Duration.ofMillis(20))
-        .untilAsserted(() -> assertThat(node.state(task)).isEqualTo(expected));
+  private static int freePort() throws IOException {
+    try (ServerSocket socket = new ServerSocket(0)) {
+      return socket.getLocalPort();
+    }
   }
 
   private static String httpGet(int port) {
     try (InputStream body =
-        URI.create("http://" + engine.host.address() + ":" + port).toURL().openStream()) {
+        URI.create("http://" + fixture.address() + ":" + port).toURL().openStream()) {
       return new String(body.readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {
       return e.toString();

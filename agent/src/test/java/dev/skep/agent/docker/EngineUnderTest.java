@@ -1,5 +1,8 @@
 package dev.skep.agent.docker;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import dev.skep.agent.Agent;
 import dev.skep.agent.AssignmentCache;
 import dev.skep.agent.StatusOutbox;
@@ -9,61 +12,64 @@ import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.SimulatedDataPlane;
 import dev.skep.api.model.Task;
 import dev.skep.api.wire.agent.AssignedTask;
-import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
-import dev.skep.testbed.TestBed;
 import dev.skep.testbed.process.ExecResult;
+import dev.skep.testbed.testcontainers.EngineFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** A test bed host with a real Docker Engine, on which tests start agents. */
+/** A real Docker Engine on which tests start agents. */
 final class EngineUnderTest implements AutoCloseable {
-  final TestBed testBed;
-  final Host host;
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  /**
-   * A directory under /dev/shm, which is shared between the test bed host and the local machine.
-   */
+  private final Path socket;
+  private final Path runDirectory;
+  private final Supplier<Path> procDirectory;
+  private final Function<String[], ExecResult> cli;
+
+  /** A directory under /dev/shm, which is on a tmpfs that the engine also sees. */
   private final Path sharedMemoryDirectory;
 
   private final ScheduledExecutorService scheduler = Executors.newScheduledThreadPool(1);
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
 
-  /** Starts the engine that the Maven build configures for Testcontainers. */
-  EngineUnderTest() throws IOException {
-    this("bed", Engines.configuredOr(Engines.INSTALLED));
+  /** Uses the engine that Testcontainers found, and keeps the agent's files in a directory. */
+  EngineUnderTest(EngineFixture fixture, Path runDirectory) throws IOException {
+    this(fixture.socket(), runDirectory, () -> Path.of("/proc"), fixture::docker);
   }
 
-  /**
-   * Starts an engine with its files in a separate directory, so that it can run alongside other
-   * engines.
-   */
-  EngineUnderTest(String directory, Engines kind) throws IOException {
-    testBed =
-        TestBed.builder(Path.of("target", directory).toAbsolutePath())
-            .hosts(1)
-            .engines(kind)
-            .registry(true)
-            .start();
-    host = testBed.host(1);
+  /** Uses the engine of a test bed host, which has its own PID namespace. */
+  EngineUnderTest(Host host) throws IOException {
+    this(
+        host.dockerSocket(),
+        host.runDirectory(),
+        () -> Path.of("/proc/" + host.process("dockerd").orElseThrow().pid() + "/root/proc"),
+        host::docker);
+  }
+
+  private EngineUnderTest(
+      Path socket,
+      Path runDirectory,
+      Supplier<Path> procDirectory,
+      Function<String[], ExecResult> cli)
+      throws IOException {
+    this.socket = socket;
+    this.runDirectory = runDirectory;
+    this.procDirectory = procDirectory;
+    this.cli = cli;
     sharedMemoryDirectory = Files.createTempDirectory(Path.of("/dev/shm"), "skep-agent-it");
-  }
-
-  /** Returns the /proc directory of the test bed host, which has its own PID namespace. */
-  private Path procDirectory() {
-    long engine = host.process("dockerd").orElseThrow().pid();
-    return Path.of("/proc", Long.toString(engine), "root", "proc");
   }
 
   /** An agent and its runtime, wired together in the same way as in skepd. */
@@ -72,14 +78,14 @@ final class EngineUnderTest implements AutoCloseable {
     final Agent agent;
 
     RunningAgent(AssignmentCache cache, Path socket, Duration resyncInterval) throws IOException {
-      Path directory = Files.createDirectories(host.runDirectory().resolve("skep"));
+      Path directory = Files.createDirectories(runDirectory.resolve("skep"));
       if (!Files.exists(directory.resolve("task-files"))) {
         Files.createSymbolicLink(directory.resolve("task-files"), sharedMemoryDirectory);
       }
       runtime =
           new DockerRuntime(
               new DockerRuntime.Settings(
-                  Tasks.NODE, "unix://" + socket, directory, "test", procDirectory()));
+                  Tasks.NODE, "unix://" + socket, directory, "test", procDirectory.get()));
       agent =
           new Agent(
               new Agent.Settings(resyncInterval, Duration.ofMillis(200), 8, 3, 0),
@@ -106,6 +112,14 @@ final class EngineUnderTest implements AutoCloseable {
       return status.state().wireName() + (status.error().isEmpty() ? "" : ": " + status.error());
     }
 
+    /** Waits until {@link #state} returns the expected value. */
+    void awaitState(AssignedTask task, String expected) {
+      await()
+          .atMost(TIMEOUT)
+          .pollInterval(Duration.ofMillis(20))
+          .untilAsserted(() -> assertThat(state(task)).isEqualTo(expected));
+    }
+
     /** Returns the task's status, which must exist. */
     Task.Status status(AssignedTask task) {
       return Objects.requireNonNull(agent.statuses().get(task.id()), task.name());
@@ -123,13 +137,12 @@ final class EngineUnderTest implements AutoCloseable {
   }
 
   RunningAgent start(AssignmentCache cache) throws IOException {
-    return new RunningAgent(cache, host.dockerSocket(), Duration.ofSeconds(15));
+    return new RunningAgent(cache, socket, Duration.ofSeconds(15));
   }
 
   /** Starts a proxy that records calls to the engine. */
   RecordingEngineProxy startRecordingProxy() throws IOException {
-    return new RecordingEngineProxy(
-        host.dockerSocket(), host.runDirectory().resolve("counted.sock"));
+    return new RecordingEngineProxy(socket, runDirectory.resolve("counted.sock"));
   }
 
   /**
@@ -145,18 +158,19 @@ final class EngineUnderTest implements AutoCloseable {
     return sharedMemoryDirectory;
   }
 
-  String image(String name) {
-    return testBed.images().reference(name);
+  /** Runs the Docker CLI against the engine. */
+  ExecResult docker(String... arguments) {
+    return cli.apply(arguments);
   }
 
   /** Returns the output of {@code docker inspect} for the task's container. */
   String inspect(AssignedTask task, String format) {
-    return host.docker("inspect", "-f", format, task.name()).orThrow().text();
+    return docker("inspect", "-f", format, task.name()).orThrow().text();
   }
 
   /** Runs a command in the task's container and returns its output. */
   String exec(AssignedTask task, String... command) {
-    return host.docker(
+    return docker(
             Stream.concat(Stream.of("exec", task.name()), Stream.of(command))
                 .toArray(String[]::new))
         .orThrow()
@@ -172,19 +186,14 @@ final class EngineUnderTest implements AutoCloseable {
    * could be removed between two calls.
    */
   Optional<String> container(String name) {
-    ExecResult result = host.docker("inspect", "-f", "{{.Id}}", name);
+    ExecResult result = docker("inspect", "-f", "{{.Id}}", name);
     return result.succeeded() ? Optional.of(result.text()) : Optional.empty();
-  }
-
-  List<String> containers() {
-    return host.docker("ps", "-a", "--format", "{{.Names}}").orThrow().stdout().lines().toList();
   }
 
   @Override
   public void close() throws IOException {
     executor.close();
     scheduler.shutdownNow();
-    testBed.close();
     try (Stream<Path> tree = Files.walk(sharedMemoryDirectory)) {
       for (Path path : tree.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(path);

@@ -17,9 +17,11 @@ import dev.skep.api.wire.agent.NetworkStateLine;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.SessionMessage.Networks;
 import dev.skep.testbed.Engines;
+import dev.skep.testbed.TestBed;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +54,9 @@ class OverlayNetworksIT {
   @SuppressWarnings("NullAway.Init")
   private static EngineUnderTest engine;
 
+  @SuppressWarnings("NullAway.Init")
+  private static TestBed bed;
+
   private EngineUnderTest.RunningAgent node;
   private long revision;
 
@@ -69,13 +74,20 @@ class OverlayNetworksIT {
   @BeforeParameterizedClassInvocation
   static void startEngine(Engines kind) throws IOException {
     assumeTrue(Prerequisites.isRoot(), "starting a dedicated Docker Engine requires root on Linux");
-    engine = new EngineUnderTest("bed-networks", kind);
+    bed =
+        TestBed.builder(Path.of("target", "bed-networks").toAbsolutePath())
+            .hosts(1)
+            .engines(kind)
+            .registry(true)
+            .start();
+    engine = new EngineUnderTest(bed.host(1));
   }
 
   @AfterParameterizedClassInvocation
   static void stopEngine() throws IOException {
     if (engine != null) {
       engine.close();
+      bed.close();
     }
   }
 
@@ -103,7 +115,6 @@ class OverlayNetworksIT {
 
   private static List<String> engineNetworks() {
     return engine
-        .host
         .docker("network", "ls", "--format", "{{.Name}}")
         .orThrow()
         .stdout()
@@ -113,7 +124,7 @@ class OverlayNetworksIT {
 
   private static AssignedTask taskOn(int number, Overlay... overlays) {
     AssignedTask task =
-        Tasks.task(number, container -> container.image(engine.image("skep/pause:1")));
+        Tasks.task(number, container -> container.image(bed.images().reference("skep/pause:1")));
     return onNetwork(task, overlays);
   }
 
@@ -194,7 +205,7 @@ class OverlayNetworksIT {
         .contains("nameserver 127.0.0.11")
         .contains("timeout:5");
     assertThat(engine.inspect(task, "{{.HostConfig.Dns}}")).isEqualTo("[10.77.2.1]");
-    assertThat(engine.host.exec("ip", "link", "show", "skep4097").orThrow().text())
+    assertThat(bed.host(1).exec("ip", "link", "show", "skep4097").orThrow().text())
         .contains("mtu 1450");
     assertThat(engine.exec(task, "ip", "link")).contains("mtu 1400", "mtu 1450");
   }
@@ -204,8 +215,7 @@ class OverlayNetworksIT {
    * assign the names automatically.
    */
   private static boolean pinsInterfaces() {
-    String api =
-        engine.host.docker("version", "--format", "{{.Server.APIVersion}}").orThrow().text();
+    String api = engine.docker("version", "--format", "{{.Server.APIVersion}}").orThrow().text();
     return Integer.parseInt(api.substring(2)) >= 44;
   }
 
@@ -217,7 +227,7 @@ class OverlayNetworksIT {
                 1,
                 container ->
                     container
-                        .image(engine.image("skep/pause:1"))
+                        .image(bed.images().reference("skep/pause:1"))
                         .dns(new Dns(List.of(), List.of("example.org"), List.of("ndots:2")))),
             FRONT);
     assignNetworks(FRONT);
@@ -248,7 +258,7 @@ class OverlayNetworksIT {
         number,
         container ->
             container
-                .image(engine.image("skep/pause:1"))
+                .image(bed.images().reference("skep/pause:1"))
                 .sysctls(Map.of("net.ipv4.conf." + device + ".log_martians", "1")));
   }
 
@@ -258,24 +268,24 @@ class OverlayNetworksIT {
     await().atMost(TIMEOUT).until(() -> engineNetworks().contains("front"));
 
     ExecResult result =
-        engine.host.docker(
-            "run", "--rm", "--network", "front", engine.image("skep/pause:1"), "true");
+        engine.docker(
+            "run", "--rm", "--network", "front", bed.images().reference("skep/pause:1"), "true");
 
     assertThat(result.succeeded()).isFalse();
     assertThat(result.stderr()).contains("no available IPv4 addresses");
   }
 
   private static String runStandalone(String name, Overlay network) {
-    engine.host.docker("run", "-d", "--name", name, "--network", network.name(), image()).orThrow();
+    engine.docker("run", "-d", "--name", name, "--network", network.name(), image()).orThrow();
     return name;
   }
 
   private static String image() {
-    return engine.image("skep/pause:1");
+    return bed.images().reference("skep/pause:1");
   }
 
   private static String interfaces(String container) {
-    return engine.host.docker("exec", container, "ip", "addr").orThrow().text();
+    return engine.docker("exec", container, "ip", "addr").orThrow().text();
   }
 
   private static void awaitInterface(String container, String address, String macAddress) {
@@ -295,7 +305,7 @@ class OverlayNetworksIT {
     awaitState(task, "running");
     try {
       String one = runStandalone("one", front);
-      engine.host.docker("network", "connect", "back", one).orThrow();
+      engine.docker("network", "connect", "back", one).orThrow();
       awaitInterface(one, "10.77.2.232", "02:42:0a:4d:02:e8");
       awaitInterface(one, "10.77.1.240", "02:42:0a:4d:01:f0");
       for (int i = 1; i < 8; i++) {
@@ -304,11 +314,10 @@ class OverlayNetworksIT {
       awaitInterface("more7", "10.77.1.247", "02:42:0a:4d:01:f7");
       assertThat(engine.exec(task, "ping", "-c", "1", "-w", "20", "10.77.1.247"))
           .contains("1 packets received");
-      assertThat(engine.host.docker("run", "--rm", "--network", "front", image(), "true").stderr())
+      assertThat(engine.docker("run", "--rm", "--network", "front", image(), "true").stderr())
           .contains("no available IPv4 addresses");
     } finally {
       engine
-          .host
           .docker(
               Stream.concat(
                       Stream.of("rm", "-f", "one"),
@@ -362,14 +371,13 @@ class OverlayNetworksIT {
             "waiting for network next: a container on this node is still attached to the"
                 + " conflicting old");
 
-    engine.host.docker("rm", "-f", "left").orThrow();
+    engine.docker("rm", "-f", "left").orThrow();
     awaitState(waiting, "running");
     assertThat(engineNetworks()).doesNotContain("front");
   }
 
   private static String ipRange() {
     return engine
-        .host
         .docker("network", "inspect", "-f", "{{(index .IPAM.Config 0).IPRange}}", "front")
         .text();
   }
@@ -390,8 +398,8 @@ class OverlayNetworksIT {
 
   @Test
   void rejectsTaskAndSuggestsFixWhenEngineRejectsNetwork() {
-    engine.host.docker("network", "create", "--subnet", "10.77.1.0/25", "other").orThrow();
-    engine.host.docker("network", "create", "back").orThrow();
+    engine.docker("network", "create", "--subnet", "10.77.1.0/25", "other").orThrow();
+    engine.docker("network", "create", "back").orThrow();
     try {
       AssignedTask overlaps = taskOn(1, FRONT);
       AssignedTask taken = taskOn(2, BACK);
@@ -411,9 +419,16 @@ class OverlayNetworksIT {
                 .contains("already exists")
                 .contains("see docker network ls");
           });
-      assertThat(engine.containers()).containsExactly(unaffected.name());
+      assertThat(
+              engine
+                  .docker("ps", "-a", "--format", "{{.Names}}")
+                  .orThrow()
+                  .stdout()
+                  .lines()
+                  .toList())
+          .containsExactly(unaffected.name());
     } finally {
-      engine.host.docker("network", "rm", "other", "back").orThrow();
+      engine.docker("network", "rm", "other", "back").orThrow();
     }
   }
 }

@@ -6,6 +6,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -142,6 +143,21 @@ public final class ImageSet {
       entries.add(Map.of("Config", file, "RepoTags", List.of(reference), "Layers", layerFiles));
     });
     return tar.file("manifest.json", 0644, json(entries)).toBytes();
+  }
+
+  /**
+   * Returns the files of a read-only registry. Blobs and manifests are named by their hexadecimal
+   * digest. Each manifest is also stored under the URL path of its tag.
+   */
+  public Map<String, byte[]> registryFiles(List<Image> images) {
+    Map<String, byte[]> files = new TreeMap<>();
+    layers.forEach(layer -> files.put(Digest.hex(layer.archive()), layer.archive()));
+    for (Image image : images) {
+      files.put(Digest.hex(configuration(image)), configuration(image));
+      files.put(Digest.hex(manifest(image)), manifest(image));
+      files.put("v2/" + image.repository() + "/manifests/" + image.tag(), manifest(image));
+    }
+    return files;
   }
 
   private static byte[] json(Object value) {

@@ -1,0 +1,178 @@
+package dev.skep.agent.docker;
+
+import static dev.skep.agent.Tasks.file;
+import static dev.skep.agent.Tasks.fullAssignment;
+import static dev.skep.agent.Tasks.incrementalAssignment;
+import static dev.skep.agent.Tasks.payload;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.skep.agent.AssignmentCache;
+import dev.skep.agent.Tasks;
+import dev.skep.api.model.ContainerSpecBuilder;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.testbed.Engines;
+import dev.skep.testbed.Host;
+import dev.skep.testbed.TestBed;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests the Docker runtime in the cases that need root: restarting the engine or its host, and
+ * changing the owner of files. Each test must leave no containers behind.
+ */
+class DockerRuntimeHostIT {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  @TempDir static Path directory;
+  @AutoClose private static TestBed bed;
+  @AutoClose private static EngineUnderTest engine;
+  private static Host host;
+  private EngineUnderTest.RunningAgent node;
+
+  @BeforeAll
+  static void startEngine() throws IOException {
+    bed =
+        TestBed.builder(Path.of("target", "bed").toAbsolutePath())
+            .hosts(1)
+            .engines(Engines.configuredOr(Engines.INSTALLED))
+            .registry(true)
+            .start();
+    host = bed.host(1);
+    engine = new EngineUnderTest(host);
+  }
+
+  @BeforeEach
+  void startNode() throws IOException {
+    node = engine.start();
+  }
+
+  @AfterEach
+  void cleanUpAndVerifyNoLeftovers() {
+    node.agent.assign(fullAssignment());
+    await().atMost(TIMEOUT).until(node.agent::isIdle);
+    node.close();
+    assertThat(engine.docker("ps", "-aq").orThrow().text()).isEmpty();
+    assertThat(engine.taskFiles()).isEmptyDirectory();
+  }
+
+  @Test
+  void mountsSecretsAndConfigsWithPermissionsUntilShutdown() throws IOException {
+    AssignedTask task =
+        task(
+            1,
+            "skep/pause:1",
+            container ->
+                container
+                    .readOnly(true)
+                    .secrets(
+                        List.of(
+                            file("db", "db-password", "1000", "1001", 0440),
+                            file("tls", "/etc/tls/key", "0", "0", 0400)))
+                    .configs(List.of(file("conf", "/etc/app.conf", "0", "0", 0444))));
+
+    node.agent.assign(
+        fullAssignment(
+            List.of(payload("db", "s3cret"), payload("tls", "key\n"), payload("conf", "a = 1\n")),
+            task));
+    node.awaitState(task, "running");
+
+    String list = "stat -c '%n %u %g %a' /run/secrets/db-password /etc/tls/key /etc/app.conf";
+    assertThat(engine.exec(task, "sh", "-c", list))
+        .isEqualTo(
+            """
+            /run/secrets/db-password 1000 1001 440
+            /etc/tls/key 0 0 400
+            /etc/app.conf 0 0 444\
+            """);
+    assertThat(engine.exec(task, "cat", "/run/secrets/db-password", "/etc/app.conf"))
+        .isEqualTo("s3creta = 1");
+    assertThat(engine.exec(task, "sh", "-c", "echo x 2>&1 >/run/secrets/db-password || true"))
+        .contains("Read-only file system");
+    Path files = engine.taskFiles();
+    assertThat(Files.getPosixFilePermissions(files)).hasSize(3);
+    assertThat(files).isNotEmptyDirectory();
+
+    node.agent.assign(incrementalAssignment(2, task.withDesired(TaskState.SHUTDOWN)));
+    node.awaitState(task, "shutdown");
+    await().atMost(TIMEOUT).untilAsserted(() -> assertThat(files).isEmptyDirectory());
+  }
+
+  @Test
+  void restartsTasksAfterRebootWithoutManagers() throws IOException {
+    AssignmentCache cache = AssignmentCache.inFile(directory.resolve("assignments"));
+    AssignedTask runs = pause(1);
+    AssignedTask ended = task(2, "skep/job:1", container -> container);
+    node.close();
+    node = engine.start(cache);
+    node.agent.assign(fullAssignment(runs, ended));
+    node.awaitState(runs, "running");
+    node.awaitState(ended, "complete");
+    String before = engine.inspect(runs, "{{.Id}}");
+
+    node.close();
+    host.killHard();
+    host.boot();
+    node = engine.start(cache);
+
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> engine.container(runs.name()).filter(id -> !id.equals(before)).isPresent());
+    node.awaitState(runs, "running");
+    assertThat(engine.inspect(runs, "{{.State.Running}}")).isEqualTo("true");
+    assertThat(engine.inspect(ended, "{{.State.Status}} {{.RestartCount}}")).isEqualTo("exited 0");
+  }
+
+  @Test
+  void reportsEngineOutageAndResumesAfterRecovery() {
+    AssignedTask before = pause(1);
+    AssignedTask duringOutage = pause(2);
+    node.agent.assign(fullAssignment(before));
+    node.awaitState(before, "running");
+    String container = engine.inspect(before, "{{.Id}} {{.State.StartedAt}}");
+
+    host.killEngine();
+    node.agent.assign(incrementalAssignment(2, duringOutage));
+    await()
+        .atMost(TIMEOUT)
+        .until(() ->
+            node.agent
+                .problem()
+                .equals(
+                    java.util.Optional.of(
+                        "engine unavailable at unix://"
+                            + host.dockerSocket()
+                            + ": start the Docker Engine")));
+    assertThat(node.state(before)).isEqualTo("running");
+    assertThat(node.agent.describe().nanoCpus()).isPositive();
+
+    host.restartEngine();
+    node.awaitState(duringOutage, "running");
+    await().atMost(TIMEOUT).until(() -> node.agent.problem().isEmpty());
+    assertThat(node.state(before)).isEqualTo("running");
+    assertThat(engine.inspect(before, "{{.Id}} {{.State.StartedAt}}")).isEqualTo(container);
+    engine.docker("kill", before.name()).orThrow();
+    node.awaitState(before, "failed: task: non-zero exit (137)");
+  }
+
+  private static AssignedTask pause(int number) {
+    return task(number, "skep/pause:1", container -> container);
+  }
+
+  private static AssignedTask task(
+      int number, String image, UnaryOperator<ContainerSpecBuilder> settings) {
+    return Tasks.task(
+        number, container -> settings.apply(container.image(bed.images().reference(image))));
+  }
+}
