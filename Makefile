@@ -57,8 +57,8 @@ bench: dist ## Run the benchmarks and report regressions (ONLY=store,scale selec
 dist: ## Build the distribution in target/dist as a directory and a tarball, with a bundled Java runtime
 	@$(JDK) && $(MVN) $(MVN_FLAGS) -q -DskipTests package && server/src/dist/assemble
 
-demo: dist ## Start a local three-host cluster, deploy a stack, and kill a host; the cluster keeps running afterward
-	@$(JDK) && $(DEMO) up target/dist/skep
+demo: dist ## Start a local three-node cluster, deploy a stack, and kill a node (SIMULATED=1 simulates the containers even as root)
+	@$(JDK) && $(DEMO) up target/dist/skep $(if $(SIMULATED),--simulated)
 
 demo-down: ## Stop the demo cluster and remove its files
 	@$(JDK) && if [ -d testbed/target/classes ]; then $(DEMO) down; fi

@@ -18,16 +18,25 @@ public final class SkepLauncher {
    * @return the {@code bin} directory, to be added to {@code PATH}
    */
   public static Path install(Path directory, Path socket) throws IOException {
+    return install(directory, "SKEP_SOCKET='" + socket + "' ");
+  }
+
+  /** Writes a script that runs the CLI against the socket that the caller's environment selects. */
+  public static Path install(Path directory) throws IOException {
+    return install(directory, "");
+  }
+
+  private static Path install(Path directory, String environment) throws IOException {
     Path bin = Files.createDirectories(directory.resolve("bin"));
     Path script =
         Files.writeString(
             bin.resolve("skep"),
             """
             #!/bin/sh
-            SKEP_SOCKET='%s' exec '%s' -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp '%s' %s "$@"
+            %sexec '%s' -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp '%s' %s "$@"
             """
                 .formatted(
-                    socket,
+                    environment,
                     Path.of(System.getProperty("java.home"), "bin", "java"),
                     System.getProperty("java.class.path"),
                     Skep.class.getName()));

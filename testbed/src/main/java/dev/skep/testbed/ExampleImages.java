@@ -30,6 +30,7 @@ public record ExampleImages(
               "bin/skep-postgres",
               "bin/skep-sql",
               "bin/skep-worker",
+              "srv/style.css",
               "srv/vote/cgi-bin/index.cgi",
               "srv/result/cgi-bin/index.cgi"),
           Map.of(

@@ -139,7 +139,8 @@ sealed interface RuntimeFactory {
   private static Node.Description simulatedHost() {
     Runtime jvm = Runtime.getRuntime();
     return new Node.Description(
-        hostname(),
+        // Simulated nodes that share a machine need distinct names.
+        System.getenv().getOrDefault("SKEPD_SIMULATED_HOSTNAME", hostname()),
         "linux",
         architecture(),
         jvm.availableProcessors() * NANOS_PER_CPU,

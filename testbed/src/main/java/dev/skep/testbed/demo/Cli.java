@@ -1,11 +1,12 @@
 package dev.skep.testbed.demo;
 
+import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.TestBedException;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Runs a distribution's skep command against one daemon.
@@ -21,7 +22,12 @@ record Cli(Path executable, Path socket) {
    */
   void show(String... arguments) {
     System.out.println("\n$ skep " + String.join(" ", arguments));
-    int exit = run(builder(arguments).inheritIO()).exitCode();
+    // On a terminal, the command draws its progress in place.
+    ProcessBuilder builder = command(arguments).processBuilder();
+    ExecResult result =
+        run(System.console() != null ? builder.inheritIO() : builder.redirectErrorStream(true));
+    System.out.print(result.stdout());
+    int exit = result.exitCode();
     if (exit != 0) {
       throw new TestBedException(
           "`skep %s` exited with code %d".formatted(String.join(" ", arguments), exit));
@@ -30,20 +36,34 @@ record Cli(Path executable, Path socket) {
 
   /** Runs a command silently and returns its output. */
   String read(String... arguments) {
-    ExecResult result = run(builder(arguments).redirectErrorStream(true));
+    ExecResult result = command(arguments).run();
     if (!result.succeeded()) {
       throw new TestBedException(
-          "`skep %s`: %s".formatted(String.join(" ", arguments), result.text()));
+          "`skep %s`: %s".formatted(String.join(" ", arguments), result.stderr()));
     }
     return result.text();
   }
 
-  private ProcessBuilder builder(String... arguments) {
-    List<String> command = new ArrayList<>(List.of(executable.toString()));
-    command.addAll(List.of(arguments));
-    ProcessBuilder builder = new ProcessBuilder(command);
-    builder.environment().put("SKEP_SOCKET", socket.toString());
-    return builder;
+  /**
+   * Returns the table rows of the tasks whose current and desired states are both running, or no
+   * rows while the cluster has no leader.
+   */
+  List<String> runningTasks(String service) {
+    return command("service", "ps", "--no-trunc", service)
+        .run()
+        .stdout()
+        .lines()
+        .filter(line -> line.matches(".*\\sRunning\\s+Running .*"))
+        .toList();
+  }
+
+  boolean allNodesAreUp() {
+    return !read("node", "ls").matches("(?s).*(Down|Unreachable).*");
+  }
+
+  Command command(String... arguments) {
+    return Command.of(List.of(executable.toString()), arguments)
+        .withEnvironment(Map.of("SKEP_SOCKET", socket.toString()));
   }
 
   private ExecResult run(ProcessBuilder builder) {

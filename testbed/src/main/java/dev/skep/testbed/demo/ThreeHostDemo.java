@@ -1,37 +1,33 @@
 package dev.skep.testbed.demo;
 
+import static dev.skep.testbed.demo.Demo.VOTE_SERVICE;
+import static dev.skep.testbed.demo.Demo.await;
+import static dev.skep.testbed.demo.Demo.printHeading;
+
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.HostProcess;
 import dev.skep.testbed.TestBed;
 import dev.skep.testbed.process.ProcessSpec;
 import dev.skep.testbed.process.TestBedException;
-import dev.skep.testbed.process.Wait;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 
 /**
  * The three-host demo. Each host is simulated with Linux namespaces and runs its own Docker Engine.
  */
-record ThreeHostDemo(Path directory, Path distribution, Path stack) {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+record ThreeHostDemo(Path directory, DemoProcesses processes, Path distribution, Path stack) {
+
   private static final int LOG_LINES = 20;
-  private static final String VOTE_SERVICE = "voting_vote";
 
   /**
    * The package cache in the build directory, which is shared with later demo runs and with the
    * tests.
    */
   private static final Path PACKAGE_CACHE = Path.of("target", "packages");
-
-  static void remove(Path directory) {
-    TestBed.remove(directory);
-  }
 
   void run() {
     printHeading(
@@ -68,7 +64,7 @@ record ThreeHostDemo(Path directory, Path distribution, Path stack) {
 
     printHeading("Scaling the voting service from two replicas to six.");
     first.show("service", "scale", VOTE_SERVICE + "=6");
-    await("six replicas to run", () -> countRunning(first, VOTE_SERVICE) == 6);
+    await("six replicas to run", () -> first.runningTasks(VOTE_SERVICE).size() == 6);
     first.show("service", "ps", VOTE_SERVICE);
 
     Host lost = bed.host(3);
@@ -77,7 +73,7 @@ record ThreeHostDemo(Path directory, Path distribution, Path stack) {
     await(lost.name() + " to be down", () -> first.read("node", "ls").contains("Down"));
     await(
         "the remaining hosts to run all six replicas",
-        () -> countRunning(first, VOTE_SERVICE) == 6);
+        () -> first.runningTasks(VOTE_SERVICE).size() == 6);
     first.show("node", "ls");
     first.show("service", "ps", VOTE_SERVICE);
     System.out.println(
@@ -92,9 +88,7 @@ record ThreeHostDemo(Path directory, Path distribution, Path stack) {
             + " tasks are not moved back.");
     lost.boot();
     startDaemon(lost);
-    await(
-        lost.name() + " to rejoin",
-        () -> !first.read("node", "ls").matches("(?s).*(Down|Unreachable).*"));
+    await(lost.name() + " to rejoin", first::allNodesAreUp);
     first.show("node", "ls");
     await("both votes to be counted", () -> VotingClient.showResultIf(lost, "Cats 1, dogs 1"));
 
@@ -119,32 +113,20 @@ record ThreeHostDemo(Path directory, Path distribution, Path stack) {
     }
   }
 
-  /** Returns the number of replicas whose current and desired states are both running. */
-  private static long countRunning(Cli cli, String service) {
-    return cli.read("service", "ps", "--no-trunc", service)
-        .lines()
-        .filter(line -> line.matches(".*\\sRunning\\s+Running .*"))
-        .count();
-  }
-
   private void printNextSteps(Host host, Path images) {
-    printHeading("The cluster is still running. Try these commands:");
-    System.out.println(
-        "  export SKEP_SOCKET=" + cli(host).socket() + " PATH=" + distribution + "/bin:$PATH");
-    System.out.println(
-        "  skep watch                                   # show each change and its cause");
-    System.out.println("  skep service scale voting_vote=9");
-    System.out.println("  skep node update --availability drain node-1");
-    System.out.println(
-        "  skep apply --env-file " + images + " -f " + stack.toAbsolutePath() + " --dry-run");
-    System.out.println("  skep stack rm voting");
-    System.out.printf(
-        "From this machine, vote at http://%1$s:5000/ and see the results at http://%1$s:5001/.%n",
-        host.address());
-    System.out.printf(
-        "To open a shell on %s, run as root: %s bash%n",
-        host.name(), String.join(" ", host.commandPrefix()));
-    System.out.println("Run `make demo-down` to remove the demo.");
+    String notes =
+"""
+To preview changes to the stack: skep apply --env-file %1$s -f %2$s --dry-run
+To open a shell on %3$s, run as root: %4$s bash
+From this machine, vote at http://%5$s:5000/ and see the results at http://%5$s:5001/.\
+"""
+            .formatted(
+                images,
+                stack.toAbsolutePath(),
+                host.name(),
+                String.join(" ", host.commandPrefix()),
+                host.address());
+    Demo.printNextSteps(cli(host), processes.startDashboard(cli(host)), notes);
   }
 
   private Cli cli(Host host) {
@@ -176,16 +158,5 @@ record ThreeHostDemo(Path directory, Path distribution, Path stack) {
           }
           return Files.exists(socket(host));
         });
-  }
-
-  private static void await(String description, BooleanSupplier condition) {
-    if (!Wait.until(TIMEOUT, condition)) {
-      throw new TestBedException(
-          "timed out after " + TIMEOUT.toSeconds() + " s waiting for " + description);
-    }
-  }
-
-  private static void printHeading(String text) {
-    System.out.println("\n── " + text);
   }
 }

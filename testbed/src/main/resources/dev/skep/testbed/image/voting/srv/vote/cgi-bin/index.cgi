@@ -7,17 +7,25 @@ page() { # Sends the page and exits. $1 = the HTTP status, $2 = the message.
   printf 'HTTP/1.0 %s\r\nContent-Type: text/html\r\nSet-Cookie: voter_id=%s\r\n\r\n' "$1" "$voter"
   cat <<HTML
 <!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<style>$(cat /srv/style.css)</style>
 <title>Cats or dogs?</title>
+<main>
+<h1>Cats or dogs?</h1>
 <p>$2</p>
 <form method="post">
-<button name="vote" value="a">Cats</button>
-<button name="vote" value="b">Dogs</button>
+<button class="cats" name="vote" value="a">Cats</button>
+<button class="dogs" name="vote" value="b">Dogs</button>
 </form>
+<footer>Served by container $(cat /proc/sys/kernel/hostname)</footer>
+</main>
 HTML
   exit
 }
 
-[ "$REQUEST_METHOD" = POST ] || page '200 OK' 'Cats or dogs?'
+[ "$REQUEST_METHOD" = POST ] || page '200 OK' 'Pick one. You can change your vote at any time.'
 read -r -n "$CONTENT_LENGTH" form
 case $form in
   vote=a) choice=cats ;;
