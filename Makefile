@@ -5,57 +5,113 @@ SHELL := /bin/bash
 SEEDS ?= 200
 FROM ?= 0
 BUGS ?=
-ROUNDS ?= 1000
+ROUNDS ?= 200
 MVN ?= mvn
 MVN_FLAGS ?= --batch-mode
 
 DEMO = "$$JAVA_HOME/bin/java" -cp testbed/target/classes dev.skep.testbed.demo.Demo
 
-ONLY_IT = -Pit -Dtest=none -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
-
 # Evaluated once per recipe that builds, so that `make help` works without a JDK.
-JDK = export JAVA_HOME="$$(.mvn/find-jdk)" && [ -n "$$JAVA_HOME" ]
+JDK = .mvn/ensure-tools $(firstword $(MVN)) && export JAVA_HOME="$$(.mvn/find-jdk)"
+MAVEN = $(JDK) && $(MVN) $(MVN_FLAGS)
+UNIT_TESTS = $(MAVEN) -Dsurefire.failIfNoSpecifiedTests=false test
+INTEGRATION_TESTS = $(MAVEN) -Pit -Dskep.unit.skip=true -Dfailsafe.failIfNoSpecifiedTests=false verify
+WITH_SOAK = -Dskep.test.excluded=corpus -Dskep.soak=true
+ENGINE_TESTS = -pl agent,server -am '-Dfailsafe.includes=dev/skep/agent/**/*IT.java,dev/skep/server/**/*IT.java'
 
-.PHONY: help build test simulate mutations soak bench dist demo demo-down format clean
+# With 500 or more seeds, the C2 compiler and a large young generation pay off. On two CPUs, JIT
+# compilation competes with the simulation, so these options limit inlining.
+LONG_SIMULATION = '-Dskep.test.effort=-Xmn200m -XX:MaxInlineLevel=7 -XX:FreqInlineSize=120 -XX:InlineSmallCode=700 -XX:LoopUnrollLimit=0 -XX:-PartialPeelLoop'
+
+SOAK_PARTS = soak-kill soak-power soak-damage soak-damage-stale soak-engine-installed soak-engine-newest \
+  soak-ipvs soak-simulation mutations
+
+.PHONY: help build test e2e test-one test-engine test-corpus coverage lint-workflows simulate soak soak-parts \
+  $(SOAK_PARTS) bench dist demo demo-down format clean require-root
 
 help: ## List the available targets
-	@awk -F':.*## ' '/^[a-z-]+:.*## / { printf "  %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-22s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 build: ## Compile and package all modules without running tests
-	@$(JDK) && $(MVN) $(MVN_FLAGS) -DskipTests package
+	@$(MAVEN) -T 1C -DskipTests package
 
-test: ## Run all checks: formatting, nullness, layering, and unit, simulation, and integration tests
-	@$(JDK) && $(MVN) $(MVN_FLAGS) -Pit verify
+test: ## Run the static checks, the unit tests, the simulations, and a three-manager cluster (needs no root)
+	@$(MAVEN) -T 1C package
 
-# With 500 or more seeds, the C2 compiler (about 20 seconds of compilation) and a large young generation pay off.
+e2e: require-root ## Run the integration tests with real hosts, Docker Engines, and disks (needs root)
+	@$(INTEGRATION_TESTS)
+
+test-one: ## Run one test class or method (TEST=RestartControllerTest, TEST=NetworksIT)
+	@[ -n '$(TEST)' ] || { echo 'specify a test, as in: make test-one TEST=RestartControllerTest' >&2; exit 2; }
+	@git ls-files -co --exclude-standard | grep -q "/$$(test='$(TEST)'; echo "$${test%%[!A-Za-z0-9]*}").java$$" || \
+	  { echo 'no such test class: $(TEST)' >&2; exit 2; }
+	@$(if $(findstring IT,$(TEST)),$(INTEGRATION_TESTS) '-Dit.test=$(TEST)',$(UNIT_TESTS) '-Dtest=$(TEST)') \
+	  -Dskep.test.excluded=corpus
+
+test-engine: ## Run the tests that need one Docker Engine on your own engine, with Testcontainers (needs no root)
+	@$(INTEGRATION_TESTS) -Dgroups=engine
+
+test-corpus: ## Compare skep with Docker on third-party stack files (CORPUS=directory)
+	@[ -d '$(CORPUS)' ] || { echo 'specify the corpus directory, as in: make test-corpus CORPUS=DIR' >&2; exit 2; }
+	@$(UNIT_TESTS) -pl manifests -am -Dgroups=corpus -Dskep.test.excluded=soak '-Dskep.corpus=$(abspath $(CORPUS))'
+
+coverage: ## Run `make test` with JaCoCo, print each module's coverage, and write reports to */target/site/jacoco
+	@rm -f target/jacoco.exec */target/site/jacoco/jacoco.csv
+	@$(MAVEN) -T 1C -Pcoverage package
+	@$(MAVEN) -q -Pcoverage jacoco:report
+	@for report in */target/site/jacoco/jacoco.csv; do awk -F, -v module="$${report%%/*}" \
+	  'NR > 1 { branches += $$6 + $$7; taken += $$7; lines += $$8 + $$9; run += $$9 } \
+	   END { printf "%-14s %3.0f%% of lines, %3.0f%% of branches\n", module, 100 * run / lines, branches ? 100 * taken / branches : 100 }' \
+	  "$$report"; done
+
+lint-workflows: ## Check the GitHub workflows (needs actionlint)
+	actionlint .github/workflows/*.yml
+
 simulate: ## Run the control plane and disk failure simulations (SEEDS=200 FROM=0; SEEDS=1 prints traces)
-	@$(JDK) && $(MVN) $(MVN_FLAGS) -q --fail-at-end -pl store-atomix,simulation -am test \
-	  '-Dtest=DiskSimulationTest,SimulationTest' \
-	  $$([ $(SEEDS) -lt 500 ] || echo '-Dskep.test.effort=-Xmn200m') \
-	  -Dsurefire.failIfNoSpecifiedTests=false -Dskep.sim.seeds=$(SEEDS) -Dskep.sim.from=$(FROM)
+	@$(UNIT_TESTS) -q --fail-at-end -pl store-atomix,simulation -am '-Dtest=DiskSimulationTest,SimulationTest' \
+	  $(if $(shell [ $(SEEDS) -lt 500 ] || echo long),$(LONG_SIMULATION)) -Dskep.sim.seeds=$(SEEDS) -Dskep.sim.from=$(FROM)
 
-mutations: ## Check that the simulation detects each injected controller bug (SEEDS=200; BUGS=a,b selects bugs)
-	@$(JDK) && $(MVN) $(MVN_FLAGS) -q -pl simulation -am test -Dtest=PlantedBugsTest \
-	  -Dsurefire.failIfNoSpecifiedTests=false -Dskep.mutations.seeds=$(SEEDS) -Dskep.mutations.bugs=$(BUGS)
+mutations: ## Check that the simulation detects each injected controller bug (BUGS=a,b selects bugs)
+	@$(UNIT_TESTS) $(WITH_SOAK) -q -pl simulation -am -Dtest=PlantedBugsTest -Dskep.mutations.bugs=$(BUGS)
 
-soak: ## Run the long tests: kill -9 (ROUNDS=1000), power loss, file corruption, old and new Docker Engines, WordPress, IPVS, 20,000 seeds, mutations
-	@$(JDK) && $(MVN) $(MVN_FLAGS) $(ONLY_IT) -pl store-atomix -am verify -Dit.test=KillRoundsIT \
-	  -Dskep.kill.rounds=$(ROUNDS)
-	@$(JDK) && $(MVN) $(MVN_FLAGS) $(ONLY_IT) -pl store-atomix -am verify -Dit.test=PowerLossIT,DamageIT \
-	  -Dskep.power.rounds=200 -Dskep.damage=all -Dskep.soak=true
-	@$(JDK) && for engines in installed newest; do \
-	  $(MVN) $(MVN_FLAGS) $(ONLY_IT) -pl agent,server -am verify -Dskep.soak=true -Dskep.testbed.engines=$$engines \
-	    '-Dit.test=dev/skep/agent/**/*IT,dev/skep/server/**/*IT' || exit; \
-	done
-	@$(JDK) && $(MVN) $(MVN_FLAGS) $(ONLY_IT) -pl net-overlay -am verify -Dit.test=GuestIT -Dskep.guest.all=true
-	@$(MAKE) simulate SEEDS=20000
-	@$(MAKE) mutations SEEDS=2000
+soak: require-root ## Run all long tests. Each of the following parts takes at most 45 minutes
+	@$(MAKE) --keep-going --jobs=1 $(SOAK_PARTS)
+
+soak-parts:
+	@echo $(SOAK_PARTS)
+
+soak-kill: ## Kill and freeze managers while clients write (ROUNDS=200)
+	@$(INTEGRATION_TESTS) -pl store-atomix -am -Dit.test=KillRoundsIT -Dskep.kill.rounds=$(ROUNDS)
+
+soak-power: require-root ## Cut the power of all managers 100 times
+	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl store-atomix -am -Dit.test=PowerLossIT -Dskep.power.rounds=100
+
+soak-damage: ## Damage each file of a manager that is alone or has healthy peers
+	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl store-atomix -am '-Dit.test=DamageIT#*HealthyPeers+singleManager*' -Dskep.damage=all
+
+soak-damage-stale: ## Damage each file of a manager that restarts together with an outdated peer
+	@$(INTEGRATION_TESTS) -pl store-atomix -am '-Dit.test=DamageIT#*StalePeer' -Dskep.damage=all
+
+soak-engine-installed: require-root ## Run all agent and server integration tests on the installed Docker Engine
+	@$(INTEGRATION_TESTS) $(WITH_SOAK) $(ENGINE_TESTS) -Dskep.testbed.engines=installed
+
+soak-engine-newest: require-root ## Run the same tests on the latest Docker Engine
+	@$(INTEGRATION_TESTS) $(WITH_SOAK) $(ENGINE_TESTS) -Dskep.testbed.engines=newest
+
+soak-ipvs: require-root ## Run all data plane tests in a virtual machine with IPVS
+	@$(INTEGRATION_TESTS) -pl net-overlay -am -Dit.test=GuestIT -Dskep.guest.all=true
+
+soak-simulation: ## Run the simulations with 10,000 seeds
+	@$(MAKE) simulate SEEDS=10000
+
+require-root:
+	@[ "$$(id -u)" = 0 ] || { echo 'these tests create network namespaces and mounts: run make as root' >&2; exit 2; }
 
 bench: dist ## Run the benchmarks and report regressions (ONLY=store,scale selects suites; RECORD=1 updates the baseline)
 	@$(JDK) && bench/run
 
 dist: ## Build the distribution in target/dist as a directory and a tarball, with a bundled Java runtime
-	@$(JDK) && $(MVN) $(MVN_FLAGS) -q -DskipTests package && server/src/dist/assemble
+	@$(MAVEN) -q -T 1C -DskipTests package && server/src/dist/assemble
 
 demo: dist ## Start a local three-node cluster, deploy a stack, and kill a node (SIMULATED=1 simulates the containers even as root)
 	@$(JDK) && $(DEMO) up target/dist/skep $(if $(SIMULATED),--simulated)
@@ -64,7 +120,7 @@ demo-down: ## Stop the demo cluster and remove its files
 	@$(JDK) && if [ -d testbed/target/classes ]; then $(DEMO) down; fi
 
 format: ## Format the source code
-	@$(JDK) && $(MVN) $(MVN_FLAGS) -q spotless:apply
+	@$(MAVEN) -q spotless:apply
 
 clean: ## Remove the build output
-	@$(JDK) && $(MVN) $(MVN_FLAGS) -q clean && rm -rf target
+	@$(MAVEN) -q clean && rm -rf target

@@ -47,6 +47,7 @@
     <htm.version>3.1.1</htm.version>
     <jackson2.version>2.21.0</jackson2.version>
     <jackson3.version>3.1.4</jackson3.version>
+    <jacoco.version>0.8.16</jacoco.version>
     <jmh.version>1.37</jmh.version>
     <jna.version>5.18.1</jna.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -65,6 +66,12 @@
     <vavr.version>0.10.6</vavr.version>
     <vertx.version>5.1.6</vertx.version>
 
+    <skipTests>false</skipTests>
+    <skep.unit.skip>${skipTests}</skep.unit.skip>
+    <!-- JUnit tags of the tests that run only on request. The Makefile has a target for each. -->
+    <skep.test.excluded>soak,corpus</skep.test.excluded>
+    <!-- The coverage profile sets this to the JVM option that loads JaCoCo. -->
+    <skep.test.agent/>
     <!-- Tests are short-lived, so using only the C1 compiler and the serial collector halves their CPU time. -->
     <skep.test.effort>-XX:TieredStopAtLevel=1</skep.test.effort>
     <skep.test.jvm>${skep.test.effort} -XX:+UseSerialGC -Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow --add-opens=java.base/java.util.concurrent.atomic=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED</skep.test.jvm>
@@ -248,7 +255,9 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
-            <argLine>${skep.test.jvm}</argLine>
+            <argLine>@{skep.test.agent} ${skep.test.jvm}</argLine>
+            <skipTests>${skep.unit.skip}</skipTests>
+            <excludedGroups>${skep.test.excluded}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -265,6 +274,7 @@
             <!-- Integration tests can run in parallel: they mostly wait, and each class has its own
                  hosts, ports, and directories. Alphabetical order happens to start the slowest first. -->
             <forkCount>2</forkCount>
+            <excludedGroups>${skep.test.excluded}</excludedGroups>
             <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
@@ -347,6 +357,28 @@
                   <goal>verify</goal>
                 </goals>
               </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- All modules append to one file, so a module's report includes the tests of the modules that use it. -->
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>${jacoco.version}</version>
+            <configuration>
+              <propertyName>skep.test.agent</propertyName>
+              <destFile>${maven.multiModuleProjectDirectory}/target/jacoco.exec</destFile>
+              <dataFile>${maven.multiModuleProjectDirectory}/target/jacoco.exec</dataFile>
+              <includes><include>dev/skep/**</include></includes>
+            </configuration>
+            <executions>
+              <execution><goals><goal>prepare-agent</goal></goals></execution>
             </executions>
           </plugin>
         </plugins>

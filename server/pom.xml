@@ -116,6 +116,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-suite</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
       <scope>test</scope>
@@ -130,6 +135,20 @@
         <configuration>
           <!-- Tests with three-host clusters spend most of their time waiting, so use an extra fork. -->
           <forkCount>3</forkCount>
+          <!-- SharedClusterIT runs these classes. -->
+          <excludes>
+            <exclude>**/SwarmWorkflowsIT.java</exclude>
+            <exclude>**/VotingIT.java</exclude>
+            <exclude>**/NetworksIT.java</exclude>
+          </excludes>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- This module is built last, when no other module uses the CPUs. -->
+          <forkCount>2</forkCount>
         </configuration>
       </plugin>
       <plugin>

@@ -39,48 +39,4 @@
     <jar.skipIfEmpty>true</jar.skipIfEmpty>
     <maven.install.skip>true</maven.install.skip>
   </properties>
-
-  <profiles>
-    <profile>
-      <!-- The full test run simulates enough seeds to benefit from the C2 compiler and a large young generation. -->
-      <id>it</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>default-test</id>
-                <configuration>
-                  <excludes>
-                    <exclude>**/SimulationTest.java</exclude>
-                  </excludes>
-                </configuration>
-              </execution>
-              <execution>
-                <id>simulation</id>
-                <phase>test</phase>
-                <goals><goal>test</goal></goals>
-                <configuration>
-                  <includes>
-                    <include>**/SimulationTest.java</include>
-                  </includes>
-                  <!-- On two CPUs, JIT compilation takes as long as running half of the seeds. Deep
-                       inlining has no benefit here, so these options limit it. -->
-                  <argLine>-Xmn200m -XX:+UseSerialGC -Xmx1g -XX:+UseTransparentHugePages
-                    --sun-misc-unsafe-memory-access=allow
-                    -XX:MaxInlineLevel=7 -XX:FreqInlineSize=120 -XX:InlineSmallCode=700
-                    -XX:LoopUnrollLimit=0 -XX:-PartialPeelLoop</argLine>
-                  <systemPropertyVariables>
-                    <skep.sim.seeds>2000</skep.sim.seeds>
-                  </systemPropertyVariables>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

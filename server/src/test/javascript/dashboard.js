@@ -1,4 +1,4 @@
-// Unit tests for the dashboard's JavaScript modules. DashboardTest runs this file in the browser as the body of
+// Unit tests for the dashboard's JavaScript modules. DashboardIT runs this file in the browser as the body of
 // an async function, which returns the list of failures.
 const { applyChange, buildCluster, countTasks, statusClass, tasksOf } = await import('/dashboard/model.js');
 const { mergeEvents } = await import('/dashboard/events.js');

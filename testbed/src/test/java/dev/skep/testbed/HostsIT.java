@@ -39,7 +39,7 @@ class HostsIT {
 
   @BeforeAll
   static void start() {
-    assumeTrue(Prerequisites.isRoot(), "a test bed requires root on Linux");
+    Prerequisites.requireRoot("a test bed");
     testBed =
         TestBed.builder(directory.resolve("bed"))
             .hosts(3)

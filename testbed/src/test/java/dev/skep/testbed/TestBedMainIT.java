@@ -1,7 +1,6 @@
 package dev.skep.testbed;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.skep.testbed.process.Prerequisites;
 import dev.skep.testbed.process.ProcessSpec;
@@ -46,7 +45,7 @@ class TestBedMainIT {
 
   @BeforeEach
   void requireRoot() {
-    assumeTrue(Prerequisites.isRoot(), "a test bed requires root on Linux");
+    Prerequisites.requireRoot("a test bed");
   }
 
   private static Process java(Class<?> main, String... arguments) throws IOException {

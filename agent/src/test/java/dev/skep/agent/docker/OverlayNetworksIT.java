@@ -6,7 +6,6 @@ import static dev.skep.agent.Tasks.onNetwork;
 import static dev.skep.agent.Tasks.overlay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.skep.agent.Tasks;
 import dev.skep.api.Id;
@@ -73,7 +72,6 @@ class OverlayNetworksIT {
 
   @BeforeParameterizedClassInvocation
   static void startEngine(Engines kind) throws IOException {
-    assumeTrue(Prerequisites.isRoot(), "starting a dedicated Docker Engine requires root on Linux");
     bed =
         TestBed.builder(Path.of("target", "bed-networks").toAbsolutePath())
             .hosts(1)
@@ -81,6 +79,7 @@ class OverlayNetworksIT {
             .registry(true)
             .start();
     engine = new EngineUnderTest(bed.host(1));
+    Prerequisites.requireRoot("starting a dedicated Docker Engine");
   }
 
   @AfterParameterizedClassInvocation

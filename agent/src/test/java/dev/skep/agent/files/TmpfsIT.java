@@ -15,7 +15,7 @@ class TmpfsIT {
 
   @Test
   void mountsPrivateTmpfsOverDirectoryOnDisk() throws Exception {
-    assumeTrue(Prerequisites.isRoot(), "mounting requires root on Linux");
+    Prerequisites.requireRoot("mounting");
     assumeTrue(
         !Files.getFileStore(directory).type().equals("tmpfs"),
         "the temporary directory is already on a tmpfs");

@@ -2,7 +2,6 @@ package dev.skep.net.dns;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.skep.testbed.Host;
 import dev.skep.testbed.HostProcess;
@@ -39,7 +38,7 @@ class ContainersIT {
 
   @BeforeAll
   static void start() {
-    assumeTrue(Prerequisites.isRoot(), "starting a dedicated Docker Engine requires root on Linux");
+    Prerequisites.requireRoot("starting a dedicated Docker Engine");
     testBed =
         TestBed.builder(Path.of("target", "names-bed").toAbsolutePath())
             .hosts(1)

@@ -2,7 +2,6 @@ package dev.skep.net.netlink;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.skep.api.value.Ipv4;
 import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
@@ -36,7 +35,7 @@ class NetlinkIT {
 
   @BeforeAll
   static void requireRoot() {
-    assumeTrue(Prerequisites.isRoot(), "network namespaces require root on Linux");
+    Prerequisites.requireRoot("a network namespace");
   }
 
   @BeforeEach

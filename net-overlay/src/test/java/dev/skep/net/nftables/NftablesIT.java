@@ -2,7 +2,6 @@ package dev.skep.net.nftables;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.skep.net.netlink.NamespaceDirectory;
 import dev.skep.net.netlink.NetworkNamespace;
@@ -29,7 +28,7 @@ class NftablesIT {
 
   @BeforeAll
   static void requireRoot() {
-    assumeTrue(Prerequisites.isRoot(), "network namespaces require root on Linux");
+    Prerequisites.requireRoot("a network namespace");
   }
 
   @BeforeEach

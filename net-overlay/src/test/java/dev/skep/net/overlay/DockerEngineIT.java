@@ -2,7 +2,6 @@ package dev.skep.net.overlay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
@@ -48,7 +47,7 @@ class DockerEngineIT {
 
   @BeforeAll
   static void startHosts() throws Exception {
-    assumeTrue(Prerequisites.isRoot(), "starting dedicated Docker Engines requires root on Linux");
+    Prerequisites.requireRoot("starting dedicated Docker Engines");
     testBed = TestBed.builder(directory.resolve("bed")).hosts(2).start();
     testBed.images().publish(Images.STANDARD);
     for (Host host : testBed.hosts()) {

@@ -55,7 +55,7 @@ class IpvsIT {
 
   @BeforeAll
   static void requireIpvs() {
-    assumeTrue(Prerequisites.isRoot(), "network namespaces require root on Linux");
+    Prerequisites.requireRoot("a network namespace");
     assumeTrue(
         NetworkSupport.loadBalancerMode() == LoadBalancerMode.IPVS,
         "this kernel does not support IPVS");

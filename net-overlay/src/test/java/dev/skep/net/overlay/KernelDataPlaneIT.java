@@ -2,7 +2,6 @@ package dev.skep.net.overlay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.skep.api.Id;
 import dev.skep.api.value.Ipv4;
@@ -70,7 +69,7 @@ class KernelDataPlaneIT {
 
   @BeforeAll
   static void requireRoot() {
-    assumeTrue(Prerequisites.isRoot(), "network namespaces require root on Linux");
+    Prerequisites.requireRoot("a network namespace");
   }
 
   @BeforeEach

@@ -33,7 +33,7 @@ class NetworkSupportIT {
 
   @BeforeAll
   static void requireRoot() {
-    assumeTrue(Prerequisites.isRoot(), "network namespaces require root on Linux");
+    Prerequisites.requireRoot("a network namespace");
   }
 
   @BeforeEach

@@ -2,7 +2,6 @@ package dev.skep.net.ports;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.skep.net.netlink.Links;
 import dev.skep.net.netlink.NamespaceDirectory;
@@ -43,7 +42,7 @@ class RelayIT {
 
   @BeforeAll
   static void requireRoot() {
-    assumeTrue(Prerequisites.isRoot(), "network namespaces require root on Linux");
+    Prerequisites.requireRoot("a network namespace");
   }
 
   @BeforeEach

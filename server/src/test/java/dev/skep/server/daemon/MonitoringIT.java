@@ -23,9 +23,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -186,7 +186,7 @@ class MonitoringIT {
   /** Takes at least 30 seconds, so it runs only in {@code make soak}. */
   @Test
   @Order(3)
-  @EnabledIfSystemProperty(named = "skep.soak", matches = "true")
+  @Tag("soak")
   void prometheusDiscoversNodesServesDashboardQueriesAndFiresAlerts() throws Exception {
     join(launch());
     join(launch());

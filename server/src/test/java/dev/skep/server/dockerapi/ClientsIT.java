@@ -20,15 +20,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Tests third-party Docker clients from Debian and npm, each with a script that exercises its Swarm
  * features. The clients must be installed first, so only {@code make soak} runs this test.
  */
-@EnabledIfSystemProperty(named = "skep.soak", matches = "true")
+@Tag("soak")
 class ClientsIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final Path MODULES = Path.of("..", "target", "npm").toAbsolutePath().normalize();

@@ -3,7 +3,6 @@ package dev.skep.server.e2e;
 import static dev.skep.server.e2e.RealCluster.containers;
 import static dev.skep.server.e2e.RealCluster.skep;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.ExampleImages;
@@ -163,7 +162,7 @@ class FromSwarmIT {
 
   @Test
   void migratesStackWithItsDataOnSameHosts() throws IOException {
-    assumeTrue(Prerequisites.isRoot(), "a test bed requires root on Linux");
+    Prerequisites.requireRoot("a test bed");
     try (TestBed bed =
         TestBed.builder(files.resolve("bed"))
             .hosts(3)

@@ -15,8 +15,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
@@ -27,7 +27,7 @@ import tools.jackson.databind.json.JsonMapper;
  * container that has no access to the managers. The test takes several minutes, so only {@code make
  * soak} runs it.
  */
-@EnabledIfSystemProperty(named = "skep.soak", matches = "true")
+@Tag("soak")
 class MonitoredHostsIT {
   private static final Path EXAMPLE = Path.of("..", "examples", "monitoring").toAbsolutePath();
   private static final Path PACKAGES = Path.of("..", "target", "packages");

@@ -4,7 +4,6 @@ import static dev.skep.server.e2e.RealCluster.containers;
 import static dev.skep.server.e2e.RealCluster.skep;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.process.ExecResult;
 import java.io.IOException;
@@ -28,12 +27,11 @@ import org.junit.jupiter.api.io.TempDir;
  * during a cluster upgrade. The tests run in order on a shared cluster.
  */
 @TestMethodOrder(OrderAnnotation.class)
-class NetworksIT {
+public class NetworksIT {
   private static final int REPLICAS = 6;
   private static final int HTTP_TIMEOUT_MILLIS = 5_000;
 
-  @RegisterExtension
-  static final RealClusterExtension CLUSTER = RealClusterExtension.of(3, Engines.MIXED);
+  @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.shared();
 
   @TempDir static Path files;
 

@@ -123,6 +123,38 @@ public final class RealCluster implements AutoCloseable {
     skep(host(1), "apply", "-f", manifest.toString()).orThrow();
   }
 
+  /**
+   * Removes all stacks and services, restores the default heartbeat limit, and waits until every
+   * node is empty and accepts tasks.
+   */
+  void reset() throws IOException {
+    Host manager = host(1);
+    await("all nodes to be ready", () -> countNodes(manager, "Ready") == bed.hosts().size());
+    setMissedHeartbeats(DEFAULT_MISSED_HEARTBEATS);
+    await(
+        "all stacks and services to be removed",
+        () -> removeAll(manager, "stack", "{{.Name}}") && removeAll(manager, "service", "{{.ID}}"));
+    await(
+        "all containers to stop",
+        () ->
+            bed.hosts().stream()
+                .allMatch(host ->
+                    host.docker("ps", "--quiet", "--filter=label=com.docker.swarm.service.name")
+                        .orThrow()
+                        .stdout()
+                        .isBlank()));
+    await(
+        "all nodes to accept tasks",
+        () -> !skep(manager, "node", "ls", "-o", "json").orThrow().stdout().contains("flapping"));
+  }
+
+  /** Requests the removal of all objects of a kind, and returns true if there were none. */
+  private static boolean removeAll(Host manager, String kind, String format) {
+    ExecResult listed = skep(manager, kind, "ls", "--format", format);
+    listed.stdout().lines().forEach(name -> skep(manager, kind, "rm", name));
+    return listed.succeeded() && listed.stdout().isBlank();
+  }
+
   public Host host(int number) {
     return bed.host(number);
   }

@@ -1,29 +1,28 @@
 package dev.skep.server.e2e;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * A JUnit extension that starts a dedicated cluster before the first test of a class and stops it
- * after the last. The class is skipped if a cluster cannot be created on this machine.
+ * A JUnit extension that provides a cluster to the tests of a class. The cluster is either
+ * dedicated to the class or shared with other classes that run in the same JVM.
  */
-public final class RealClusterExtension implements BeforeAllCallback, AfterAllCallback {
+public final class RealClusterExtension implements BeforeAllCallback {
   private final int hosts;
   private final Engines engines;
-  private @Nullable Path directory;
+  private final boolean shared;
   private @Nullable RealCluster cluster;
 
-  private RealClusterExtension(int hosts, Engines engines) {
+  private RealClusterExtension(int hosts, Engines engines, boolean shared) {
+    this.shared = shared;
     this.hosts = hosts;
     this.engines = engines;
   }
@@ -38,7 +37,15 @@ public final class RealClusterExtension implements BeforeAllCallback, AfterAllCa
    * @param engines the engines to use, unless the system property overrides them
    */
   public static RealClusterExtension of(int hosts, Engines engines) {
-    return new RealClusterExtension(hosts, Engines.configuredOr(engines));
+    return new RealClusterExtension(hosts, Engines.configuredOr(engines), false);
+  }
+
+  /**
+   * Creates the extension for the shared cluster, which has three hosts with different engine
+   * versions. The cluster is {@linkplain RealCluster#reset reset} before each class uses it.
+   */
+  static RealClusterExtension shared() {
+    return new RealClusterExtension(3, Engines.configuredOr(Engines.MIXED), true);
   }
 
   /** Returns the cluster, in which every host is initially a ready manager. */
@@ -48,18 +55,33 @@ public final class RealClusterExtension implements BeforeAllCallback, AfterAllCa
 
   @Override
   public void beforeAll(ExtensionContext context) throws IOException {
-    assumeTrue(Prerequisites.isRoot(), "a test bed requires root on Linux");
-    Path tempDirectory = Files.createTempDirectory("skep");
-    directory = tempDirectory;
-    cluster = RealCluster.start(tempDirectory.resolve("bed"), hosts, engines);
+    // JUnit closes the values in a store when the store's context ends.
+    ExtensionContext owner = shared ? context.getRoot() : context;
+    Object key = shared ? RealCluster.class : this;
+    cluster =
+        owner
+            .getStore(ExtensionContext.Namespace.create(RealClusterExtension.class))
+            .computeIfAbsent(key, _ -> start(), Running.class)
+            .cluster();
+    if (shared) {
+      cluster.reset();
+    }
   }
 
-  @Override
-  public void afterAll(ExtensionContext context) throws IOException {
-    if (cluster != null) {
-      cluster.close();
+  private Running start() {
+    Prerequisites.requireRoot("a test bed");
+    try {
+      Path directory = Files.createTempDirectory("skep");
+      return new Running(directory, RealCluster.start(directory.resolve("bed"), hosts, engines));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    if (directory != null) {
+  }
+
+  private record Running(Path directory, RealCluster cluster) implements AutoCloseable {
+    @Override
+    public void close() throws IOException {
+      cluster.close();
       Files.deleteIfExists(directory);
     }
   }

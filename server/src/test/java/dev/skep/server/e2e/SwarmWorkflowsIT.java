@@ -39,10 +39,10 @@ import tools.jackson.databind.json.JsonMapper;
  * on a shared cluster, as in {@link ThreeHostsIT}.
  */
 @TestMethodOrder(OrderAnnotation.class)
-class SwarmWorkflowsIT {
+public class SwarmWorkflowsIT {
   private static final JsonMapper JSON = new JsonMapper();
 
-  @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.of(3);
+  @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.shared();
 
   /**
    * A missed-heartbeat limit that is low enough to detect a failed host quickly, and high enough

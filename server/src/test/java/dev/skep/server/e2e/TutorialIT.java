@@ -1,7 +1,6 @@
 package dev.skep.server.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.skep.server.SkepLauncher;
 import dev.skep.testbed.Engines;
@@ -47,7 +46,7 @@ class TutorialIT {
   @ParameterizedTest
   @ValueSource(strings = {"docs/getting-started.md", "README.md"})
   void commandsProduceTheDocumentedOutput(String page, @TempDir Path directory) throws IOException {
-    assumeTrue(Prerequisites.isRoot(), "a test bed requires root on Linux");
+    Prerequisites.requireRoot("a test bed");
     Prerequisites.ensureForTutorial();
     List<MatchResult> steps =
         STEP.matcher(Files.readString(Path.of("..", page)))

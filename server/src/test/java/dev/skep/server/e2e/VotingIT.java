@@ -23,11 +23,11 @@ import org.junit.jupiter.api.io.TempDir;
  * servers. The tests run in order on a shared cluster.
  */
 @TestMethodOrder(OrderAnnotation.class)
-class VotingIT {
+public class VotingIT {
   private static final Path EXAMPLES = Path.of("..", "examples");
   private static final Path PACKAGES = Path.of("..", "target", "packages");
 
-  @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.of(3);
+  @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.shared();
 
   @TempDir static Path files;
 

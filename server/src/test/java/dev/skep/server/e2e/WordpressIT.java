@@ -9,15 +9,15 @@ import dev.skep.testbed.WebPageClient;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Runs the unmodified {@code examples/wordpress} stack. Its images are large and must be built
  * first, so only {@code make soak} runs this test.
  */
-@EnabledIfSystemProperty(named = "skep.soak", matches = "true")
+@Tag("soak")
 class WordpressIT {
   private static final Path EXAMPLE = Path.of("..", "examples", "wordpress");
   private static final Path PACKAGES = Path.of("..", "target", "packages");

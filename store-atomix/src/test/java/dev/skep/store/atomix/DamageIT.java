@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -27,8 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 class DamageIT {
   private static final String DEFAULT_SELECTION =
       "newest raft/store-N.log \\| bytes flipped in the middle";
-  private static final String DISABLED_REASON =
-      "runs in 'make soak'; DamagedMemberIT covers a short version";
   private static final String SELECTION = System.getProperty("skep.damage", DEFAULT_SELECTION);
 
   /** Number of writes that are acknowledged between two manager stops. */
@@ -65,13 +63,13 @@ class DamageIT {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "skep.damage", matches = ".+", disabledReason = DISABLED_REASON)
+  @Tag("soak")
   void losesNoWritesWithTwoHealthyPeers() throws Exception {
     tryAll("two healthy peers", 3, DamageIT::damageAndRestart);
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "skep.damage", matches = ".+", disabledReason = DISABLED_REASON)
+  @Tag("soak")
   void singleManagerEitherKeepsAllWritesOrFailsToStart() throws Exception {
     tryAll("single manager", 1, DamageIT::damageAndRestart);
   }

@@ -3,7 +3,6 @@ package dev.skep.store.atomix;
 import static dev.skep.testbed.Disks.Format.EXT4;
 import static dev.skep.testbed.Disks.Format.XFS;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.skep.testbed.Disks;
 import dev.skep.testbed.process.Prerequisites;
@@ -16,8 +15,8 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -46,8 +45,8 @@ class PowerLossIT {
   @TempDir Path directory;
 
   @BeforeAll
-  static void assumeRoot() {
-    assumeTrue(Prerequisites.isRoot(), "mounting test disks requires root on Linux");
+  static void requireRoot() {
+    Prerequisites.requireRoot("mounting test disks");
   }
 
   @Test
@@ -68,7 +67,7 @@ class PowerLossIT {
    */
   @ParameterizedTest
   @EnumSource
-  @EnabledIfSystemProperty(named = "skep.soak", matches = "true")
+  @Tag("soak")
   void losesAcknowledgedWritesWhenFlushingIsDisabled(Disks.Format format) throws Exception {
     List<Disks.Format> formats = Collections.nCopies(3, format);
     Duration timeout = Duration.ofMinutes(1);

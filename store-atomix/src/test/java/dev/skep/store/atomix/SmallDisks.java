@@ -1,6 +1,6 @@
 package dev.skep.store.atomix;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -32,7 +32,7 @@ final class SmallDisks implements AutoCloseable {
       if (!mounted) {
         close();
       }
-      assumeTrue(mounted, "mounting small file systems requires root and mount(8)");
+      assertThat(mounted).as("a tmpfs is mounted, which requires root and mount(8)").isTrue();
       mountPoints.put(i, mountPoint);
     }
   }

@@ -81,11 +81,20 @@ public final class Prerequisites {
    * @throws TestBedException if a tool is still missing; the message lists the packages to install
    */
   public static void ensure(boolean engines, boolean registry) {
-    if (!isRoot()) {
-      throw new TestBedException(
-          "a test bed requires root on Linux to create namespaces; run this as root");
-    }
+    requireRoot("a test bed");
     ensure("the test bed", () -> missingTools(engines, registry));
+  }
+
+  /**
+   * Checks that this process runs as root on Linux.
+   *
+   * @param purpose the thing that requires root, for the error message
+   * @throws TestBedException if the process is not root
+   */
+  public static void requireRoot(String purpose) {
+    if (!isRoot()) {
+      throw new TestBedException(purpose + " requires root on Linux; run this as root");
+    }
   }
 
   /** Installs any missing tools that a {@link QemuGuest} requires. */
@@ -158,7 +167,7 @@ public final class Prerequisites {
     // The second round installs the Docker CLI if the engine's package did not include it.
     for (int round = 1; round <= 2; round++) {
       List<Tool> tools = missing.get();
-      if (!tools.isEmpty() && Command.find("apt-get").isPresent()) {
+      if (!tools.isEmpty() && isRoot() && Command.find("apt-get").isPresent()) {
         install(purpose, tools);
       }
     }

@@ -1,10 +1,8 @@
 package dev.skep.server.dockerapi.replay;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.skep.server.SkepdCommand;
-import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -56,8 +54,7 @@ class ReplayIT {
 
   @BeforeAll
   static void start() throws IOException {
-    assumeTrue(Command.find("docker").isPresent(), "the docker CLI is not installed");
-    assumeTrue(Prerequisites.isRoot(), "a test bed requires root on Linux");
+    Prerequisites.requireRoot("a test bed");
     captures = Capture.readAll();
     bed =
         Optional.of(

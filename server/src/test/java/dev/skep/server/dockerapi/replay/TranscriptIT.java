@@ -1,11 +1,9 @@
 package dev.skep.server.dockerapi.replay;
 
 import static dev.skep.server.dockerapi.replay.ReplayTestBed.webImage;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.skep.server.SkepdCommand;
 import dev.skep.testbed.image.Image;
-import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,8 +12,8 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -47,8 +45,7 @@ class TranscriptIT {
 
   @BeforeAll
   static void start() throws IOException {
-    assumeTrue(Command.find("docker").isPresent(), "the docker CLI is not installed");
-    assumeTrue(Prerequisites.isRoot(), "a test bed requires root on Linux");
+    Prerequisites.requireRoot("a test bed");
     bed =
         Optional.of(ReplayTestBed.start(directory.resolve("b"), HOSTS, SkepdCommand.commandLine()));
     bed.get().load(IMAGES);
@@ -62,19 +59,19 @@ class TranscriptIT {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "skep.soak", matches = "true")
+  @Tag("soak")
   void replaysStudentCourseworkSession() throws Exception {
     runTranscript("000");
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "skep.soak", matches = "true")
+  @Tag("soak")
   void replaysThreeManagerFailoverSession() throws Exception {
     runTranscript("001");
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "skep.soak", matches = "true")
+  @Tag("soak")
   void replaysTrainingCourseSession() throws Exception {
     runTranscript("002");
   }
@@ -85,7 +82,7 @@ class TranscriptIT {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "skep.soak", matches = "true")
+  @Tag("soak")
   void replaysNodeOperationsSession() throws Exception {
     runTranscript("004");
   }

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Tests the dashboard in a real browser, served through {@code skep dashboard} as it is for users.
  */
-class DashboardTest {
+class DashboardIT {
   private static final String SHOP =
       """
       services:
