@@ -194,7 +194,7 @@ final class DockerRequest {
     try {
       return JsonReader.read(text);
     } catch (IllegalArgumentException e) {
-      throw DockerException.invalid("invalid JSON: " + e.getMessage());
+      throw DockerException.invalid(String.valueOf(e.getMessage()));
     }
   }
 

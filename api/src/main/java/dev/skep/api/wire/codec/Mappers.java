@@ -59,7 +59,7 @@ final class Mappers {
   private static final class TreeSerializer extends ValueSerializer<Tree> {
     @Override
     public void serialize(Tree tree, JsonGenerator out, SerializationContext context) {
-      out.writeRawValue(JsonWriter.compact(tree));
+      JsonWriter.write(tree, out);
     }
   }
 

@@ -4,190 +4,87 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.core.exc.StreamConstraintsException;
+import tools.jackson.core.json.JsonFactory;
 
-/** Parses JSON into a {@link Tree}. */
+/** Builds a {@link Tree} from JSON (RFC 8259) with Jackson's streaming parser. */
 public final class JsonReader {
-  /**
-   * Maximum nesting depth. No daemon response is this deep, and the limit prevents a stack
-   * overflow.
-   */
+  /** Maximum nesting depth, which prevents a stack overflow. */
   private static final int MAX_DEPTH = 200;
 
-  private static final int HEX_DIGITS = 4;
-  private static final int HEX = 16;
+  private static final int MAX_NUMBER_LENGTH = 1000;
 
-  private final String text;
-  private int offset;
+  /** Keys and strings have no limit of their own, because callers bound the size of the input. */
+  private static final JsonFactory FACTORY =
+      JsonFactory.builder()
+          .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
+          .streamReadConstraints(
+              StreamReadConstraints.builder()
+                  .maxNestingDepth(MAX_DEPTH)
+                  .maxNumberLength(MAX_NUMBER_LENGTH)
+                  .maxNameLength(Integer.MAX_VALUE)
+                  .maxStringLength(Integer.MAX_VALUE)
+                  .build())
+          .build();
 
-  private JsonReader(String text) {
-    this.text = text;
-  }
+  private JsonReader() {}
 
   /**
-   * Parses a JSON document.
+   * Parses a JSON document. If an object repeats a key, the last value is used.
    *
-   * @throws IllegalArgumentException if the input is not valid JSON; the message gives the offset
-   *     of the error
+   * @throws IllegalArgumentException if the input is not valid JSON. The exception never quotes the
+   *     input, which can contain secrets, so it does not have Jackson's exception as its cause.
    */
   public static Tree read(String text) {
-    JsonReader reader = new JsonReader(text);
-    Tree value = reader.value(0);
-    reader.skipSpace();
-    if (reader.offset < text.length()) {
-      throw reader.unexpected();
-    }
-    return value;
-  }
-
-  private Tree value(int depth) {
-    if (depth > MAX_DEPTH) {
-      throw new IllegalArgumentException("JSON nesting depth exceeds " + MAX_DEPTH);
-    }
-    skipSpace();
-    return switch (peek()) {
-      case '{' -> object(depth);
-      case '[' -> array(depth);
-      case '"' -> Tree.of(string());
-      case 't' -> literal("true", Tree.of(true));
-      case 'f' -> literal("false", Tree.of(false));
-      case 'n' -> literal("null", Scalar.NULL_VALUE);
-      default -> number();
-    };
-  }
-
-  private Tree object(int depth) {
-    Map<String, Tree> fields = new LinkedHashMap<>();
-    offset++;
-    skipSpace();
-    if (peek() != '}') {
-      do {
-        skipSpace();
-        String name = string();
-        skipSpace();
-        expect(':');
-        fields.put(name, value(depth + 1));
-        skipSpace();
-      } while (consumeComma());
-    }
-    expect('}');
-    return Tree.of(fields);
-  }
-
-  private Tree array(int depth) {
-    List<Tree> values = new ArrayList<>();
-    offset++;
-    skipSpace();
-    if (peek() != ']') {
-      do {
-        values.add(value(depth + 1));
-        skipSpace();
-      } while (consumeComma());
-    }
-    expect(']');
-    return Tree.of(values);
-  }
-
-  private boolean consumeComma() {
-    if (peek() == ',') {
-      offset++;
-      return true;
-    }
-    return false;
-  }
-
-  private String string() {
-    expect('"');
-    int start = offset;
-    while (peek() != '"' && peek() != '\\') {
-      offset++;
-    }
-    if (peek() == '"') {
-      return text.substring(start, offset++);
-    }
-    StringBuilder result = new StringBuilder(text.substring(start, offset));
-    while (peek() != '"') {
-      char next = text.charAt(offset++);
-      result.append(next == '\\' ? escaped() : next);
-    }
-    offset++;
-    return result.toString();
-  }
-
-  private char escaped() {
-    char kind = peek();
-    offset++;
-    return switch (kind) {
-      case '"', '\\', '/' -> kind;
-      case 'b' -> '\b';
-      case 'f' -> '\f';
-      case 'n' -> '\n';
-      case 'r' -> '\r';
-      case 't' -> '\t';
-      case 'u' -> unicode();
-      default -> throw unexpected();
-    };
-  }
-
-  private char unicode() {
-    if (offset + HEX_DIGITS > text.length()) {
-      throw unexpected();
-    }
-    try {
-      char value = (char) Integer.parseInt(text, offset, offset + HEX_DIGITS, HEX);
-      offset += HEX_DIGITS;
+    try (JsonParser parser = FACTORY.createParser(ObjectReadContext.empty(), text)) {
+      Tree value = value(parser, parser.nextToken());
+      if (parser.nextToken() != null) {
+        throw syntaxError(parser.currentTokenLocation());
+      }
       return value;
-    } catch (NumberFormatException e) {
-      throw unexpected();
+    } catch (StreamConstraintsException e) {
+      throw new IllegalArgumentException(
+          "invalid JSON: the nesting depth exceeds %d, or a number has more than %d digits"
+              .formatted(MAX_DEPTH, MAX_NUMBER_LENGTH));
+    } catch (JacksonException e) {
+      throw syntaxError(e.getLocation());
     }
   }
 
-  private Tree number() {
-    int start = offset;
-    while (offset < text.length() && "+-.eE0123456789".indexOf(text.charAt(offset)) >= 0) {
-      offset++;
-    }
-    String digits = text.substring(start, offset);
-    try {
-      Double.parseDouble(digits);
-    } catch (NumberFormatException e) {
-      offset = start;
-      throw unexpected();
-    }
-    return Tree.number(digits);
+  private static Tree value(JsonParser parser, @Nullable JsonToken token) {
+    return switch (token) {
+      case START_OBJECT -> {
+        Map<String, Tree> fields = new LinkedHashMap<>();
+        while (parser.nextToken() != JsonToken.END_OBJECT) {
+          fields.put(parser.currentName(), value(parser, parser.nextToken()));
+        }
+        yield Tree.of(fields);
+      }
+      case START_ARRAY -> {
+        List<Tree> items = new ArrayList<>();
+        while (parser.nextToken() != JsonToken.END_ARRAY) {
+          items.add(value(parser, parser.currentToken()));
+        }
+        yield Tree.of(items);
+      }
+      case VALUE_STRING -> Tree.of(parser.getString());
+      case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> Tree.number(parser.getString());
+      case VALUE_TRUE, VALUE_FALSE -> Tree.of(token == JsonToken.VALUE_TRUE);
+      case VALUE_NULL -> Scalar.NULL_VALUE;
+      case null, default -> throw syntaxError(parser.currentLocation());
+    };
   }
 
-  private Tree literal(String literal, Tree value) {
-    if (!text.startsWith(literal, offset)) {
-      throw unexpected();
-    }
-    offset += literal.length();
-    return value;
-  }
-
-  private void skipSpace() {
-    while (offset < text.length() && " \t\r\n".indexOf(text.charAt(offset)) >= 0) {
-      offset++;
-    }
-  }
-
-  private char peek() {
-    if (offset >= text.length()) {
-      throw new IllegalArgumentException("unexpected end of JSON input");
-    }
-    return text.charAt(offset);
-  }
-
-  private void expect(char expected) {
-    if (peek() != expected) {
-      throw unexpected();
-    }
-    offset++;
-  }
-
-  private IllegalArgumentException unexpected() {
+  private static IllegalArgumentException syntaxError(TokenStreamLocation location) {
     return new IllegalArgumentException(
-        offset < text.length()
-            ? "invalid JSON: unexpected '" + text.charAt(offset) + "' at offset " + offset
-            : "unexpected end of JSON input");
+        "invalid JSON: syntax error at line %d, column %d"
+            .formatted(location.getLineNr(), location.getColumnNr()));
   }
 }

@@ -1,102 +1,78 @@
 package dev.skep.api.wire.json;
 
-import java.util.Iterator;
+import java.io.StringWriter;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.PrettyPrinter;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.core.util.DefaultIndenter;
+import tools.jackson.core.util.DefaultPrettyPrinter;
+import tools.jackson.core.util.Separators;
 
-/** Serializes a {@link Tree} as JSON. */
+/** Serializes a {@link Tree} as JSON with Jackson's streaming generator. */
 public final class JsonWriter {
-  private static final char FIRST_PRINTABLE = ' ';
+  /** Writes lowercase hexadecimal digits in escape sequences, as Docker does. */
+  private static final JsonFactory FACTORY =
+      JsonFactory.builder().disable(JsonWriteFeature.WRITE_HEX_UPPER_CASE).build();
 
-  private final StringBuilder out = new StringBuilder();
-  private final String indent;
-
-  private JsonWriter(String indent) {
-    this.indent = indent;
-  }
+  private JsonWriter() {}
 
   /** Returns the value as JSON on a single line. */
   public static String compact(Tree value) {
-    JsonWriter writer = new JsonWriter("");
-    writer.write(value, "");
-    return writer.out.toString();
+    return toJson(value, ObjectWriteContext.empty());
   }
 
-  /**
-   * Returns the value as JSON indented with four spaces per level, like the output of {@code docker
-   * inspect}.
-   */
+  /** Returns the value as JSON indented with four spaces, like {@code docker inspect} prints it. */
   public static String pretty(Tree value) {
-    JsonWriter writer = new JsonWriter("    ");
-    writer.write(value, "\n");
-    return writer.out.toString();
+    return toJson(value, new IndentingContext());
   }
 
-  private void write(Tree value, String lineBreak) {
+  private static String toJson(Tree value, ObjectWriteContext context) {
+    StringWriter json = new StringWriter();
+    try (JsonGenerator out = FACTORY.createGenerator(context, json)) {
+      write(value, out);
+    }
+    return json.toString();
+  }
+
+  /** Writes the value to a generator. Infinity and NaN, which JSON lacks, become strings. */
+  public static void write(Tree value, JsonGenerator out) {
     switch (value) {
-      case Scalar scalar when scalar.isNull() -> out.append("null");
-      case Scalar scalar when scalar.isText() || isNonFinite(scalar) -> quote(scalar.text(), out);
-      case Scalar scalar -> out.append(scalar.text());
-      case Sequence items -> {
-        String inner = lineBreak + indent;
-        String separator = items.items().isEmpty() ? "" : inner;
-        out.append('[');
-        for (Tree item : items.items()) {
-          out.append(separator);
-          write(item, inner);
-          separator = "," + inner;
-        }
-        out.append(items.items().isEmpty() ? "" : lineBreak).append(']');
+      case Scalar scalar when scalar.isNull() -> out.writeNull();
+      case Scalar scalar when scalar.isText() || isNonFinite(scalar) ->
+          out.writeString(scalar.text());
+      case Scalar scalar when scalar.isNumber() -> out.writeNumber(scalar.text());
+      case Scalar scalar -> out.writeBoolean(scalar.isTrue());
+      case Sequence list -> {
+        out.writeStartArray();
+        list.items().forEach(item -> write(item, out));
+        out.writeEndArray();
       }
-      case Mapping fields -> writeFields(fields, lineBreak);
+      case Mapping mapping -> {
+        out.writeStartObject();
+        mapping.entries().forEach((key, entry) -> write(entry.value(), out.writeName(key)));
+        out.writeEndObject();
+      }
     }
   }
 
-  /**
-   * Returns whether the number is infinity or NaN ({@code .inf} or {@code .nan} in YAML), which
-   * JSON cannot represent.
-   */
   private static boolean isNonFinite(Scalar scalar) {
     return scalar.isNumber()
         && Character.isLetter(scalar.text().charAt(scalar.text().length() - 1));
   }
 
-  private void writeFields(Mapping fields, String lineBreak) {
-    String inner = lineBreak + indent;
-    out.append('{');
-    for (var entries = fields.entries().entrySet().iterator(); entries.hasNext(); ) {
-      var entry = entries.next();
-      out.append(inner);
-      quote(entry.getKey(), out);
-      out.append(indent.isEmpty() ? ":" : ": ");
-      write(entry.getValue().value(), inner);
-      out.append(comma(entries));
+  private static final class IndentingContext extends ObjectWriteContext.Base {
+    @Override
+    public PrettyPrinter getPrettyPrinter() {
+      DefaultIndenter indenter = new DefaultIndenter("    ", "\n");
+      return new DefaultPrettyPrinter(
+              Separators.createDefaultInstance()
+                  .withObjectNameValueSpacing(Separators.Spacing.AFTER)
+                  .withObjectEmptySeparator("")
+                  .withArrayEmptySeparator(""))
+          .withObjectIndenter(indenter)
+          .withArrayIndenter(indenter);
     }
-    out.append(fields.entries().isEmpty() ? "" : lineBreak).append('}');
-  }
-
-  private static String comma(Iterator<?> remaining) {
-    return remaining.hasNext() ? "," : "";
-  }
-
-  /** Appends a string as a quoted and escaped JSON string literal. */
-  public static void quote(String text, StringBuilder out) {
-    out.append('"');
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
-      switch (c) {
-        case '"' -> out.append("\\\"");
-        case '\\' -> out.append("\\\\");
-        case '\n' -> out.append("\\n");
-        case '\r' -> out.append("\\r");
-        case '\t' -> out.append("\\t");
-        default -> {
-          if (c < FIRST_PRINTABLE || c == '\u007f') {
-            out.append(String.format("\\u%04x", (int) c));
-          } else {
-            out.append(c);
-          }
-        }
-      }
-    }
-    out.append('"');
   }
 }

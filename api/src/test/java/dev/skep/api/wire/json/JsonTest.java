@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class JsonTest {
@@ -28,7 +27,8 @@ class JsonTest {
         "[1,[2,{\"a\":null}],\"\"]",
         "{\"b\":1,\"a\":{\"c\":[true,false]}}",
         "\"tab\\tquote\\\"line\\nback\\\\\"",
-        "\"\\u0001 Ž 😀\""
+        "\"\\u001b a/b Ž 😀\"",
+        "[1.10,-0,1E+400,123456789012345678901234567890]"
       })
   void roundTripsCompactJson(String text) {
     assertThat(JsonWriter.compact(JsonReader.read(text))).isEqualTo(text);
@@ -47,24 +47,63 @@ class JsonTest {
   }
 
   @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      quoteCharacter = '`',
-      value = {
-        "{\"a\":1,}      | unexpected '}' at offset 7",
-        "[1 2]           | unexpected '2' at offset 3",
-        "{\"a\" 1}       | unexpected '1' at offset 5",
-        "nul             | unexpected 'n' at offset 0",
-        "1.2.3           | unexpected '1' at offset 0",
-        "[1              | unexpected end of JSON input",
-        "\"a\\u00        | unexpected",
-        "\"\\x\"         | unexpected",
-        "{} {}           | unexpected '{' at offset 3"
+  @ValueSource(
+      strings = {
+        "",
+        " ",
+        "{\"a\":1,}",
+        "[1,]",
+        "[1 2]",
+        "{\"a\" 1}",
+        "{a:1}",
+        "{]",
+        "nul",
+        "1.2.3",
+        "[1",
+        "{\"a\":",
+        "\"a\\u00",
+        "\"\\x\"",
+        "{} {}",
+        "{}x",
+        "+1",
+        "01",
+        "-01",
+        ".5",
+        "1.",
+        "-",
+        "NaN",
+        "\"\\u+123\"",
+        "\"a\nb\"",
+        "\"\u0001\"",
+        "{\"\t\":1}",
+        "'a'",
+        "[1] // comment"
       })
-  void rejectsInvalidJsonWithOffset(String text, String message) {
+  void rejectsInvalidJson(String text) {
     assertThatThrownBy(() -> JsonReader.read(text))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining(message);
+        .hasMessageMatching("invalid JSON: syntax error at line 1, column \\d+");
+  }
+
+  @Test
+  void errorGivesPositionWithoutQuotingInput() {
+    assertThatThrownBy(() -> JsonReader.read("{\n\"password\": hunter2}"))
+        .hasMessage("invalid JSON: syntax error at line 2, column 13")
+        .hasNoCause();
+  }
+
+  @Test
+  void lastValueOfRepeatedKeyIsUsed() {
+    assertThat(JsonReader.read("{\"a\":1,\"a\":2}").at("a").number()).isEqualTo(2);
+  }
+
+  @Test
+  void readsLongKeysButRejectsLongNumbers() {
+    String key = "k".repeat(100_000);
+    assertThat(JsonReader.read("{\"" + key + "\":1}").fields()).containsKey(key);
+    assertThatThrownBy(() -> JsonReader.read("1".repeat(1001)))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining("more than 1000 digits");
   }
 
   @Test
