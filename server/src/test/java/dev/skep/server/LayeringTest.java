@@ -153,7 +153,22 @@ class LayeringTest {
         "dev.skep.api..",
         "dev.skep.manifests..",
         "picocli..",
+        "io.vertx.core..",
+        "io.netty..",
         "javax.security.auth.x500..");
+  }
+
+  @Test
+  void onlyDashboardCommandUsesVertxAndNetty() {
+    noClasses()
+        .that()
+        .resideInAPackage("dev.skep.cli..")
+        .and()
+        .resideOutsideOfPackage("dev.skep.cli.command.dashboard")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("io.vertx..", "io.netty..")
+        .check(SKEP);
   }
 
   @Test

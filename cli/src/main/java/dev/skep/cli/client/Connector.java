@@ -1,5 +1,7 @@
 package dev.skep.cli.client;
 
+import java.util.Optional;
+
 /** Opens connections to a daemon. */
 interface Connector {
   /**
@@ -21,6 +23,11 @@ interface Connector {
 
   /** Closes any connection that was kept for reuse. */
   default void disconnect() {}
+
+  /** Returns the current target if it is a manager on another host. */
+  default Optional<RemoteManager> remoteManager() {
+    return Optional.empty();
+  }
 
   /** Describes the target for error messages, for example {@code skepd at /run/skep/skep.sock}. */
   String describeTarget();

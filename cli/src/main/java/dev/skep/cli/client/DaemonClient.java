@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -214,6 +215,16 @@ public final class DaemonClient {
       channel.disconnect();
       throw connectionFailure(e);
     }
+  }
+
+  /**
+   * Selects a reachable manager for a caller that opens its own connection.
+   *
+   * @return the manager that this client has failed over to, or empty for the local {@link #socket}
+   */
+  public Optional<RemoteManager> selectManager() {
+    connector.connect().disconnect();
+    return connector.remoteManager();
   }
 
   /**

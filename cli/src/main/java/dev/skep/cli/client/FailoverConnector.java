@@ -143,6 +143,11 @@ final class FailoverConnector implements Connector {
     return ordered;
   }
 
+  @Override
+  public synchronized Optional<RemoteManager> remoteManager() {
+    return fallback.flatMap(Connector::remoteManager);
+  }
+
   /** Describes the manager currently in use, which may be a remote one. */
   @Override
   public synchronized String describeTarget() {

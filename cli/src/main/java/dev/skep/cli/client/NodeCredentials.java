@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import javax.net.ssl.KeyManagerFactory;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
 /**
@@ -108,33 +107,20 @@ record NodeCredentials(
     return certificate.getSubjectX500Principal().getName().contains(MANAGER);
   }
 
-  /** Returns all managers except this node. */
-  List<Manager> otherManagers() {
-    String self = certificate.getSubjectX500Principal().getName();
-    return managers.stream()
-        .filter(manager -> !self.startsWith("CN=" + manager.node() + ","))
-        .toList();
-  }
-
-  /**
-   * Creates a TLS context that presents this node's certificate and trusts only the managers of its
-   * cluster.
-   */
-  SSLContext createSslContext() throws GeneralSecurityException, IOException {
+  /** Returns all managers except this node, each with the TLS settings for connecting to it. */
+  List<RemoteManager> otherManagers() throws GeneralSecurityException, IOException {
     KeyStore keys = KeyStore.getInstance("PKCS12");
     char[] password = new char[0];
     keys.load(null, password);
     keys.setKeyEntry("node", key, password, new Certificate[] {certificate, root});
     KeyManagerFactory keyManagerFactory = KeyManagerFactory.getInstance("PKIX");
     keyManagerFactory.init(keys, password);
-    SSLContext context = SSLContext.getInstance("TLSv1.3");
-    context.init(
-        keyManagerFactory.getKeyManagers(),
-        new TrustManager[] {
-          ClusterTrustManager.forManagersOf(NodeIdentity.of(certificate).cluster(), root)
-        },
-        null);
-    return context;
+    TrustManager trust = ClusterTrustManager.forManagersOf(NodeIdentity.of(certificate).cluster(), root);
+    String self = certificate.getSubjectX500Principal().getName();
+    return managers.stream()
+        .filter(manager -> !self.startsWith("CN=" + manager.node() + ","))
+        .map(manager -> new RemoteManager(manager.address(), keyManagerFactory, trust))
+        .toList();
   }
 
   /** Returns the certificate subject. The private key is never included. */

@@ -7,17 +7,17 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 
 /**
  * Connects to a manager on another host over TLS, authenticating as the local manager.
  *
- * @param tls the TLS context with this node's certificate
- * @param address the remote manager's address, as host:port
  * @param timeout the read timeout
  */
-record TlsConnector(SSLContext tls, String address, Duration timeout) implements Connector {
+record TlsConnector(RemoteManager manager, Duration timeout) implements Connector {
   /**
    * Connect timeout. It is ample within a cluster, yet short enough not to keep the user waiting
    * for an unreachable host.
@@ -41,9 +41,8 @@ record TlsConnector(SSLContext tls, String address, Duration timeout) implements
                     .map(NodeCredentials.Manager::address)
                     .collect(Collectors.joining(" or ")));
       }
-      SSLContext tls = credentials.createSslContext();
       return credentials.otherManagers().stream()
-          .map(other -> (Connector) new TlsConnector(tls, other.address(), timeout))
+          .map(other -> (Connector) new TlsConnector(other, timeout))
           .toList();
     } catch (NoSuchFileException e) {
       return List.of();
@@ -58,15 +57,22 @@ record TlsConnector(SSLContext tls, String address, Duration timeout) implements
   @Override
   public DaemonChannel connect() {
     try {
-      return TlsChannel.connect(tls, address, CONNECT_TIMEOUT, timeout);
-    } catch (IOException | RuntimeException e) {
+      SSLContext tls = SSLContext.getInstance("TLSv1.3");
+      tls.init(manager.keys().getKeyManagers(), new TrustManager[] {manager.trust()}, null);
+      return TlsChannel.connect(tls, manager.address(), CONNECT_TIMEOUT, timeout);
+    } catch (IOException | GeneralSecurityException | RuntimeException e) {
       throw DaemonException.unreachable(
           "cannot connect to " + describeTarget() + ": " + e.getMessage());
     }
   }
 
   @Override
+  public Optional<RemoteManager> remoteManager() {
+    return Optional.of(manager);
+  }
+
+  @Override
   public String describeTarget() {
-    return "skepd at " + address;
+    return "skepd at " + manager.address();
   }
 }

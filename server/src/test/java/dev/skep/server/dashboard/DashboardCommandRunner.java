@@ -17,7 +17,7 @@ import java.util.Map;
  * Runs {@code skep dashboard} inside the test process. As in normal use, the command runs until the
  * process exits.
  */
-final class DashboardCommandRunner {
+public final class DashboardCommandRunner {
   private final PipedOutputStream stdin = new PipedOutputStream();
   private final BufferedReader links;
 
@@ -26,7 +26,7 @@ final class DashboardCommandRunner {
    *
    * @param socket the manager's API socket
    */
-  DashboardCommandRunner(Path socket) throws IOException {
+  public DashboardCommandRunner(Path socket) throws IOException {
     PipedInputStream input = new PipedInputStream(stdin);
     PipedOutputStream output = new PipedOutputStream();
     links =
@@ -49,7 +49,7 @@ final class DashboardCommandRunner {
   }
 
   /** Returns the next dashboard URL that {@code skep dashboard} printed. */
-  String link() throws IOException {
+  public String link() throws IOException {
     return links.readLine();
   }
 

@@ -2,7 +2,9 @@ package dev.skep.cli.command.dashboard;
 
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
-import java.nio.charset.StandardCharsets;
+import io.netty.handler.codec.http.cookie.Cookie;
+import io.netty.handler.codec.http.cookie.ServerCookieDecoder;
+import io.vertx.core.MultiMap;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -50,28 +52,26 @@ record BrowserRequestFilter(SessionStore sessions, String name) {
     record Forward(Instant expiresAt) implements Decision {}
 
     /** Responds directly and closes the connection. */
-    record Respond(int status, String type, String cookie, String body) implements Decision {
-      byte[] bytes() {
-        byte[] content = body.getBytes(StandardCharsets.UTF_8);
-        String head =
-            """
-            HTTP/1.1 %d %s
-            Content-Type: %s; charset=utf-8
-            Content-Length: %d
-            Connection: close
-            Cache-Control: no-store
-            Referrer-Policy: no-referrer
-            X-Content-Type-Options: nosniff
-            Content-Security-Policy: default-src 'none'; frame-ancestors 'none'
-            """
-                .formatted(status, status < 400 ? "OK" : "Rejected", type, content.length);
-        String headers = head + (cookie.isEmpty() ? "" : "Set-Cookie: " + cookie + "\n") + "\n";
-        byte[] headerBytes = headers.replace("\n", "\r\n").getBytes(StandardCharsets.US_ASCII);
-        byte[] response = new byte[headerBytes.length + content.length];
-        System.arraycopy(headerBytes, 0, response, 0, headerBytes.length);
-        System.arraycopy(content, 0, response, headerBytes.length, content.length);
-        return response;
-      }
+    record Respond(int status, String type, String cookie, String body) implements Decision {}
+  }
+
+  private record RequestHead(String method, String target, MultiMap headers) {
+    /** Returns the value of a header, or empty if it is missing or repeated. */
+    Optional<String> header(String name) {
+      List<String> values = headers.getAll(name);
+      return values.size() == 1 ? Optional.of(values.getFirst()) : Optional.empty();
+    }
+
+    Optional<String> cookie(String name) {
+      return header("cookie").stream()
+          .flatMap(cookies -> ServerCookieDecoder.LAX.decodeAll(cookies).stream())
+          .filter(cookie -> cookie.name().equals(name))
+          .map(Cookie::value)
+          .findFirst();
+    }
+
+    String path() {
+      return target.split("\\?", 2)[0];
     }
   }
 
@@ -85,7 +85,13 @@ record BrowserRequestFilter(SessionStore sessions, String name) {
     return hostname.equals(host()) || FALLBACK_HOSTS.contains(hostname);
   }
 
-  Decision decide(RequestHead request) {
+  /**
+   * Decides how to handle a request.
+   *
+   * @param target the path and query, exactly as received
+   */
+  Decision decide(String method, String target, MultiMap headers) {
+    RequestHead request = new RequestHead(method, target, headers);
     Optional<String> host = request.header("host").filter(this::isAllowedHost);
     if (host.isEmpty()) {
       return page(421, "The dashboard is not served under this hostname.");
@@ -116,10 +122,10 @@ record BrowserRequestFilter(SessionStore sessions, String name) {
    */
   private static boolean isSameOrigin(RequestHead request, String host) {
     boolean sameOrigin =
-        !request.hasHeader("origin")
+        !request.headers().contains("origin")
             || request.header("origin").filter(("http://" + host)::equals).isPresent();
     boolean sameSite =
-        !request.hasHeader("sec-fetch-site")
+        !request.headers().contains("sec-fetch-site")
             || request
                 .header("sec-fetch-site")
                 .filter(List.of("same-origin", "none")::contains)

@@ -31,6 +31,9 @@ public final class DashboardCommand extends ClientCommand {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    if (port < 0 || port > 65535) {
+      throw CliException.usage("invalid port " + port + ": --port must be between 0 and 65535");
+    }
     DaemonClient daemon = clusterClient();
     requireManager(daemon.get("/info", DaemonInfo.class));
     SecureRandom random = new SecureRandom();
@@ -39,14 +42,14 @@ public final class DashboardCommand extends ClientCommand {
     SessionStore sessions = new SessionStore(invocation().clock(), random);
     BrowserRequestFilter filter =
         new BrowserRequestFilter(sessions, "skep-" + HexFormat.of().formatHex(name));
-    try (LoopbackListener listener = LoopbackListener.listen(port)) {
-      DashboardProxy proxy = new DashboardProxy(filter, daemon, invocation().clock());
-      listener.servers().forEach(server -> Thread.startVirtualThread(() -> proxy.serve(server)));
-      printSignInLink(listener, filter);
+    try (DashboardProxy proxy = new DashboardProxy(filter, daemon, invocation().clock())) {
+      String signInUrl =
+          "http://" + filter.host() + ":" + proxy.listen(port) + BrowserRequestFilter.SIGN_IN;
+      printSignInLink(signInUrl, sessions);
       // Print a new link for each line of input. After the input ends, keep serving until Ctrl-C.
       for (int key = invocation().in().read(); key >= 0; key = invocation().in().read()) {
         if (key == '\n') {
-          printSignInLink(listener, filter);
+          printSignInLink(signInUrl, sessions);
         }
       }
       new CountDownLatch(1).await();
@@ -65,9 +68,8 @@ public final class DashboardCommand extends ClientCommand {
     }
   }
 
-  private void printSignInLink(LoopbackListener listener, BrowserRequestFilter filter) {
-    String baseUrl = "http://" + filter.host() + ":" + listener.port();
-    println(baseUrl + BrowserRequestFilter.SIGN_IN + filter.sessions().newLink());
+  private void printSignInLink(String signInUrl, SessionStore sessions) {
+    println(signInUrl + sessions.newLink());
     invocation().out().flush();
   }
 }

@@ -1,32 +1,61 @@
 package dev.skep.cli.command.dashboard;
 
 import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.client.DaemonException;
-import dev.skep.cli.client.HijackedConnection;
-import java.io.BufferedInputStream;
+import dev.skep.cli.client.RemoteManager;
+import dev.skep.cli.command.dashboard.BrowserRequestFilter.Decision;
+import io.vertx.core.Future;
+import io.vertx.core.MultiMap;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.file.FileSystemOptions;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpConnection;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.RequestOptions;
+import io.vertx.core.net.HostAndPort;
+import io.vertx.core.net.KeyCertOptions;
+import io.vertx.core.net.NetSocket;
+import io.vertx.core.net.SocketAddress;
+import io.vertx.core.net.TrustOptions;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.ServerSocket;
-import java.net.Socket;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.locks.LockSupport;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /** Proxies permitted browser requests to the daemon, one request per connection. */
-final class DashboardProxy {
+final class DashboardProxy implements AutoCloseable {
   /** Maximum number of concurrent connections. A browser typically opens six. */
-  private static final int MAX_CONNECTIONS = 256;
+  static final int MAX_CONNECTIONS = 256;
 
+  /** Total time for the request head, so that a slow client cannot hold a connection. */
   private static final Duration HEADER_TIMEOUT = Duration.ofSeconds(10);
-  private static final int BUFFER_BYTES = 16 * 1024;
-  private static final Duration ACCEPT_RETRY_DELAY = Duration.ofMillis(100);
 
+  /** Maximum size of the request line and of the headers, well above what any browser sends. */
+  private static final int MAX_HEAD_BYTES = 64 * 1024;
+
+  /** Headers that are not forwarded, because they are hop-by-hop or must not reach the daemon. */
+  private static final List<String> NOT_FORWARDED =
+      List.of(
+          "connection", "cookie", "host", "keep-alive", "origin", "proxy-connection", "referer");
+
+  private final Vertx vertx =
+      Vertx.vertx(
+          new VertxOptions()
+              .setEventLoopPoolSize(1)
+              .setFileSystemOptions(new FileSystemOptions().setClassPathResolvingEnabled(false)));
+  private final Map<HttpConnection, Exchange> exchanges = new ConcurrentHashMap<>();
   private final BrowserRequestFilter filter;
   private final DaemonClient daemon;
   private final InstantSource clock;
-  private final Semaphore connectionPermits = new Semaphore(MAX_CONNECTIONS);
 
   DashboardProxy(BrowserRequestFilter filter, DaemonClient daemon, InstantSource clock) {
     this.filter = filter;
@@ -34,95 +63,167 @@ final class DashboardProxy {
     this.clock = clock;
   }
 
-  /** Accepts connections until the server socket is closed. */
-  void serve(ServerSocket server) {
-    while (!server.isClosed()) {
-      connectionPermits.acquireUninterruptibly();
-      try {
-        Socket browser = server.accept();
-        Thread.startVirtualThread(() -> {
-          try (browser) {
-            handle(browser);
-          } catch (IOException e) {
-            return; // The browser disconnected or sent no valid request, so there is no client to
-            // respond
-            // to.
-          } finally {
-            connectionPermits.release();
-          }
-        });
-      } catch (IOException e) {
-        connectionPermits.release();
-        // The process may be out of file descriptors, so wait for other connections to close.
-        LockSupport.parkNanos(ACCEPT_RETRY_DELAY.toNanos());
+  /** Starts serving on the loopback addresses and returns the port. */
+  int listen(int port) throws IOException {
+    return LoopbackListener.listen(port, this::createServer);
+  }
+
+  private HttpServer createServer() {
+    return vertx
+        .createHttpServer(
+            new HttpServerOptions()
+                .setMaxInitialLineLength(MAX_HEAD_BYTES)
+                .setMaxHeaderSize(MAX_HEAD_BYTES)
+                .setHttp2ClearTextEnabled(false)
+                .setPerFrameWebSocketCompressionSupported(false)
+                .setPerMessageWebSocketCompressionSupported(false))
+        .connectionHandler(this::accept)
+        .requestHandler(request ->
+            Optional.ofNullable(exchanges.get(request.connection()))
+                .ifPresent(exchange -> exchange.handle(request)));
+  }
+
+  private void accept(HttpConnection browser) {
+    browser.exceptionHandler(_ -> browser.close());
+    if (exchanges.size() < MAX_CONNECTIONS) {
+      exchanges.put(browser, new Exchange(browser));
+    } else {
+      browser.close();
+    }
+  }
+
+  @Override
+  public void close() {
+    vertx.close().await();
+  }
+
+  /** A browser connection and its connection to the daemon. Runs on the event loop. */
+  private final class Exchange {
+    private final HttpConnection browser;
+    private @Nullable HttpClient client;
+    private List<NetSocket> upgraded = List.of();
+    private boolean hasRequest;
+    private long deadlineTimer;
+
+    Exchange(HttpConnection browser) {
+      this.browser = browser.closeHandler(_ -> close());
+      this.deadlineTimer = vertx.setTimer(HEADER_TIMEOUT.toMillis(), _ -> close());
+    }
+
+    void handle(HttpServerRequest request) {
+      if (hasRequest) {
+        return; // A pipelined request is not processed, because the connection is closing.
+      }
+      hasRequest = true;
+      switch (filter.decide(request.method().name(), request.uri(), request.headers())) {
+        case Decision.Respond response -> respond(request, response);
+        case Decision.Forward(Instant expiresAt) -> {
+          vertx.cancelTimer(deadlineTimer);
+          long remainingMillis = Duration.between(clock.instant(), expiresAt).toMillis();
+          deadlineTimer = vertx.setTimer(Math.max(1, remainingMillis), _ -> close());
+          request.pause();
+          vertx
+              .executeBlocking(daemon::selectManager, false)
+              .compose(remote -> forward(request, remote))
+              .onSuccess(response -> relay(request, response))
+              .onFailure(e ->
+                  respond(
+                      request,
+                      BrowserRequestFilter.errorResponse(
+                          503, "unreachable", String.valueOf(e.getMessage()))));
+        }
       }
     }
-  }
 
-  private void handle(Socket browser) throws IOException {
-    browser.setTcpNoDelay(true);
-    InputStream in = new BufferedInputStream(browser.getInputStream());
-    RequestHead head = head(browser, in);
-    switch (filter.decide(head)) {
-      case BrowserRequestFilter.Decision.Respond response ->
-          browser.getOutputStream().write(response.bytes());
-      case BrowserRequestFilter.Decision.Forward(Instant expiresAt) ->
-          forward(browser, in, head, expiresAt);
+    private void respond(HttpServerRequest request, Decision.Respond response) {
+      if (!response.cookie().isEmpty()) {
+        request.response().putHeader("Set-Cookie", response.cookie());
+      }
+      request
+          .response()
+          .setStatusCode(response.status())
+          .putHeader("Content-Type", response.type() + "; charset=utf-8")
+          .putHeader("Connection", "close")
+          .putHeader("Cache-Control", "no-store")
+          .putHeader("Referrer-Policy", "no-referrer")
+          .putHeader("X-Content-Type-Options", "nosniff")
+          .putHeader("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
+          .end(response.body())
+          .onComplete(_ -> close());
     }
-  }
 
-  /**
-   * Reads the request head within an overall deadline. With a per-read timeout, a client could hold
-   * its connection indefinitely by sending one byte at a time.
-   */
-  private static RequestHead head(Socket browser, InputStream in) throws IOException {
-    Thread deadlineThread =
-        Thread.startVirtualThread(() -> {
-          try {
-            Thread.sleep(HEADER_TIMEOUT);
-            browser.close();
-          } catch (InterruptedException | IOException e) {
-            return; // The request head has been read, or the browser has disconnected.
-          }
-        });
-    try {
-      return RequestHead.read(in);
-    } finally {
-      deadlineThread.interrupt();
+    private Future<HttpClientResponse> forward(
+        HttpServerRequest request, Optional<RemoteManager> remote) {
+      if (!exchanges.containsKey(browser)) {
+        return Future.failedFuture("the browser has disconnected");
+      }
+      HttpClientOptions options = new HttpClientOptions().setMaxHeaderSize(MAX_HEAD_BYTES);
+      SocketAddress server = SocketAddress.domainSocketAddress(daemon.socket().toString());
+      if (remote.isPresent()) {
+        // The trust manager identifies managers by their certificate's role, not by hostname.
+        options
+            .setSsl(true)
+            .setVerifyHost(false)
+            .setKeyCertOptions(KeyCertOptions.wrap(remote.get().keys()))
+            .setTrustOptions(TrustOptions.wrap(remote.get().trust()));
+        HostAndPort address = HostAndPort.parseAuthority(remote.get().address(), -1);
+        server = SocketAddress.inetSocketAddress(address.port(), address.host());
+      }
+      MultiMap headers = MultiMap.caseInsensitiveMultiMap().addAll(request.headers());
+      NOT_FORWARDED.forEach(headers::remove);
+      boolean isUpgrade = headers.contains("upgrade");
+      boolean hasBody = headers.contains("content-length") || headers.contains("transfer-encoding");
+      headers.set("Host", "skepd").set("Connection", isUpgrade ? "Upgrade" : "close");
+      client = vertx.createHttpClient(options);
+      return client
+          .request(
+              new RequestOptions()
+                  .setServer(server)
+                  .setHost("skepd")
+                  .setMethod(request.method())
+                  .setURI(request.uri())
+                  .setHeaders(headers))
+          .compose(upstream -> {
+            upstream.exceptionHandler(_ -> {}); // The response future reports the same failure.
+            if (hasBody && !isUpgrade) {
+              // If the upload fails, the daemon must not see a truncated body as complete.
+              request.pipe().endOnFailure(false).to(upstream);
+              return upstream.response();
+            }
+            request.resume();
+            return isUpgrade ? upstream.connect() : upstream.send();
+          });
     }
-  }
 
-  private void forward(Socket browser, InputStream in, RequestHead head, Instant expiresAt)
-      throws IOException {
-    try (HijackedConnection upstream = daemon.hijack(head.toForwardedBytes())) {
-      Thread.startVirtualThread(() -> {
-        try (upstream) {
-          send(browser, in, upstream, expiresAt);
-        } catch (IOException e) {
-          return; // Closing the connection also ends the response, so no other cleanup is needed.
-        }
-      });
-      upstream.input().transferTo(browser.getOutputStream());
-    } catch (DaemonException e) {
-      String message = String.valueOf(e.getMessage());
-      browser
-          .getOutputStream()
-          .write(BrowserRequestFilter.errorResponse(503, "unreachable", message).bytes());
+    private void relay(HttpServerRequest request, HttpClientResponse response) {
+      request.response().setStatusCode(response.statusCode()).headers().addAll(response.headers());
+      if (response.statusCode() != 101) {
+        request
+            .response()
+            .putHeader("Connection", "close")
+            .setChunked(!response.headers().contains("content-length"));
+        response.pipe().endOnFailure(false).to(request.response()).onComplete(_ -> close());
+        return;
+      }
+      NetSocket upstream = response.netSocket().pause();
+      upgraded = List.of(upstream);
+      request
+          .toNetSocket()
+          .onFailure(_ -> close())
+          .onSuccess(socket -> {
+            upgraded = List.of(upstream, socket.closeHandler(_ -> close()));
+            Future.any(socket.pipeTo(upstream), upstream.pipeTo(socket)).onComplete(_ -> close());
+          });
     }
-  }
 
-  /**
-   * Forwards the browser's data to the daemon until the browser disconnects or its session expires.
-   */
-  private void send(Socket browser, InputStream in, HijackedConnection upstream, Instant expiresAt)
-      throws IOException {
-    byte[] buffer = new byte[BUFFER_BYTES];
-    int count = 0;
-    while (count >= 0) {
-      upstream.send(buffer, count);
-      long remainingMillis = Duration.between(clock.instant(), expiresAt).toMillis();
-      browser.setSoTimeout((int) Math.clamp(remainingMillis, 1, Integer.MAX_VALUE));
-      count = remainingMillis > 0 ? in.read(buffer) : -1;
+    private void close() {
+      exchanges.remove(browser);
+      vertx.cancelTimer(deadlineTimer);
+      upgraded.forEach(NetSocket::close);
+      browser.close();
+      if (client != null) {
+        client.close();
+      }
     }
   }
 }

@@ -1,42 +1,37 @@
 package dev.skep.cli.command.dashboard;
 
 import dev.skep.cli.command.base.CliException;
+import io.vertx.core.http.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
-import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
 
 /**
  * Listens on the same port on both the IPv4 and IPv6 loopback addresses. Browsers may resolve
  * {@code localhost} and its subdomains to either address, so leaving one unbound would let another
  * process intercept the sign-in link.
- *
- * @param servers one server socket per address; never empty
  */
-record LoopbackListener(List<ServerSocket> servers) implements AutoCloseable {
-  /** Maximum number of pending connections on a listening socket. */
-  private static final int BACKLOG = 64;
-
+final class LoopbackListener {
   /** Maximum number of attempts to find a port that is free on both addresses. */
   private static final int MAX_BIND_ATTEMPTS = 20;
 
-  LoopbackListener {
-    servers = List.copyOf(servers);
-  }
+  private LoopbackListener() {}
 
   /**
-   * Binds a port on all loopback addresses.
+   * Starts a server on each loopback address and returns their port.
    *
    * @param port the port, or 0 for any free port
    * @throws CliException if the port is in use on either address
    */
-  static LoopbackListener listen(int port) throws IOException {
+  static int listen(int port, Supplier<HttpServer> servers) throws IOException {
     for (int attempt = 1; ; attempt++) {
       try {
-        return bind(port);
+        return bind(port, servers);
       } catch (CliException e) {
         if (port != 0 || attempt == MAX_BIND_ATTEMPTS) {
           throw e;
@@ -45,41 +40,28 @@ record LoopbackListener(List<ServerSocket> servers) implements AutoCloseable {
     }
   }
 
-  private static LoopbackListener bind(int port) throws IOException {
-    List<ServerSocket> servers = new ArrayList<>();
-    int bindPort = port;
-    for (InetAddress address : addresses()) {
-      ServerSocket server = new ServerSocket();
-      servers.add(server);
+  private static int bind(int port, Supplier<HttpServer> servers) throws IOException {
+    boolean hasIpv6 = NetworkInterface.getByInetAddress(InetAddress.ofLiteral("::1")) != null;
+    List<HttpServer> bound = new ArrayList<>();
+    for (String address : hasIpv6 ? List.of("127.0.0.1", "::1") : List.of("127.0.0.1")) {
+      int bindPort = bound.isEmpty() ? port : bound.getFirst().actualPort();
       try {
-        server.bind(new InetSocketAddress(address, bindPort), BACKLOG);
-      } catch (IOException | IllegalArgumentException e) {
-        new LoopbackListener(servers).close();
+        bound.add(
+            servers
+                .get()
+                .listen(bindPort, address)
+                .toCompletionStage()
+                .toCompletableFuture()
+                .join());
+      } catch (CompletionException e) {
+        bound.forEach(server -> server.close().await());
         throw CliException.failed(
             ("cannot listen on port %d of %s: %s; choose another port with --port, or use 0 for any"
                     + " free port")
-                .formatted(bindPort, address.getHostAddress(), e.getMessage()));
+                .formatted(
+                    bindPort, address, Objects.requireNonNullElse(e.getCause(), e).getMessage()));
       }
-      bindPort = server.getLocalPort();
     }
-    return new LoopbackListener(servers);
-  }
-
-  /** Returns the loopback addresses. A host without IPv6 has only one. */
-  private static List<InetAddress> addresses() throws IOException {
-    InetAddress ipv4 = InetAddress.ofLiteral("127.0.0.1");
-    InetAddress ipv6 = InetAddress.ofLiteral("::1");
-    return NetworkInterface.getByInetAddress(ipv6) == null ? List.of(ipv4) : List.of(ipv4, ipv6);
-  }
-
-  int port() {
-    return servers.getFirst().getLocalPort();
-  }
-
-  @Override
-  public void close() throws IOException {
-    for (ServerSocket server : servers) {
-      server.close();
-    }
+    return bound.getFirst().actualPort();
   }
 }

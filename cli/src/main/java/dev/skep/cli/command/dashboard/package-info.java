@@ -5,6 +5,10 @@
  * <p>Invariant: a request is forwarded only if it comes from a browser that signed in with a link,
  * and from a page that this proxy served. {@link
  * dev.skep.cli.command.dashboard.BrowserRequestFilter} makes all of these decisions.
+ *
+ * <p>Only this package uses Vert.x and Netty. The launcher script adds them to the classpath only
+ * for this command, so {@link dev.skep.cli.command.dashboard.DashboardCommand} must load without
+ * them.
  */
 @NullMarked
 package dev.skep.cli.command.dashboard;

@@ -1,12 +1,9 @@
 package dev.skep.cli.command.dashboard;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.cli.command.dashboard.BrowserRequestFilter.Decision;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import io.vertx.core.MultiMap;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -24,17 +21,15 @@ class BrowserRequestFilterTest {
   private final SessionStore sessions = new SessionStore(() -> now, new SplittableRandom(1));
   private final BrowserRequestFilter filter = new BrowserRequestFilter(sessions, "skep-1");
 
-  private static RequestHead head(String line, String headers) {
-    String text = line + " HTTP/1.1\r\n" + headers + "\r\n";
-    try {
-      return RequestHead.read(new ByteArrayInputStream(text.getBytes(StandardCharsets.ISO_8859_1)));
-    } catch (IOException e) {
-      throw new AssertionError(e);
-    }
+  private Decision decide(String line, String headerLines) {
+    MultiMap headers = MultiMap.caseInsensitiveMultiMap();
+    headerLines.lines().map(it -> it.split(": ", 2)).forEach(it -> headers.add(it[0], it[1]));
+    String[] parts = line.split(" ", 2);
+    return filter.decide(parts[0], parts[1], headers);
   }
 
   private int status(String line, String headers) {
-    return switch (filter.decide(head(line, headers))) {
+    return switch (decide(line, headers)) {
       case Decision.Respond response -> response.status();
       case Decision.Forward _ -> 0;
     };
@@ -44,9 +39,7 @@ class BrowserRequestFilterTest {
   private String sessionCookie() {
     Decision.Respond response =
         (Decision.Respond)
-            filter.decide(
-                head(
-                    "GET " + BrowserRequestFilter.SIGN_IN + sessions.newLink(), LOCAL_HOST_HEADER));
+            decide("GET " + BrowserRequestFilter.SIGN_IN + sessions.newLink(), LOCAL_HOST_HEADER);
     assertThat(response.status()).isEqualTo(200);
     assertThat(response.cookie()).endsWith("; HttpOnly; SameSite=Strict");
     return "Cookie: other=1; " + response.cookie().split(";", 2)[0] + "\r\n";
@@ -72,7 +65,7 @@ class BrowserRequestFilterTest {
   @Test
   void sessionExpiresAfterTtl() {
     String cookie = sessionCookie();
-    assertThat(filter.decide(head("GET /", LOCAL_HOST_HEADER + cookie)))
+    assertThat(decide("GET /", LOCAL_HOST_HEADER + cookie))
         .isEqualTo(new Decision.Forward(now.plus(SessionStore.SESSION_TTL)));
     now = now.plus(SessionStore.SESSION_TTL).minus(Duration.ofSeconds(1));
     assertThat(status("GET /skep/v1/nodes", LOCAL_HOST_HEADER + cookie)).isZero();
@@ -151,33 +144,5 @@ class BrowserRequestFilterTest {
     assertThat(status(line, upgrade + "http://localhost:2370\r\n")).isZero();
     assertThat(status(line, upgrade + "http://localhost:8080\r\n")).isEqualTo(403);
     assertThat(status(line, upgrade + "http://evil.example\r\n")).isEqualTo(403);
-  }
-
-  @Test
-  void forwardedRequestOmitsCookieAndClosesConnection() {
-    RequestHead request =
-        head(
-            "GET /skep/v1/nodes?fresh=true",
-            LOCAL_HOST_HEADER + sessionCookie() + "Accept: a/b\r\nConnection: x\r\n");
-    assertThat(new String(request.toForwardedBytes(), StandardCharsets.ISO_8859_1))
-        .isEqualTo(
-            "GET /skep/v1/nodes?fresh=true HTTP/1.1\r\nHost: skepd\r\nConnection: close\r\n"
-                + "accept: a/b\r\n\r\n");
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "",
-        "GET / HTTP/1.1\r\n",
-        "GET /\r\n\r\n",
-        "GET http://x/ HTTP/1.1\r\n\r\n",
-        "GET / HTTP/1.1\r\nno header\r\n\r\n",
-        "GET / HTTP/1.1\r\nA : b\r\n\r\n"
-      })
-  void rejectsMalformedRequest(String text) {
-    assertThatThrownBy(() ->
-            RequestHead.read(new ByteArrayInputStream(text.getBytes(StandardCharsets.ISO_8859_1))))
-        .isInstanceOf(IOException.class);
   }
 }

@@ -6,15 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node.Role;
 import dev.skep.cli.client.DaemonClient;
+import dev.skep.server.dashboard.DashboardCommandRunner;
 import dev.skep.store.atomix.transport.CipherSuites;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.StandardProtocolFamily;
+import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -92,6 +96,25 @@ class CliFailoverTest {
     serve(authority.tls(REMOTE_NODE, Role.MANAGER));
     assertThat(cluster.get("/nodes").at("by").text()).isEqualTo(LOCAL_NODE.toString());
     assertThat(cluster.get("/nodes").at("by").text()).isEqualTo(LOCAL_NODE.toString());
+  }
+
+  @Test
+  void dashboardFailsOverUsingLocalManagerCertificate() throws IOException {
+    serve(authority.tls(REMOTE_NODE, Role.MANAGER));
+    URI link = URI.create(new DashboardCommandRunner(runDirectory.resolve("skep.sock")).link());
+    String signIn = get(link.getPort(), link.getPath() + "?" + link.getQuery(), "a=b");
+    String cookie = signIn.replaceFirst("(?is).*set-cookie: ([^;]+).*", "$1");
+    assertThat(get(link.getPort(), "/skep/v1/nodes", cookie)).contains(LOCAL_NODE.toString());
+  }
+
+  private static String get(int port, String target, String cookie) throws IOException {
+    try (Socket browser = new Socket("127.0.0.1", port)) {
+      String request = "GET %s HTTP/1.1\r\nHost: localhost\r\nCookie: %s\r\n\r\n";
+      browser
+          .getOutputStream()
+          .write(request.formatted(target, cookie).getBytes(StandardCharsets.UTF_8));
+      return new String(browser.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    }
   }
 
   @Test
