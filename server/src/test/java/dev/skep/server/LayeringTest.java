@@ -153,6 +153,7 @@ class LayeringTest {
         "dev.skep.api..",
         "dev.skep.manifests..",
         "picocli..",
+        "org.jline.terminal..",
         "io.vertx.core..",
         "io.netty..",
         "javax.security.auth.x500..");

@@ -33,7 +33,7 @@ public final class SkepLauncher {
             bin.resolve("skep"),
             """
             #!/bin/sh
-            %sexec '%s' -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp '%s' %s "$@"
+            %sexec '%s' -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED -XX:+UseSerialGC -cp '%s' %s "$@"
             """
                 .formatted(
                     environment,

@@ -115,7 +115,8 @@ record NodeCredentials(
     keys.setKeyEntry("node", key, password, new Certificate[] {certificate, root});
     KeyManagerFactory keyManagerFactory = KeyManagerFactory.getInstance("PKIX");
     keyManagerFactory.init(keys, password);
-    TrustManager trust = ClusterTrustManager.forManagersOf(NodeIdentity.of(certificate).cluster(), root);
+    TrustManager trust =
+        ClusterTrustManager.forManagersOf(NodeIdentity.of(certificate).cluster(), root);
     String self = certificate.getSubjectX500Principal().getName();
     return managers.stream()
         .filter(manager -> !self.startsWith("CN=" + manager.node() + ","))

@@ -47,7 +47,8 @@ class TopInTerminalIT {
         """
         cd %s
         stty -g >before
-        sh -c 'echo $$ >pid; exec %s -cp "%s" -XX:TieredStopAtLevel=1 %s top --socket skep.sock'
+        sh -c 'echo $$ >pid; exec %s -cp "%s" -XX:TieredStopAtLevel=1 \\
+          --enable-native-access=ALL-UNNAMED %s top --socket skep.sock 2>errors'
         echo "exited with $?"
         stty -g >ending
         mv ending after
@@ -115,6 +116,7 @@ class TopInTerminalIT {
         .isEqualTo("0 1 1");
     assertThat(Wait.until(TIMEOUT, () -> Files.exists(directory.resolve("after")))).isTrue();
     assertThat(directory.resolve("after")).hasSameTextualContentAs(directory.resolve("before"));
+    assertThat(directory.resolve("errors")).isEmptyFile();
   }
 
   @Test

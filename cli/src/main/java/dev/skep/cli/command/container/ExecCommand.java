@@ -13,7 +13,7 @@ import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.DynamicOptions;
 import dev.skep.cli.command.base.EnvironmentResolver;
 import dev.skep.cli.command.base.ExitCode;
-import dev.skep.cli.command.base.RawTerminal;
+import dev.skep.cli.command.base.InteractiveTerminal;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -87,7 +87,7 @@ public final class ExecCommand extends ClientCommand implements DynamicOptions {
     if (first == arguments.size()) {
       throw CliException.usage("missing command after --");
     }
-    if (terminal && interactive && !RawTerminal.isStdinTerminal()) {
+    if (terminal && interactive && !InteractiveTerminal.isStdinTerminal()) {
       throw CliException.failed("the input device is not a TTY: omit -t");
     }
     DaemonClient daemon = daemon();
@@ -127,9 +127,7 @@ public final class ExecCommand extends ClientCommand implements DynamicOptions {
     if (!terminal) {
       StreamDemultiplexer.copy(connection.input(), invocation().out(), invocation().err());
     } else if (interactive) {
-      try (RawTerminal rawTerminal =
-          RawTerminal.open(
-              invocation().interrupts(), "omit -t", size -> resize(daemon, execPath, size))) {
+      try (var _ = InteractiveTerminal.enterRawMode(size -> resize(daemon, execPath, size))) {
         copyOutput(connection);
       }
     } else {
@@ -158,7 +156,7 @@ public final class ExecCommand extends ClientCommand implements DynamicOptions {
    * Resizes the command's terminal. Retries for a short time and then gives up, because the command
    * may not have started yet or may have already exited.
    */
-  private static void resize(DaemonClient daemon, String execPath, RawTerminal.Size size) {
+  private static void resize(DaemonClient daemon, String execPath, InteractiveTerminal.Size size) {
     for (int attempt = 0; attempt < MAX_RESIZE_ATTEMPTS; attempt++) {
       try {
         daemon.post(execPath + "/resize?h=" + size.rows() + "&w=" + size.columns());

@@ -3,8 +3,8 @@ package dev.skep.cli.command.top;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.InteractiveTerminal;
 import dev.skep.cli.command.base.OutputFormat;
-import dev.skep.cli.command.base.RawTerminal;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -28,7 +28,7 @@ public final class TopCommand extends ClientCommand {
     if (once
         || outputFormat.isMachineReadable()
         || !invocation().terminal()
-        || !RawTerminal.isStdinTerminal()) {
+        || !InteractiveTerminal.isStdinTerminal()) {
       print(
           outputFormat.isMachineReadable()
               ? outputFormat.render(daemon.get("/usage"), () -> "")

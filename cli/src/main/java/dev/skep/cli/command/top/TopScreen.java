@@ -1,6 +1,6 @@
 package dev.skep.cli.command.top;
 
-import dev.skep.cli.command.base.RawTerminal.Size;
+import dev.skep.cli.command.base.InteractiveTerminal.Size;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -5,9 +5,9 @@ import dev.skep.api.wire.rest.TaskView;
 import dev.skep.api.wire.rest.UsageView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
+import dev.skep.cli.command.base.InteractiveTerminal;
+import dev.skep.cli.command.base.InteractiveTerminal.Size;
 import dev.skep.cli.command.base.Invocation;
-import dev.skep.cli.command.base.RawTerminal;
-import dev.skep.cli.command.base.RawTerminal.Size;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -88,9 +88,7 @@ final class TopSession {
   static void run(Invocation invocation, DaemonClient daemon) throws IOException {
     TopSession session = new TopSession(invocation, daemon);
     try (var _ = invocation.interrupts().register(session::leave);
-        var _ =
-            RawTerminal.open(
-                invocation.interrupts(), "use --once", size -> session.onResize(size))) {
+        var _ = InteractiveTerminal.enterRawMode(session::onResize)) {
       session.enter();
       Thread.ofPlatform().daemon().start(session::refreshLoop);
       while (!session.hasQuit()) {

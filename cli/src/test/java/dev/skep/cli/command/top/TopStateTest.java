@@ -2,7 +2,7 @@ package dev.skep.cli.command.top;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.cli.command.base.RawTerminal.Size;
+import dev.skep.cli.command.base.InteractiveTerminal.Size;
 import dev.skep.cli.command.top.Key.Printable;
 import dev.skep.cli.command.top.Key.Special;
 import dev.skep.cli.command.top.TopScreen.Line;

@@ -1,0 +1,79 @@
+package dev.skep.cli.command.base;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.function.Consumer;
+import org.jline.terminal.Attributes;
+import org.jline.terminal.Attributes.ControlChar;
+import org.jline.terminal.Attributes.LocalFlag;
+import org.jline.terminal.Attributes.OutputFlag;
+import org.jline.terminal.Terminal;
+import org.jline.terminal.Terminal.SignalHandler;
+import org.jline.terminal.impl.ffm.FfmTerminalProvider;
+import org.jline.terminal.spi.SystemStream;
+import org.jline.terminal.spi.TerminalProvider;
+
+/** Controls the terminal on standard input through JLine. */
+public final class InteractiveTerminal {
+  /** The size of a terminal, in characters. */
+  public record Size(int rows, int columns) {}
+
+  private InteractiveTerminal() {}
+
+  /** Returns whether standard input is a terminal. */
+  public static boolean isStdinTerminal() {
+    return new FfmTerminalProvider().isSystemStream(SystemStream.Input);
+  }
+
+  /**
+   * Switches to raw mode, so that every key, including Ctrl-C, is delivered as input. JLine
+   * restores the previous settings when the result is closed or a signal terminates the process.
+   *
+   * @param onResize receives the initial size and every later change, on a dedicated thread
+   */
+  public static Terminal enterRawMode(Consumer<Size> onResize) throws IOException {
+    TerminalProvider provider = new FfmTerminalProvider();
+    SystemStream output =
+        provider.isSystemStream(SystemStream.Output) ? SystemStream.Output : SystemStream.Error;
+    // JLine's signal handling is off, because it would replace the JVM's handler for SIGINT, which
+    // runs the shutdown hooks.
+    Terminal terminal =
+        provider.sysTerminal(
+            "skep",
+            "ansi",
+            false,
+            UTF_8,
+            UTF_8,
+            UTF_8,
+            false,
+            SignalHandler.SIG_DFL,
+            false,
+            output);
+    terminal.enterRawMode();
+    // JLine's raw mode suits a line editor. Commands also need unprocessed output and blocking
+    // reads.
+    Attributes raw = terminal.getAttributes();
+    raw.setLocalFlag(LocalFlag.ISIG, false);
+    raw.setOutputFlag(OutputFlag.OPOST, false);
+    raw.setControlChar(ControlChar.VMIN, 1);
+    raw.setControlChar(ControlChar.VTIME, 0);
+    terminal.setAttributes(raw);
+    Executor reporter = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory());
+    Runnable reportSize =
+        () -> {
+          try {
+            var size = terminal.getSize();
+            reporter.execute(() -> onResize.accept(new Size(size.getRows(), size.getColumns())));
+          } catch (IllegalStateException | UncheckedIOException e) {
+            return; // The terminal is closed, or all output is redirected and has no size.
+          }
+        };
+    reportSize.run();
+    provider.registerSignal("WINCH", reportSize);
+    return terminal;
+  }
+}
