@@ -8,7 +8,7 @@ import dev.skep.api.wire.json.Tree;
 final class EngineJson {
   private EngineJson() {}
 
-  /** Parses a response, in which single quotes stand for double quotes. */
+  /** Parses a response after replacing its single quotes with double quotes. */
   static <T> T read(String json, Class<T> type) {
     try {
       return EngineModel.MAPPER.readValue(json.replace('\'', '"'), type);
