@@ -57,6 +57,7 @@ public final class ManifestBenchmark {
 
   private ManifestBenchmark() {}
 
+  @SuppressWarnings("ReturnValueIgnored") // Only the duration is measured.
   public static void main(String[] arguments) {
     String text = text();
     List<Source> sources = List.of(new Source("stack.yml", text));

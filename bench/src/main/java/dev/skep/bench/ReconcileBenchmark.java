@@ -43,7 +43,8 @@ public final class ReconcileBenchmark {
       long[] times = sorted(nanos);
       long[] cpuTimes = sorted(cpuNanos);
       MeasurementLog.recordTime(
-          "reconciliation: scale one of " + services + " services", cpuTimes[cpuTimes.length / 2]);
+          "reconciliation: scale one of " + services + " services",
+          (double) cpuTimes[cpuTimes.length / 2]);
       System.out.printf(
           "%d services: median %s, p90 %s; CPU time median %s, p90 %s%n",
           services, decile(times, 5), decile(times, 9), decile(cpuTimes, 5), decile(cpuTimes, 9));

@@ -63,8 +63,8 @@ public final class SchedulingBenchmark {
                 tasks,
                 constrained ? " with constraints" : "",
                 System.getProperty("skep.options", "default"));
-    MeasurementLog.recordTime(name + ", planning", MedianTimer.median(planningCpu));
-    MeasurementLog.recordTime(name + ", applying", MedianTimer.median(applying));
+    MeasurementLog.recordTime(name + ", planning", (double) MedianTimer.median(planningCpu));
+    MeasurementLog.recordTime(name + ", applying", (double) MedianTimer.median(applying));
     System.out.printf(
         "%d tasks on %d nodes%s: planning %s (%.0f placements/s; %s CPU time), applying %s%n",
         tasks,

@@ -30,6 +30,7 @@ public final class StateMemoryBenchmark {
    *
    * @param arguments a single argument: the number of tasks
    */
+  @SuppressWarnings("UnusedVariable") // The assignment lets the state be collected.
   public static void main(String[] arguments) throws IOException {
     int tasks = Integer.parseInt(arguments[0]);
     // Load classes and shared data up front, so that they are not attributed to the first state.

@@ -175,6 +175,7 @@ final class SyntheticCluster {
    * Returns a status built from fresh objects, as if it had been decoded from a message, so that it
    * shares no memory with other statuses.
    */
+  @SuppressWarnings("UnnecessaryStringBuilder") // Each status needs its own string.
   private static Task.Status runningStatus(Id task) {
     String container =
         CONTAINER_ID_FORMAT.formatted(

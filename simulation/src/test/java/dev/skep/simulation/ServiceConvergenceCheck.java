@@ -15,6 +15,7 @@ import dev.skep.controllers.slots.RestartRule;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -108,7 +109,7 @@ final class ServiceConvergenceCheck {
    *     a task
    */
   private void checkNodeSlots(
-      String name, ServiceSpec spec, TreeMap<SlotKey, List<Task>> slots, boolean blocked) {
+      String name, ServiceSpec spec, Map<SlotKey, List<Task>> slots, boolean blocked) {
     for (Node node : state.nodes().sorted(Comparator.comparing(Node::id)).toList()) {
       List<Task> tasks = slots.getOrDefault(SlotKey.forNode(node.id()), List.of());
       String slot = name + " on " + node.meta().name();

@@ -115,7 +115,7 @@ final class StalledRolloutInvariant implements Invariant {
   }
 
   /** Returns a description of the problem for each stalled service. */
-  private TreeMap<Id, String> problems(ClusterState state) {
+  private Map<Id, String> problems(ClusterState state) {
     TreeMap<Id, String> found = new TreeMap<>();
     state
         .services()
@@ -144,7 +144,7 @@ final class StalledRolloutInvariant implements Invariant {
     return update != null && (update.isInProgress() || update.isPaused());
   }
 
-  private static TreeMap<SlotKey, List<Task>> slots(ClusterState state, Service service) {
+  private static Map<SlotKey, List<Task>> slots(ClusterState state, Service service) {
     return state
         .tasksOfService(service.id())
         .collect(Collectors.groupingBy(Task::slotKey, TreeMap::new, Collectors.toList()));

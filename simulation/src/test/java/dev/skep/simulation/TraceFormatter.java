@@ -36,7 +36,7 @@ final class TraceFormatter {
         case Change.Created(Resource resource) ->
             trace.log(source, names -> "new " + name(names, resource));
         case Change.Updated(Task before, Task after) -> traceChanges(trace, source, before, after);
-        case Change.Updated(Node before, Node after) -> traceChanges(trace, source, before, after);
+        case Change.Updated(Node _, Node after) -> traceChanges(trace, source, after);
         case Change.Updated(Service before, Service after) ->
             trace.log(
                 source,
@@ -84,7 +84,7 @@ final class TraceFormatter {
     }
   }
 
-  private static void traceChanges(Trace trace, String source, Node before, Node after) {
+  private static void traceChanges(Trace trace, String source, Node after) {
     trace.log(
         source,
         names ->

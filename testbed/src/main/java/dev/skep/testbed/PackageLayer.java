@@ -50,7 +50,7 @@ record PackageLayer(Path directory, String name, List<String> packages) {
   private void build(String script, Path archive) {
     if (Command.find("apt-get").isEmpty()) {
       throw new TestBedException(
-          ("images with %s are built from Debian packages; run this on Debian or Ubuntu")
+          "images with %s are built from Debian packages; run this on Debian or Ubuntu"
               .formatted(String.join(", ", packages)));
     }
     System.err.println("Building an image from Debian packages: " + String.join(" ", packages));

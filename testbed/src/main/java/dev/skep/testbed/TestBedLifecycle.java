@@ -145,7 +145,7 @@ final class TestBedLifecycle {
     boolean up = isAlive(files.process());
     if (up && detached || isAlive(files.owner())) {
       throw new TestBedException(
-          ("a test bed is already running in %s; stop it first or use a different directory")
+          "a test bed is already running in %s; stop it first or use a different directory"
               .formatted(files.path()));
     }
     remove(files);

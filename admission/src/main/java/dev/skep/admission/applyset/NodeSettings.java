@@ -52,7 +52,7 @@ final class NodeSettings {
     boolean demoted = role == Node.Role.WORKER;
     if (hasDemotion && demoted) {
       throw Rejection.failedPrecondition(
-          ("cannot demote %s together with another manager; demote one manager at a time")
+          "cannot demote %s together with another manager; demote one manager at a time"
               .formatted(node.meta().name()));
     }
     hasDemotion |= demoted;

@@ -152,7 +152,7 @@ public final class ManagerAddressRules {
     return Stream.of(
         ownLoopback
             .map(endpoint ->
-                ("%s is a loopback address, so manager %s cannot use it to reach %s: %s")
+                "%s is a loopback address, so manager %s cannot use it to reach %s: %s"
                     .formatted(
                         endpoint.text(), describe(other), node.meta().name(), hint(state, node)))
             .orElseGet(() ->

@@ -34,6 +34,7 @@ record PolicySubject(ServiceSpec spec, Tree section) {
         : List.of();
   }
 
+  @SuppressWarnings("ReferenceEquality") // Unchanged values are the same instance.
   private Finding finding(Policy policy, Mismatch mismatch) {
     List<String> keys = new ArrayList<>(mismatch.path());
     Tree part = section;

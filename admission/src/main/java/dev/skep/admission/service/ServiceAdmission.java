@@ -212,7 +212,7 @@ public final class ServiceAdmission {
               .networkByName(attachment.network())
               .orElseThrow(() ->
                   Rejection.failedPrecondition(
-                      ("the previous spec of service %s uses network %s, which no longer exists")
+                      "the previous spec of service %s uses network %s, which no longer exists"
                           .formatted(previous.name(), attachment.network())));
       tx.requireUnchanged(network);
     }

@@ -116,7 +116,7 @@ final class ContainerInspection {
           .getBindings()
           .forEach((exposed, bindings) -> ports.addAll(ports(exposed, orEmpty(bindings))));
     }
-    ports.sort(Comparator.comparing(HostPort::target).thenComparing(HostPort::published));
+    ports.sort(Comparator.comparingInt(HostPort::target).thenComparingInt(HostPort::published));
     return ports;
   }
 

@@ -64,7 +64,7 @@ record HostNetworkConfig(String mode, List<PublishedPort> ports) {
     for (NetworkAttachment network : networks) {
       if (!PREDEFINED.contains(network.network())) {
         throw new RuntimeFailure.Rejected(
-            ("network %s: this node can only attach tasks to the bridge, host and none networks")
+            "network %s: this node can only attach tasks to the bridge, host and none networks"
                 .formatted(network.network()));
       }
     }

@@ -93,7 +93,7 @@ public final class WatchdogMain {
               directory, BootClock.bootId(), BootClock.system(), new CgroupKiller()::kill);
       // Load all required classes now, because an upgrade may replace the class files while the
       // process is running.
-      watchdog.killer.test("0".repeat(64));
+      var _ = watchdog.killer.test("0".repeat(64));
       while (watchdog.check()) {
         Thread.sleep(CHECK_INTERVAL_MILLIS);
       }

@@ -204,6 +204,7 @@ public final class TaskStateMachine {
         : new TaskAction.Start();
   }
 
+  @SuppressWarnings("ReferenceEquality") // IDLE is a sentinel.
   private static TaskAction hold(TaskContext context, Instant time) {
     TaskAction action =
         context.lastStatus().state() == TaskState.READY

@@ -104,6 +104,7 @@ public record ServiceSpec(
    * the specific routing mesh ports, and placement constraints. As in Swarm, changing constraints
    * moves only the tasks whose nodes no longer satisfy them.
    */
+  @SuppressWarnings("ReferenceEquality") // Identity is a fast path.
   public boolean hasSameTaskConfig(ServiceSpec other) {
     return this == other
         || (task.container().equals(other.task.container())
@@ -269,8 +270,8 @@ public record ServiceSpec(
           .filter(port -> port.mode() == PublishedPort.PublishMode.HOST)
           .sorted(
               Comparator.comparing(PublishedPort::protocol)
-                  .thenComparing(PublishedPort::target)
-                  .thenComparing(PublishedPort::published))
+                  .thenComparingInt(PublishedPort::target)
+                  .thenComparingInt(PublishedPort::published))
           .toList();
     }
 

@@ -90,7 +90,7 @@ final class PutRules {
   private static @Nullable String checkContents(Lookup state, Resource holder) {
     return holder.contents().stream().allMatch(v -> state.find(Kind.BLOB, v.blob()).isPresent())
         ? null
-        : ("%s %s refers to content that was never staged or has been garbage-collected")
+        : "%s %s refers to content that was never staged or has been garbage-collected"
             .formatted(holder.kind().displayName(), holder.meta().name());
   }
 }

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param byKind the maps, indexed by {@link Kind#ordinal()}
  */
+@SuppressWarnings("EnumOrdinal") // The ordinal is an in-memory list index.
 record ResourceMaps(List<Map<Id, Resource>> byKind) {
   static final ResourceMaps EMPTY =
       new ResourceMaps(Collections.nCopies(Kind.values().length, HashMap.empty()));

@@ -30,6 +30,7 @@ final class SortedNodes {
   /**
    * Returns the sorted view for another state's nodes, reusing this instance if they are unchanged.
    */
+  @SuppressWarnings("ReferenceEquality") // Unchanged values are the same instance.
   SortedNodes of(Map<Id, Resource> newNodes) {
     return newNodes == nodes ? this : new SortedNodes(newNodes);
   }

@@ -241,7 +241,7 @@ final class StateDraft {
   @Nullable String raiseFeatureLevel(int level) {
     if (level > ClusterState.FEATURE_LEVEL) {
       throw new UnknownFeatureException(
-          ("the cluster uses feature level %s, but this build supports only level %s")
+          "the cluster uses feature level %s, but this build supports only level %s"
               .formatted(level, ClusterState.FEATURE_LEVEL));
     }
     featureLevel = Math.max(featureLevel, level);

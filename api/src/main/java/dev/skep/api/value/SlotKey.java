@@ -30,7 +30,7 @@ public record SlotKey(int number, @Nullable Id node) implements Comparable<SlotK
   @Override
   public int compareTo(SlotKey other) {
     if (node == null || other.node == null) {
-      return node == other.node
+      return node == null && other.node == null
           ? Integer.compare(number, other.number)
           : Boolean.compare(node != null, other.node != null);
     }

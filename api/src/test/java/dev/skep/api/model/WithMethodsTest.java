@@ -61,7 +61,7 @@ class WithMethodsTest {
     try {
       return String.valueOf(component.getAccessor().invoke(instance));
     } catch (ReflectiveOperationException e) {
-      throw new AssertionError(e);
+      throw new LinkageError(e.getMessage(), e);
     }
   }
 }

@@ -53,6 +53,7 @@ class TokenBucketTest {
   }
 
   @Test
+  @SuppressWarnings("ConstantOverflow") // Like System.nanoTime, the clock wraps around.
   void longIdlePeriodDoesNotIncreaseBurst() {
     bucket.consume(START);
     long later = START + 1_000_000;

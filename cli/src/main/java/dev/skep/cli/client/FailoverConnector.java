@@ -97,7 +97,7 @@ final class FailoverConnector implements Connector {
   }
 
   private synchronized void use(Connector connector) {
-    fallback = connector == local ? Optional.empty() : Optional.of(connector);
+    fallback = connector.equals(local) ? Optional.empty() : Optional.of(connector);
   }
 
   /**
@@ -112,7 +112,7 @@ final class FailoverConnector implements Connector {
       use(connector);
       return Optional.of(channel);
     } catch (DaemonException e) {
-      reasons.add(connector == local ? 0 : reasons.size(), e.getMessage());
+      reasons.add(connector.equals(local) ? 0 : reasons.size(), e.getMessage());
       return Optional.empty();
     }
   }

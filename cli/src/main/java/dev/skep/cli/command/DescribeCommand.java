@@ -48,7 +48,7 @@ final class DescribeCommand extends ClientCommand {
         Listing.findByName(kind)
             .orElseThrow(() -> CliException.usage("unknown kind '" + kind + "': use " + KINDS));
     String singular = listing.kind();
-    if (name.isEmpty() && listing != Listing.CLUSTERS) {
+    if (name.isEmpty() && !listing.equals(Listing.CLUSTERS)) {
       throw CliException.usage("specify the name or ID of the " + singular);
     }
     String path = listing.path(name);

@@ -45,7 +45,7 @@ final class GetCommand extends ListCommand {
         manifests.add(first, name);
       }
       print(manifests.toString());
-    } else if (name.isEmpty() && first != Listing.CLUSTERS) {
+    } else if (name.isEmpty() && !first.equals(Listing.CLUSTERS)) {
       print(first, read(first.path()));
     } else {
       printObject(first, read(first.path(name)));

@@ -55,6 +55,7 @@ public final class RootCommand extends CommandGroup {
       names = {"-v", "--version"},
       versionHelp = true,
       description = "Show the version of the CLI")
+  @SuppressWarnings("UnusedVariable") // Read by picocli.
   private boolean version;
 
   RootCommand(Invocation invocation) {
@@ -127,8 +128,8 @@ public final class RootCommand extends CommandGroup {
     String[] ordered = root.moveSocketAfterCommand(arguments);
     CommandLine skep =
         root.commandLine(ordered)
-            .setOut(new PrintWriter(invocation.out(), true))
-            .setErr(new PrintWriter(invocation.err(), true))
+            .setOut(new PrintWriter(invocation.out(), true, invocation.out().charset()))
+            .setErr(new PrintWriter(invocation.err(), true, invocation.err().charset()))
             .setCaseInsensitiveEnumValuesAllowed(true)
             // Treat an argument that starts with @ literally, not as the name of an argument file.
             .setExpandAtFiles(false)

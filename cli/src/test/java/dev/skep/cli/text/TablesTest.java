@@ -199,7 +199,7 @@ class TablesTest {
             maoppi0lxvht   rjob      replicated job   0/2 (0/4 completed)    busybox:latest   \s
             nl16k0fb4o97   web       replicated       2/2                    busybox:latest   \s
             """
-                .replace("   \s\n", "   \n"));
+                .replace("    \n", "   \n"));
   }
 
   @Test

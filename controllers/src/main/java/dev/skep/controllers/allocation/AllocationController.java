@@ -11,6 +11,7 @@ import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -40,7 +41,7 @@ public final class AllocationController
           case Change.Created(Task task) -> task.isNew();
           case Change.Updated(Task before, Task after) ->
               before.holdsAddresses() != after.holdsAddresses()
-                  || (after.holdsAddresses() && before.node() != after.node());
+                  || (after.holdsAddresses() && !Objects.equals(before.node(), after.node()));
           case Change.Deleted(Task task) -> task.holdsAddresses();
           case Change.Created(Service ignored) -> true;
           case Change.Updated(Service before, Service after) ->

@@ -240,9 +240,7 @@ final class AllocationRound {
             .flatMap(network -> allocator.checkVirtualIp(network, spec).stream())
             .findFirst();
     Optional<List<PublishedPort>> numbered =
-        failure.isPresent()
-            ? Optional.empty()
-            : ports.allocate(service.id(), spec.endpoint(), existing.ports());
+        failure.isPresent() ? Optional.empty() : ports.allocate(spec.endpoint(), existing.ports());
     if (numbered.isEmpty()) {
       serviceFailures.put(service.id(), failure.orElseGet(PortPool::exhaustedMessage));
       return;
@@ -292,7 +290,7 @@ final class AllocationRound {
     List<Task> tasks =
         state
             .newTasks(service.id())
-            .sorted(BY_AGE.thenComparing(resource -> ((Task) resource).slot()))
+            .sorted(BY_AGE.thenComparingInt(resource -> ((Task) resource).slot()))
             .toList();
     Optional<String> reportedReason = Optional.empty();
     for (Task task : tasks) {

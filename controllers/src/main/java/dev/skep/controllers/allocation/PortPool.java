@@ -1,6 +1,5 @@
 package dev.skep.controllers.allocation;
 
-import dev.skep.api.Id;
 import dev.skep.api.model.ServiceSpec.Endpoint;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.state.ClusterState;
@@ -41,8 +40,7 @@ final class PortPool {
    * @return the ports with their numbers assigned, or empty if the range is exhausted, in which
    *     case nothing is allocated
    */
-  Optional<List<PublishedPort>> allocate(
-      Id service, Endpoint desired, List<PublishedPort> assigned) {
+  Optional<List<PublishedPort>> allocate(Endpoint desired, List<PublishedPort> assigned) {
     List<PublishedPort> reusable =
         new ArrayList<>(
             assigned.stream()
@@ -54,7 +52,7 @@ final class PortPool {
       Optional<PublishedPort> kept =
           reusable.stream().filter(p -> p.withPublished(0).equals(port)).findFirst();
       kept.ifPresent(reusable::remove);
-      Optional<PublishedPort> next = kept.or(() -> lowestFree(service, port, desired, taken));
+      Optional<PublishedPort> next = kept.or(() -> lowestFree(port, desired, taken));
       if (next.isEmpty()) {
         return Optional.empty();
       }
@@ -66,11 +64,10 @@ final class PortPool {
   }
 
   private Optional<PublishedPort> lowestFree(
-      Id service, PublishedPort port, Endpoint desired, Set<PublishedPort> taken) {
+      PublishedPort port, Endpoint desired, Set<PublishedPort> taken) {
     for (int portNumber = FIRST_DYNAMIC_PORT; portNumber <= LAST_DYNAMIC_PORT; portNumber++) {
       PublishedPort candidate = port.withPublished(portNumber);
-      if (isFree(service, candidate, desired)
-          && taken.stream().noneMatch(t -> isSamePort(t, candidate))) {
+      if (isFree(candidate, desired) && taken.stream().noneMatch(t -> isSamePort(t, candidate))) {
         return Optional.of(candidate);
       }
     }
@@ -81,7 +78,7 @@ final class PortPool {
     return first.protocol() == second.protocol() && first.published() == second.published();
   }
 
-  private boolean isFree(Id service, PublishedPort port, Endpoint desired) {
+  private boolean isFree(PublishedPort port, Endpoint desired) {
     return !allocatedPorts(port.protocol()).contains(port.published())
         && !desired.publishesExplicitly(port.protocol(), port.published())
         && state.ingressPortOwner(port.protocol(), port.published()).isEmpty()

@@ -78,7 +78,7 @@ final class SubnetPool {
   }
 
   private Optional<Cidr> next() {
-    long offset =
+    int offset =
         (lastAllocated.first().bits() - ingressSubnet.first().bits()) >>> (Integer.SIZE - prefix);
     Optional<Cidr> next =
         offset < WRAP_AROUND_COUNT ? allocateFrom(after(lastAllocated.last())) : Optional.empty();

@@ -48,7 +48,7 @@ final class RestartBackoff {
    */
   static String waitReason(Task last, Instant next) {
     return last.status().misconfigured()
-        ? ("back-off until %s because the engine rejected the service's configuration: %s")
+        ? "back-off until %s because the engine rejected the service's configuration: %s"
             .formatted(next.truncatedTo(ChronoUnit.SECONDS), last.status().error())
         : "";
   }

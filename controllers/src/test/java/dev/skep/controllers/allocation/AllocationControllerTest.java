@@ -14,6 +14,7 @@ import dev.skep.api.model.ServiceEndpoint;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.Task;
+import dev.skep.api.state.Change;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
@@ -110,6 +111,18 @@ class AllocationControllerTest {
       fixture.put(Task.pending(id, Samples.id(service), revision, slot, TaskState.RUNNING));
     }
     return fixture;
+  }
+
+  @Test
+  void ignoresTaskUpdateThatKeepsTheSameNode() {
+    Task task =
+        Task.pending(Samples.id("t"), Samples.id("web"), Samples.id("r"), 1, TaskState.RUNNING)
+            .withAddresses(List.of(Ipv4.parse("10.0.1.2")));
+    Task before = task.withNode(new Id(1, 2));
+    Task after = task.withNode(new Id(1, 2));
+    assertThat(after.holdsAddresses()).isTrue();
+    assertThat(ALLOCATION.affectedKeys(new Change.Updated(before, after), fixture().state()))
+        .isEmpty();
   }
 
   // ---- subnets and VNIs

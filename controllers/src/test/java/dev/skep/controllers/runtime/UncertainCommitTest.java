@@ -12,13 +12,13 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the behavior of the driver while the outcome of a transaction is unknown. */
 class UncertainCommitTest {
-  private static final StoreException OUTCOME_UNKNOWN = new StoreException.OutcomeUnknown("lost");
+  private final StoreException outcomeUnknown = new StoreException.OutcomeUnknown("lost");
 
   @Test
   void keepsRetryingTransactionWithUnknownOutcomeWhenRetriesFail() {
     List<Transaction> attempts =
         attempts(
-            new Response.Fail(OUTCOME_UNKNOWN),
+            new Response.Fail(outcomeUnknown),
             new Response.Fail(new StoreException.NoQuorum()),
             new Response.Fail(new StoreException.NotLeader("no leader")));
     assertThat(attempts).hasSize(4).containsOnly(attempts.getFirst());
@@ -28,7 +28,7 @@ class UncertainCommitTest {
   void appliesTransactionOnlyOnceWhenResponseIsLost() {
     List<Transaction> attempts =
         attempts(
-            new Response.ApplyAndFail(OUTCOME_UNKNOWN), new Response.ApplyAndFail(OUTCOME_UNKNOWN));
+            new Response.ApplyAndFail(outcomeUnknown), new Response.ApplyAndFail(outcomeUnknown));
     assertThat(attempts).hasSize(3).containsOnly(attempts.getFirst());
   }
 
@@ -41,9 +41,7 @@ class UncertainCommitTest {
   @Test
   void blocksOtherCommitsAndRetriesUntilOutcomeIsKnown() {
     Response[] lostResponses =
-        Stream.generate(() -> new Response.Fail(OUTCOME_UNKNOWN))
-            .limit(12)
-            .toArray(Response[]::new);
+        Stream.generate(() -> new Response.Fail(outcomeUnknown)).limit(12).toArray(Response[]::new);
     DriverFixture fixture =
         DriverFixture.with(
             DriverFixture.settingsWithLimits(1, 1 << 20),

@@ -94,7 +94,7 @@ public final class Profiles {
   private String missingDependencyMessage(String name, String dependency) {
     String problem = "'" + name + "' depends on '" + dependency + "', ";
     if (services.at(dependency) instanceof Mapping disabled) {
-      return ("%swhich belongs to an inactive profile; add --profile %s or set 'required: false'")
+      return "%swhich belongs to an inactive profile; add --profile %s or set 'required: false'"
           .formatted(problem, profilesOf(disabled).iterator().next());
     }
     return problem

@@ -45,22 +45,23 @@ final class MountFlag {
   }
 
   private void setValue(Field field, String value) throws InvalidValueException {
-    switch (field.key()) {
-      case "type" -> mount = mount.withType(type(value));
-      case "source", "src" -> mount = mount.withSource(value);
-      case "target", "dst", "destination" -> mount = mount.withTarget(value);
-      case "consistency" -> mount = mount.withConsistency(value.toLowerCase(Locale.ROOT));
-      case "bind-propagation" -> mount = mount.withPropagation(propagation(value));
-      case "volume-subpath" -> mount = mount.withSubpath(value);
-      case "volume-driver" -> mount = mount.withVolumeDriver(value);
-      case "volume-label" -> mount = mount.withVolumeLabels(withEntry(mount.volumeLabels(), value));
-      case "volume-opt" -> mount = mount.withVolumeOptions(withEntry(mount.volumeOptions(), value));
-      case "tmpfs-size" -> mount = mount.withTmpfsSizeBytes(ByteSize.parse(value));
-      case "tmpfs-mode" -> mount = mount.withTmpfsMode(FileMode.parse(value));
-      case "bind-nonrecursive", "bind-recursive", "image-subpath" ->
-          throw new InvalidValueException("'" + field.key() + "' is not supported; remove it");
-      default -> throw field.unexpected();
-    }
+    mount =
+        switch (field.key()) {
+          case "type" -> mount.withType(type(value));
+          case "source", "src" -> mount.withSource(value);
+          case "target", "dst", "destination" -> mount.withTarget(value);
+          case "consistency" -> mount.withConsistency(value.toLowerCase(Locale.ROOT));
+          case "bind-propagation" -> mount.withPropagation(propagation(value));
+          case "volume-subpath" -> mount.withSubpath(value);
+          case "volume-driver" -> mount.withVolumeDriver(value);
+          case "volume-label" -> mount.withVolumeLabels(withEntry(mount.volumeLabels(), value));
+          case "volume-opt" -> mount.withVolumeOptions(withEntry(mount.volumeOptions(), value));
+          case "tmpfs-size" -> mount.withTmpfsSizeBytes(ByteSize.parse(value));
+          case "tmpfs-mode" -> mount.withTmpfsMode(FileMode.parse(value));
+          case "bind-nonrecursive", "bind-recursive", "image-subpath" ->
+              throw new InvalidValueException("'" + field.key() + "' is not supported; remove it");
+          default -> throw field.unexpected();
+        };
   }
 
   private static Map<String, String> withEntry(Map<String, String> pairs, String text)

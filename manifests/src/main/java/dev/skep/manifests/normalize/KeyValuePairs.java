@@ -8,6 +8,7 @@ import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.values.GoTime;
 import java.util.LinkedHashMap;
+import java.util.Map;
 
 /**
  * Normalizes key-value pairs that are written either as a mapping or as a list of {@code KEY=value}
@@ -51,8 +52,7 @@ final class KeyValuePairs {
     return scalar.type() == Type.TIME ? GoTime.toGoString(scalar.text()) : scalar.text();
   }
 
-  private static void addPair(
-      LinkedHashMap<String, Entry> entries, Scalar item, boolean keepNulls) {
+  private static void addPair(Map<String, Entry> entries, Scalar item, boolean keepNulls) {
     int equals = item.text().indexOf('=');
     String key = equals < 0 ? item.text() : item.text().substring(0, equals);
     Scalar value =

@@ -13,6 +13,7 @@ import dev.skep.manifests.values.PortSpec;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /** Normalizes published ports to long syntax. */
 final class ServicePorts {
@@ -79,7 +80,7 @@ final class ServicePorts {
     return new Mapping(scalar.position(), entries);
   }
 
-  private static void put(LinkedHashMap<String, Entry> entries, String key, Scalar value) {
+  private static void put(Map<String, Entry> entries, String key, Scalar value) {
     entries.put(key, new Entry(value.position(), value));
   }
 }

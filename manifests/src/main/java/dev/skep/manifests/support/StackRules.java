@@ -68,7 +68,7 @@ record StackRules(String stack, Mapping file, Problems problems) {
                   if (!key.equals("external") && !key.equals("name") && !key.startsWith("x-")) {
                     problems.warning(
                         setting.key(),
-                        ("'%s' of '%s' is ignored because an external resource is not modified")
+                        "'%s' of '%s' is ignored because an external resource is not modified"
                             .formatted(key, name));
                   }
                 });
@@ -127,7 +127,7 @@ record StackRules(String stack, Mapping file, Problems problems) {
           if (!used.contains(name)) {
             problems.warning(
                 entry.key(),
-                ("'%s' in the top-level '%s' section has no effect because no service uses it")
+                "'%s' in the top-level '%s' section has no effect because no service uses it"
                     .formatted(name, section));
           }
         });

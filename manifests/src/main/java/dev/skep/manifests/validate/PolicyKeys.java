@@ -72,7 +72,7 @@ public final class PolicyKeys {
             if (rewritten || value.isEmpty() && !known.isEmpty() && !key.startsWith("x-")) {
               problems.warning(
                   rule.key(),
-                  ("services have no key '%s' at this level, so this rule has no effect%s")
+                  "services have no key '%s' at this level, so this rule has no effect%s"
                       .formatted(
                           key,
                           rewritten

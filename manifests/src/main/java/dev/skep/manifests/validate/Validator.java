@@ -87,7 +87,7 @@ public final class Validator {
           .ifPresent(text ->
               problems.warning(
                   value.position(),
-                  ("%s is converted to the string %s; to keep %s, quote the value: \"%s\"")
+                  "%s is converted to the string %s; to keep %s, quote the value: \"%s\""
                       .formatted(subject, text, value.sourceText(), value.sourceText())));
     }
   }
@@ -190,7 +190,7 @@ public final class Validator {
           } else {
             problems.error(
                 entry.key(),
-                ("name '%s' in %s can contain only letters, digits, '.', '_' and '-'")
+                "name '%s' in %s can contain only letters, digits, '.', '_' and '-'"
                     .formatted(abbreviate(name), subject));
           }
         });

@@ -19,7 +19,7 @@ final class SourceTextCheck {
     if (text.length() > Limits.MAX_CHARACTERS) {
       throw new YamlParseException(
           Position.startOf(file),
-          ("the file has %s characters, but the limit is %s; move large content into config files")
+          "the file has %s characters, but the limit is %s; move large content into config files"
               .formatted(text.length(), Limits.MAX_CHARACTERS));
     }
     int line = 1;

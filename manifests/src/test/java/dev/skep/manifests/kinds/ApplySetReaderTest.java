@@ -110,7 +110,7 @@ class ApplySetReaderTest {
                 -1,
                 "10.64.0.0/12",
                 22,
-                Duration.ofHours(720)));
+                Duration.ofDays(30)));
   }
 
   @Test

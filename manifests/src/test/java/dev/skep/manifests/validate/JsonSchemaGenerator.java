@@ -174,7 +174,7 @@ final class JsonSchemaGenerator {
         case INTEGER -> types.add(scalar.types().contains(Type.FLOAT) ? "number" : "integer");
         case BOOLEAN -> types.add("boolean");
         case NULL -> types.add("null");
-        case FLOAT -> {}
+        case FLOAT, TIME -> {}
       }
     }
     if (!editor) {

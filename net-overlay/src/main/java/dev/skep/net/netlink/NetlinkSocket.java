@@ -213,6 +213,7 @@ public final class NetlinkSocket implements AutoCloseable {
     }
   }
 
+  @SuppressWarnings("ByteBufferBackingArray") // Callers allocate the whole buffer.
   private void send(String operation, ByteBuffer message) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment copy = arena.allocate(message.capacity(), ALIGNMENT);

@@ -126,7 +126,7 @@ public final class PublishedPorts implements DataPlane {
     List<Node.Port> previous = conflictingPorts;
     List<Node.Port> current =
         conflicts.stream()
-            .sorted(Comparator.comparing(Node.Port::number).thenComparing(Node.Port::protocol))
+            .sorted(Comparator.comparingInt(Node.Port::number).thenComparing(Node.Port::protocol))
             .toList();
     for (Node.Port port : current) {
       if (!previous.contains(port)) {

@@ -54,6 +54,8 @@ record HostNetwork(
   @FunctionalInterface
   interface Factory {
     /**
+     * Opens the host network.
+     *
      * @param address the IP address or hostname that this host uses for data path traffic between
      *     nodes
      */

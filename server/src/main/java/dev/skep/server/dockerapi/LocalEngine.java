@@ -82,7 +82,7 @@ final class LocalEngine {
     return address
         .map(engine ->
             BufferedResponse.send(vertx, streamClient, engine.request(method, uri), body)
-                .<BufferedResponse>recover(_ ->
+                .recover(_ ->
                     Future.failedFuture(
                         new DockerException(
                             503,

@@ -41,6 +41,7 @@ final class ServiceJsonCache {
    * @param networks the networks whose addresses appear in the JSON
    */
   private record Entry(Service service, List<Optional<Network>> networks, String json) {
+    @SuppressWarnings("ReferenceEquality") // Unchanged values are the same instance.
     boolean isValidFor(Service current, List<Optional<Network>> currentNetworks) {
       return service == current && networks.equals(currentNetworks);
     }
@@ -51,6 +52,7 @@ final class ServiceJsonCache {
    *
    * @param includeStatus whether to include task counts, which change frequently and are not cached
    */
+  @SuppressWarnings("ReferenceEquality") // Unchanged values are the same instance.
   String list(ClusterState state, List<Service> services, boolean includeStatus) {
     Snapshot previous = load();
     List<Resource> networks = state.resources(Kind.NETWORK).toList();

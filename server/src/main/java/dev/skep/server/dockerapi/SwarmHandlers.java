@@ -26,18 +26,20 @@ final class SwarmHandlers {
   private static final int MIN_DATA_PATH_PORT = 1024;
   private static final int MAX_DATA_PATH_PORT = 49_151;
 
-  private static final DockerException AUTOLOCK_UNSUPPORTED =
-      new DockerException(
-          501,
-          DockerErrors.rpc(
-              "Unimplemented", "autolock is not supported yet; omit the autolock option"));
+  private static DockerException autolockUnsupported() {
+    return new DockerException(
+        501,
+        DockerErrors.rpc(
+            "Unimplemented", "autolock is not supported yet; omit the autolock option"));
+  }
 
-  private static final DockerException CA_CHANGE_UNSUPPORTED =
-      new DockerException(
-          501,
-          DockerErrors.rpc(
-              "Unimplemented",
-              "changing the cluster's root CA is not supported yet; omit the CA options"));
+  private static DockerException caChangeUnsupported() {
+    return new DockerException(
+        501,
+        DockerErrors.rpc(
+            "Unimplemented",
+            "changing the cluster's root CA is not supported yet; omit the CA options"));
+  }
 
   private SwarmHandlers() {}
 
@@ -64,7 +66,7 @@ final class SwarmHandlers {
                   DockerResponse.ok(new JsonObjectBuilder().put("UnlockKey", Tree.of("")).build()));
             }),
         DockerRoute.post(
-            "/swarm/unlock", _ -> CompletableFuture.failedStage(AUTOLOCK_UNSUPPORTED)));
+            "/swarm/unlock", _ -> CompletableFuture.failedStage(autolockUnsupported())));
   }
 
   private static CompletionStage<DockerResponse> inspect(DockerRequest httpRequest) {
@@ -160,11 +162,11 @@ final class SwarmHandlers {
         || !caConfig.text("SigningCAKey").isEmpty()
         || caConfig.at("ExternalCAs").isPresent()
         || number(caConfig, "ForceRotate", 0) != 0) {
-      throw CA_CHANGE_UNSUPPORTED;
+      throw caChangeUnsupported();
     }
     if (body.mappingOrEmpty("EncryptionConfig").text("AutoLockManagers").equals("true")
         || body.text("AutoLockManagers").equals("true")) {
-      throw AUTOLOCK_UNSUPPORTED;
+      throw autolockUnsupported();
     }
   }
 

@@ -56,7 +56,7 @@ public final class ControllerMetrics implements AutoCloseable {
         CounterWithCallback.builder()
             .name(name)
             .help(help)
-            .callback(callback -> callback.call(value.applyAsLong(stats)))
+            .callback(callback -> callback.call((double) value.applyAsLong(stats)))
             .build());
   }
 

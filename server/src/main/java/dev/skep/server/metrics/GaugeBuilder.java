@@ -21,6 +21,11 @@ public final class GaugeBuilder {
     this.labels = labels.clone();
   }
 
+  /** Returns a snapshot of a gauge that has a single, unlabeled count. */
+  public static GaugeSnapshot single(String name, String help, long count) {
+    return single(name, help, (double) count);
+  }
+
   /** Returns a snapshot of a gauge that has a single, unlabeled value. */
   public static GaugeSnapshot single(String name, String help, double value) {
     return new GaugeBuilder(name, help).addSeries(value).snapshot();
@@ -38,6 +43,11 @@ public final class GaugeBuilder {
             .labels(Labels.of(labels, labelValues))
             .build());
     return this;
+  }
+
+  /** Adds a series whose value is a count. */
+  public GaugeBuilder addSeries(long count, String... labelValues) {
+    return addSeries((double) count, labelValues);
   }
 
   /** Returns the snapshot of all series added so far. */

@@ -118,7 +118,7 @@ public final class StoreMetrics implements AutoCloseable {
         voters.stream()
             .filter(voter -> voter.reachability() != PeerReachability.UNREACHABLE)
             .count();
-    long majority = voters.size() / 2 + 1;
+    int majority = voters.size() / 2 + 1;
     return List.of(
         GaugeBuilder.single(
             "skep_store_managers",

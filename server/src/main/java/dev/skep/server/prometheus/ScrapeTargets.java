@@ -127,6 +127,7 @@ public final class ScrapeTargets {
    * the same node list instance until a node changes, so the cache is invalidated only when that
    * instance changes.
    */
+  @SuppressWarnings("ReferenceEquality") // Unchanged values are the same instance.
   synchronized Buffer respond(ClusterState clusterState, String port) {
     List<Node> nodes = clusterState.nodesById();
     if (nodes != cachedNodes

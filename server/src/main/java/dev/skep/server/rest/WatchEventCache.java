@@ -46,6 +46,7 @@ final class WatchEventCache {
     return text;
   }
 
+  @SuppressWarnings("ReferenceEquality") // An earlier entry can equal the last one.
   private static Buffer encode(CommitResult committed) {
     List<WatchEntry> entries = WatchEntries.of(committed);
     StringBuilder text = new StringBuilder(entries.isEmpty() ? SseEncoder.COMMENT : "");

@@ -47,6 +47,7 @@ final class PeerRequest {
       return new String(body, StandardCharsets.UTF_8);
     }
 
+    @SuppressWarnings("EnumOrdinal") // The ordinal is the wire code.
     byte[] encode() {
       return ByteBuffer.allocate(1 + body.length).put((byte) status.ordinal()).put(body).array();
     }

@@ -224,7 +224,7 @@ final class ManagerMain {
     List<Double> millis = latencies.smallMillis();
     respond(
         requestId,
-        ("%.0f ms, %d concurrent small commits, p50 %.1f ms, p99 %.1f ms, max %.1f ms")
+        "%.0f ms, %d concurrent small commits, p50 %.1f ms, p99 %.1f ms, max %.1f ms"
             .formatted(
                 latencies.largeMillis(),
                 millis.size(),

@@ -11,7 +11,7 @@ import dev.skep.api.value.Cidr;
 public record AddressBlock(Cidr range, String network) {
   /** Returns the error message for a requested subnet that overlaps another network's block. */
   public static String overlapMessage(String network, Cidr requested, AddressBlock other) {
-    return ("subnet %s of network %s overlaps with %s of network %s; choose a different subnet")
+    return "subnet %s of network %s overlaps with %s of network %s; choose a different subnet"
         .formatted(requested, network, other.range, other.network);
   }
 }

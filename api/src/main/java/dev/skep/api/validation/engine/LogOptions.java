@@ -106,7 +106,7 @@ public final class LogOptions {
     }
     return SpellingSuggester.findClosest(name, DRIVERS)
         .map(known ->
-            ("unknown log driver '%s'; did you mean '%s'? To use a plugin, specify '%s:latest'")
+            "unknown log driver '%s'; did you mean '%s'? To use a plugin, specify '%s:latest'"
                 .formatted(name, known, name));
   }
 

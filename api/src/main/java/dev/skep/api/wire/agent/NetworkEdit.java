@@ -93,6 +93,7 @@ public record NetworkEdit(int keep, int drop, List<NetworkStateLine> add) {
      * Returns whether two lines are equal. Reference equality is checked first because lists built
      * from consecutive states share most of their line instances.
      */
+    @SuppressWarnings("ReferenceEquality") // Identity is a fast path.
     private static boolean isSame(NetworkStateLine a, NetworkStateLine b) {
       return a == b || a.equals(b);
     }

@@ -146,6 +146,7 @@ public final class StoreCodec {
     return bytes;
   }
 
+  @SuppressWarnings("TypeParameterUnusedInFormals") // The reader determines the type.
   private static <T> T decode(ObjectReader reader, byte[] bytes, String description) {
     checkFormat(bytes.length == 0 ? -1 : bytes[0], description);
     try {

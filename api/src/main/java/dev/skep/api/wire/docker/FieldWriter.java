@@ -61,7 +61,7 @@ final class FieldWriter extends FieldCodec {
     List<Tree> items = new ArrayList<>();
     for (T value : values) {
       FieldWriter item = new FieldWriter();
-      mapping.apply(item, value);
+      var _ = mapping.apply(item, value);
       items.add(item.build());
     }
     object.putIfNotEmpty(key, Tree.of(items));

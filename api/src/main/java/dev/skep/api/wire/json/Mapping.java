@@ -142,6 +142,7 @@ public record Mapping(
   }
 
   /** Returns a copy with every value transformed, or this mapping if no value changes. */
+  @SuppressWarnings("ReferenceEquality") // Unchanged values are the same instance.
   public Mapping mapValues(BiFunction<String, Tree, ? extends Tree> transform) {
     LinkedHashMap<String, Entry> changed = new LinkedHashMap<>();
     entries.forEach((key, entry) -> {

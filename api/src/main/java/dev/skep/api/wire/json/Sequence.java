@@ -19,6 +19,7 @@ public record Sequence(Position position, List<Tree> items) implements Tree {
   }
 
   /** Returns a copy with every item transformed, or this sequence if no item changes. */
+  @SuppressWarnings("ReferenceEquality") // Unchanged values are the same instance.
   public Sequence mapItems(UnaryOperator<Tree> transform) {
     List<Tree> changed = items.stream().map(transform).toList();
     boolean same = IntStream.range(0, items.size()).allMatch(i -> changed.get(i) == items.get(i));

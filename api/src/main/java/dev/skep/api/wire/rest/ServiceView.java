@@ -94,8 +94,8 @@ public record ServiceView(
   /**
    * The status of a rolling update.
    *
-   * @param state {@code updating}, {@code paused}, {@code completed}, {@code rollback_started},
-   *     {@code rollback_paused}, or {@code rollback_completed}
+   * @param state {@code "updating"}, {@code "paused"}, {@code "completed"}, {@code
+   *     "rollback_started"}, {@code "rollback_paused"}, or {@code "rollback_completed"}
    * @param startedAt the time at which the update started
    * @param completedAt the time at which the update completed, or null if it has not completed
    * @param message a status message, for example {@code update completed}

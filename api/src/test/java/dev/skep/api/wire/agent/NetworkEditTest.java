@@ -64,6 +64,7 @@ class NetworkEditTest {
             .toList());
   }
 
+  @SuppressWarnings("EnumOrdinal") // Any state will do.
   private static Backend.State state(Random random) {
     return Backend.State.values()[random.nextInt(3)];
   }

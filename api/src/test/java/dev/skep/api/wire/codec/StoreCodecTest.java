@@ -287,7 +287,7 @@ class StoreCodecTest {
       byte[] bytes = StoreCodec.encode(entry);
       assertThat(StoreCodec.decodeEntry(bytes)).isEqualTo(entry);
       assertThat(new String(bytes, StandardCharsets.ISO_8859_1).contains("securityOptions"))
-          .isEqualTo(spec == withOptions);
+          .isEqualTo(spec.equals(withOptions));
     }
   }
 

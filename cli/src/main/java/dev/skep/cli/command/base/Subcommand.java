@@ -11,6 +11,7 @@ public abstract class Subcommand {
       names = {"-h", "--help"},
       usageHelp = true,
       description = "Show help for this command")
+  @SuppressWarnings("UnusedVariable") // Read by picocli.
   private boolean help;
 
   public Invocation invocation() {

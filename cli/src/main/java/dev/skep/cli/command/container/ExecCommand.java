@@ -178,7 +178,7 @@ public final class ExecCommand extends ClientCommand implements DynamicOptions {
       if (attempt == MAX_EXIT_POLLS) {
         throw new CliException(
             ExitCode.UNREACHABLE,
-            ("the connection was closed, but the command is still running in %s on %s")
+            "the connection was closed, but the command is still running in %s on %s"
                 .formatted(task.name(), task.node()));
       }
       invocation().sleeper().sleep(POLL_INTERVAL);

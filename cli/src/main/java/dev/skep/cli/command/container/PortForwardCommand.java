@@ -114,7 +114,7 @@ public final class PortForwardCommand extends ClientCommand {
         return server;
       } catch (IOException e) {
         throw CliException.failed(
-            ("cannot listen on 127.0.0.1:%d: %s; choose another port, or use 0 for any free port")
+            "cannot listen on 127.0.0.1:%d: %s; choose another port, or use 0 for any free port"
                 .formatted(port, e.getMessage()));
       }
     }
@@ -125,7 +125,7 @@ public final class PortForwardCommand extends ClientCommand {
         try {
           socket.close();
         } catch (IOException e) {
-          continue; // The socket is released when the process exits.
+          // The socket is released when the process exits.
         }
       }
     }

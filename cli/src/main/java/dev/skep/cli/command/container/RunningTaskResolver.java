@@ -83,7 +83,7 @@ final class RunningTaskResolver {
         .filter(task -> task.state().equals(RUNNING))
         .sorted(
             Comparator.comparing((TaskView task) -> !task.desired().equals(RUNNING))
-                .thenComparing(TaskView::slot)
+                .thenComparingInt(TaskView::slot)
                 .thenComparing(TaskView::node))
         .toList();
   }

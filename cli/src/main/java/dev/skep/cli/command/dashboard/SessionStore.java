@@ -1,5 +1,6 @@
 package dev.skep.cli.command.dashboard;
 
+import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.time.Instant;
@@ -85,7 +86,10 @@ final class SessionStore {
     Instant now = clock.instant();
     secrets.values().removeIf(expiresAt -> !expiresAt.isAfter(now));
     return secrets.entrySet().stream()
-        .filter(entry -> MessageDigest.isEqual(entry.getKey().getBytes(), candidate.getBytes()))
+        .filter(entry ->
+            MessageDigest.isEqual(
+                entry.getKey().getBytes(StandardCharsets.UTF_8),
+                candidate.getBytes(StandardCharsets.UTF_8)))
         .map(Map.Entry::getValue)
         .findFirst();
   }

@@ -64,14 +64,14 @@ public final class ManifestExporter {
   /** Adds all objects of a kind, except those that belong to a stack. */
   public void addAll(Listing<?> listing) {
     List<Tree> objects =
-        listing == Listing.CLUSTERS
+        listing.equals(Listing.CLUSTERS)
             ? List.of(fetch.apply(listing.path("")))
             : fetch.apply(listing.path()).items().stream()
                 .filter(object -> object.at("stack").text().isEmpty())
                 .toList();
     Set<String> duplicateHostnames = duplicateHostnames(objects);
     for (Tree object : objects) {
-      boolean listHasDetails = listing != Listing.CONFIGS && listing != Listing.STACKS;
+      boolean listHasDetails = !listing.equals(Listing.CONFIGS) && !listing.equals(Listing.STACKS);
       Tree detail = listHasDetails ? object : fetch.apply(listing.path(object.at("name").text()));
       documents.add(document(listing, object, detail, duplicateHostnames));
     }

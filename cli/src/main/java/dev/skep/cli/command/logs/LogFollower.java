@@ -133,7 +133,7 @@ final class LogFollower {
     } else if (now.isAfter(disconnectedSince.get().plus(RECONNECT_TIMEOUT))) {
       throw new CliException(
           ExitCode.UNREACHABLE,
-          ("skepd at %s is still unreachable; resume on another manager with --since %s")
+          "skepd at %s is still unreachable; resume on another manager with --since %s"
               .formatted(daemon.socket(), resumePoint()));
     }
     invocation.sleeper().sleep(RECONNECT_DELAY);
@@ -174,7 +174,7 @@ final class LogFollower {
     formatter
         .format(line)
         .ifPresent(formatted -> out.print(line.partial() ? formatted : formatted + "\n"));
-    if (out == invocation.err()) {
+    if (out.equals(invocation.err())) {
       out.flush();
     }
   }

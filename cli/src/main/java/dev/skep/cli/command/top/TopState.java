@@ -34,6 +34,8 @@ record TopState(
     NAME('a', Comparator.comparing(Row::name));
 
     private final char key;
+
+    @SuppressWarnings("ImmutableEnumChecker") // The comparators are stateless.
     private final Comparator<Row> comparator;
 
     SortOrder(char key, Comparator<Row> comparator) {

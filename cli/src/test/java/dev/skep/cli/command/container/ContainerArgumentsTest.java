@@ -123,6 +123,7 @@ class ContainerArgumentsTest {
   @Test
   void closesContainerConnectionWhenClientResets() {
     AtomicBoolean closed = new AtomicBoolean();
+    @SuppressWarnings("InputStreamSlowMultibyteRead") // The first read fails.
     InputStream reset =
         new InputStream() {
           @Override

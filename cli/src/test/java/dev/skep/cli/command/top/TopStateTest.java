@@ -48,8 +48,8 @@ class TopStateTest {
 
   private static TopState type(TopState top, String text) {
     TopState state = top;
-    for (char letter : text.toCharArray()) {
-      state = state.handleKey(new Printable(letter), SNAPSHOT);
+    for (int i = 0; i < text.length(); i++) {
+      state = state.handleKey(new Printable(text.charAt(i)), SNAPSHOT);
     }
     return state;
   }

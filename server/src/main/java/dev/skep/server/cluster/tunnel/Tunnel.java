@@ -118,6 +118,7 @@ public final class Tunnel {
     }
 
     /** Inserts this handler before the last one and removes all other handlers except for TLS. */
+    @SuppressWarnings("ReferenceEquality") // Compares instances, not values.
     void install(ChannelHandlerContext last) {
       last.pipeline().addBefore(last.name(), null, this);
       // Removing the HTTP decoder releases any bytes that it has buffered beyond the request.

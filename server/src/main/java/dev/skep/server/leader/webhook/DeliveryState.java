@@ -77,7 +77,7 @@ record DeliveryState(
             "notifications",
             notification,
             "EventsLost",
-            ("up to %s events were dropped from the history before they could be sent")
+            "up to %s events were dropped from the history before they could be sent"
                 .formatted(last - notification.lastSentEvent()))
         .committed(last, oldest.revision(), oldest.at());
   }

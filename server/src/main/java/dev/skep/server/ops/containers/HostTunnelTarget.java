@@ -87,6 +87,7 @@ public final class HostTunnelTarget implements TunnelTarget {
     }
   }
 
+  @SuppressWarnings("AddressSelection") // The address is a literal, not a hostname.
   private static CompletionStage<Channel> connect(SocketChannel socket, int port, EventLoop loop) {
     CompletableFuture<Channel> result = new CompletableFuture<>();
     ChannelFuture connectFuture =

@@ -113,7 +113,7 @@ final class WatchSummaries {
   private static void describeManager(
       Node.@Nullable Manager before, Node.@Nullable Manager after, List<String> parts) {
     if (before == null || after == null || !before.hasSameAddresses(after)) {
-      addIf(parts, before != after, "manager addresses");
+      addIf(parts, before != null || after != null, "manager addresses");
     } else {
       addIf(
           parts,

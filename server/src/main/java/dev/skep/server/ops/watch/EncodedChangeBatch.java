@@ -21,6 +21,7 @@ import java.util.zip.Deflater;
 public record EncodedChangeBatch(Revision lastRevision, Buffer text, Buffer compressed) {
   private static final int BLOCK_BYTES = 16 * 1024;
 
+  @SuppressWarnings("ReferenceEquality") // An earlier event can equal the last one.
   static EncodedChangeBatch of(ChangeBatch batch) {
     List<ViewChange> objects = ViewChanges.of(batch.state(), batch.objects());
     List<WatchEntry> events = batch.events().stream().map(WatchEntries::of).toList();

@@ -120,6 +120,7 @@ public final class ObjectFeed {
     });
   }
 
+  @SuppressWarnings("ReferenceEquality") // Compares instances, not values.
   private void listen(Store store) {
     Source current = source;
     if (current != null && current.store() == store) {
@@ -143,6 +144,7 @@ public final class ObjectFeed {
    * Handles the end of the store subscription. After a compaction, the feed subscribes again, and
    * each client is notified individually that it must reload its lists.
    */
+  @SuppressWarnings("ReferenceEquality") // Compares instances, not values.
   private void onSourceEnded(Source endedSource, @Nullable Throwable failure) {
     if (source != endedSource) {
       return;

@@ -201,6 +201,7 @@ public final class Proposer {
    * Ends the session and fails any partially sent large command, because its remaining fragments
    * can no longer be sent.
    */
+  @SuppressWarnings("ReferenceEquality") // Compares instances, not values.
   private void endSession() {
     drained = false;
     session = null;
@@ -278,6 +279,7 @@ public final class Proposer {
     return fragmented;
   }
 
+  @SuppressWarnings("ReferenceEquality") // Compares instances, not values.
   private void send(Session current, InFlightBatch batch) {
     drained = false;
     byte[] entry = batch.entries().remove();
@@ -295,6 +297,7 @@ public final class Proposer {
             executor);
   }
 
+  @SuppressWarnings("ReferenceEquality") // Compares instances, not values.
   private void onAppendCompleted(
       Session current,
       InFlightBatch batch,

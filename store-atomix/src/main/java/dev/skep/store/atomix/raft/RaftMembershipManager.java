@@ -111,12 +111,13 @@ final class RaftMembershipManager {
    * it, so this method does. In addition, a reader at the end of a segment fails when that segment
    * is deleted. Calling {@code hasNext} advances it to the next segment before that happens.
    */
+  @SuppressWarnings("ReferenceEquality") // Compares instances, not values.
   void maintainLogReaders() {
     Map<MemberId, RaftLogReader> current = new HashMap<>();
     for (RaftMemberContext state : raft.getCluster().getRemoteMemberStates()) {
       current.put(state.getMember().memberId(), state.getLogReader());
       if (raft.getRole() == RaftServer.Role.LEADER) {
-        state.getLogReader().hasNext();
+        var _ = state.getLogReader().hasNext();
       }
     }
     readers.forEach((id, reader) -> {

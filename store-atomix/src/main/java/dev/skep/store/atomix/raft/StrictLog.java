@@ -154,6 +154,7 @@ final class StrictLog {
    *
    * @param previousEnd the write position before the truncation
    */
+  @SuppressWarnings("ReferenceEquality") // Compares instances, not values.
   void zeroTruncatedTail(WritePosition previousEnd) {
     JournalSegment<RaftLogEntry> segment = current();
     try {

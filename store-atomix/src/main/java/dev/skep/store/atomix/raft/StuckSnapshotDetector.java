@@ -23,6 +23,7 @@ final class StuckSnapshotDetector {
    * @param inProgress an object whose identity represents the snapshot in progress, or null if
    *     there is none
    */
+  @SuppressWarnings("ReferenceEquality") // Compares instances, not values.
   boolean isStuck(@Nullable Object inProgress, long nowNanos) {
     if (inProgress != tracked) {
       tracked = inProgress;

@@ -49,7 +49,8 @@ public record SnapshotFile(Path path, long index) {
   /** Returns the state files that the snapshot refers to, or empty if the snapshot is corrupt. */
   Optional<SnapshotChain> chain() throws IOException {
     long end =
-        CONTENT_POSITION + read(LENGTH_POSITION, Integer.BYTES).map(b -> b.getInt(0)).orElse(0);
+        (long) CONTENT_POSITION
+            + read(LENGTH_POSITION, Integer.BYTES).map(b -> b.getInt(0)).orElse(0);
     long stateEnd = end - SnapshotContent.TRAILER_BYTES;
     Optional<ByteBuffer> trailer = read(stateEnd, SnapshotContent.TRAILER_BYTES);
     if (trailer.isEmpty()

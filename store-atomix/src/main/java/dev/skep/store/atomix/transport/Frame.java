@@ -35,6 +35,7 @@ record Frame(Type type, long id, byte kind, byte[] body) {
     return new String(body, StandardCharsets.UTF_8);
   }
 
+  @SuppressWarnings("EnumOrdinal") // The ordinal is the wire code.
   ChannelFuture writeTo(Channel channel) {
     ByteBuf buffer = channel.alloc().buffer(HEADER_BYTES + body.length);
     buffer.writeByte(type.ordinal()).writeLong(id).writeByte(kind).writeBytes(body);

@@ -71,7 +71,7 @@ final class SafetyChecker {
     for (int i = 0; i < acknowledged && committed.get(i).term < term; i++) {
       if (!committed.get(i).entry.equals(manager.store.at(i + 1))) {
         throw new InvariantViolation(
-            ("%s is the leader in term %d with %s at index %d, but %s was acknowledged")
+            "%s is the leader in term %d with %s at index %d, but %s was acknowledged"
                 .formatted(manager, term, manager.store.at(i + 1), i + 1, committed.get(i).entry));
       }
     }

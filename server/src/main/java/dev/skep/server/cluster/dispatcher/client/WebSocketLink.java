@@ -133,6 +133,7 @@ final class WebSocketLink implements ManagerLink {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // WOKEN is a sentinel.
   public Optional<Event> next(Duration timeout) throws InterruptedException {
     Optional<Event> event =
         Optional.ofNullable(events.poll(timeout.toNanos(), TimeUnit.NANOSECONDS));

@@ -130,6 +130,7 @@ public record SnapshotTransfer(
     }
   }
 
+  @SuppressWarnings("ByteBufferBackingArray") // Callers allocate the whole buffer.
   private byte[] request(String peer, byte kind, ByteBuffer body)
       throws IOException, InterruptedException {
     try {
