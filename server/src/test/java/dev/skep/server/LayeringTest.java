@@ -37,6 +37,11 @@ class LayeringTest {
           .withImportOption(location -> !location.contains("-tests.jar"))
           .importPackages("dev.skep");
 
+  private static final Pattern CLIENT_FACTORY =
+      Pattern.compile(
+          "Vertx\\.(create\\w+Client|httpClientBuilder)|\\.Bootstrap\\.<init>|\\.SocketChannel\\.open"
+              + "|java\\.net\\.(http\\.HttpClient\\.new|Socket\\.<init>)");
+
   private static void assertDependsOnlyOn(String layer, String... allowed) {
     String[] packages = new String[allowed.length + 5];
     System.arraycopy(allowed, 0, packages, 0, allowed.length);
@@ -182,6 +187,7 @@ class LayeringTest {
     assertDependsOnlyOn(
         "dev.skep.server",
         "dev.skep..",
+        "com.github.dockerjava.api..",
         "io.vertx..",
         "io.netty..",
         "org.bouncycastle..",
@@ -199,6 +205,34 @@ class LayeringTest {
         .should()
         .dependOnClassesThat()
         .resideInAPackage("dev.skep.server..")
+        .check(SKEP);
+  }
+
+  /**
+   * Code outside the byte-level proxy reaches an engine only through {@code DockerEngine}. The
+   * exempt classes connect to other daemons, webhook receivers, or container ports.
+   */
+  @Test
+  void daemonHasOneEngineClient() {
+    noClasses()
+        .that()
+        .resideInAnyPackage("dev.skep.server..", "dev.skep.agent..")
+        .and()
+        .resideOutsideOfPackages("dev.skep.server.engineproxy", "dev.skep.server.cluster..")
+        .and()
+        .haveNameNotMatching(".*\\.(ClusterUsage|WebhookClient|HostTunnelTarget|UnixListener)")
+        .should()
+        .callCodeUnitWhere(
+            DescribedPredicate.describe(
+                "creates an HTTP or socket client",
+                call -> CLIENT_FACTORY.matcher(call.getTarget().getFullName()).find()))
+        .check(SKEP);
+    noClasses()
+        .that()
+        .haveNameNotMatching(".*\\.DockerEngine")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("com.github.dockerjava.zerodep..")
         .check(SKEP);
   }
 

@@ -193,6 +193,20 @@ public final class DockerEngine implements AutoCloseable {
     }
   }
 
+  /**
+   * Sends a GET request and reads the response body undecoded until it ends, without a timeout. Use
+   * this method for logs. docker-java's log command needs a platform thread per stream, loses frame
+   * boundaries, and accepts only whole seconds as the start time.
+   *
+   * @param uri the URL-encoded path and query
+   * @param onOpened called once the engine has accepted the request
+   * @param consumer called with each chunk of at most 8 KiB; nothing more is read while it blocks
+   */
+  public void download(String uri, Runnable onOpened, Consumer<byte[]> consumer)
+      throws RuntimeFailure {
+    call(NO_IDLE_TIMEOUT, exchange -> exchange.download(uri, onOpened, consumer));
+  }
+
   private static final class StreamCallback<T> implements ResultCallback<T> {
     private final EngineExchange exchange;
     private final Runnable onOpened;

@@ -25,8 +25,15 @@ public final class EngineApiException extends IOException {
    * Returns the HTTP status that caused a failure, or 0 if the failure did not come from an engine
    * response.
    */
-  public static int statusOf(RuntimeFailure.Rejected failure) {
+  public static int statusOf(RuntimeFailure failure) {
     return failure.getCause() instanceof EngineApiException apiError ? apiError.status : 0;
+  }
+
+  /** Returns the message of the error response that caused a failure, or else the failure's own. */
+  public static String messageOf(RuntimeFailure failure) {
+    return failure.getCause() instanceof EngineApiException apiError
+        ? String.valueOf(apiError.getMessage())
+        : failure.message();
   }
 
   /** Returns whether the response is a server error (5xx). */

@@ -16,6 +16,7 @@ import java.io.UncheckedIOException;
 import java.net.ProtocolException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -23,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.function.Consumer;
 
 /**
  * The transport for a single engine call. Closing it cancels the call at any stage, whereas
@@ -30,6 +32,8 @@ import java.util.concurrent.FutureTask;
  * of the response and turns an error response into an {@link EngineApiException}.
  */
 final class EngineExchange implements DockerHttpClient {
+  private static final int CHUNK_BYTES = 8 * 1024;
+
   private final EngineClientConfig config;
   private final DockerHttpClient pool;
   private final int maxBytes;
@@ -71,6 +75,23 @@ final class EngineExchange implements DockerHttpClient {
     }
     try (Response response = execute(request.build())) {
       return config.getObjectMapper().readValue(response.getBody(), type);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Passes a response body of any length to a consumer, and returns its size in bytes. */
+  long download(String uri, Runnable onOpened, Consumer<byte[]> consumer) {
+    try (Response response =
+        execute(Request.builder().method(Request.Method.GET).path(uri).build())) {
+      onOpened.run();
+      byte[] buffer = new byte[CHUNK_BYTES];
+      long size = 0;
+      for (int count; (count = response.getBody().read(buffer)) >= 0; size += count) {
+        resetSizeLimit();
+        consumer.accept(Arrays.copyOf(buffer, count));
+      }
+      return size;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

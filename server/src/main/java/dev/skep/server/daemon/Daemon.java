@@ -101,7 +101,7 @@ final class Daemon implements AutoCloseable {
                   settings.raftListen(),
                   engineMonitor,
                   runtimes.agents(),
-                  new HostTunnelTarget(vertx, runtimes.engineAddress(), daemonAddress),
+                  new HostTunnelTarget(runtimes.engineAddress(), daemonAddress),
                   this::serve,
                   rejections,
                   metrics,
@@ -127,11 +127,7 @@ final class Daemon implements AutoCloseable {
       resources.push(daemons);
       ImageLookup images = runtimes.images();
       resources.push(images);
-      ClusterLogs logs =
-          new ClusterLogs(
-              vertx,
-              id -> engines.addressOf(id).thenApply(EngineAddress::toVertx),
-              InstantSource.system());
+      ClusterLogs logs = new ClusterLogs(vertx, engines::addressOf, InstantSource.system());
       NodeEndpoints endpoints =
           new NodeEndpoints(engines::addressOf, daemons::addressOf, runtimes.engineAddress());
       Operations ops = Operations.of(vertx, node, images, logs, endpoints, InstantSource.system());

@@ -5,6 +5,7 @@ import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineProxy;
+import dev.skep.server.engineproxy.EngineRelay;
 import dev.skep.server.http.Authentication;
 import dev.skep.server.httpclient.BufferedResponse;
 import dev.skep.server.ops.Authorizer;
@@ -38,8 +39,9 @@ public final class DockerApi implements AutoCloseable {
 
   private final Vertx vertx;
   private final Operations ops;
-  private final LocalEngine engine;
+  private final EngineRelay engine;
   private final EngineProxy proxy;
+  private final NetworkIdMap.History networkIds = new NetworkIdMap.History();
   private final ServiceJsonCache serviceJsonCache = new ServiceJsonCache();
 
   /**
@@ -50,7 +52,7 @@ public final class DockerApi implements AutoCloseable {
   public DockerApi(Vertx vertx, Operations ops, Optional<EngineAddress> engine) {
     this.vertx = vertx;
     this.ops = ops;
-    this.engine = new LocalEngine(vertx, engine);
+    this.engine = new EngineRelay(vertx, engine, message -> new DockerException(503, message));
     this.proxy = new EngineProxy(Optional.empty());
   }
 
@@ -107,7 +109,7 @@ public final class DockerApi implements AutoCloseable {
   }
 
   private DockerRequest request(RoutingContext context) {
-    return new DockerRequest(context, ops, engine, serviceJsonCache);
+    return new DockerRequest(context, ops, engine, networkIds, serviceJsonCache);
   }
 
   private void passThrough(RoutingContext context) {

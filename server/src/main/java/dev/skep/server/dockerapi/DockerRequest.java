@@ -10,6 +10,7 @@ import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.engineproxy.EngineProxy;
+import dev.skep.server.engineproxy.EngineRelay;
 import dev.skep.server.http.Authentication;
 import dev.skep.server.httpclient.BufferedResponse;
 import dev.skep.server.ops.Authorizer;
@@ -38,18 +39,21 @@ final class DockerRequest {
   private final RoutingContext context;
   private final Operations ops;
   private final Principal principal;
-  private final LocalEngine engine;
+  private final EngineRelay engine;
+  private final NetworkIdMap.History networkIds;
   private final ServiceJsonCache serviceJsonCache;
 
   DockerRequest(
       RoutingContext context,
       Operations ops,
-      LocalEngine engine,
+      EngineRelay engine,
+      NetworkIdMap.History networkIds,
       ServiceJsonCache serviceJsonCache) {
     this.context = context;
     this.ops = ops;
     this.principal = Authentication.principalOf(context.request());
     this.engine = engine;
+    this.networkIds = networkIds;
     this.serviceJsonCache = serviceJsonCache;
   }
 
@@ -60,7 +64,7 @@ final class DockerRequest {
 
   /** Fetches the mapping between cluster networks and the local engine's networks. */
   CompletionStage<NetworkIdMap> fetchNetworkIds() {
-    return NetworkIdMap.fetch(engine);
+    return NetworkIdMap.fetch(engine, networkIds);
   }
 
   /** Returns a stage that completes after a short delay, for use between polling attempts. */

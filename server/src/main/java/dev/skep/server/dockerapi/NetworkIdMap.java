@@ -2,11 +2,13 @@ package dev.skep.server.dockerapi;
 
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.server.engineproxy.EngineRelay;
 import dev.skep.server.httpclient.BufferedResponse;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -38,6 +40,23 @@ record NetworkIdMap(
 
   private static final int ENGINE_ID_LENGTH = 64;
 
+  /** The engine IDs of recently seen cluster networks. */
+  static final class History {
+    /** Maximum number of retained IDs. This is far more than a host has at any one time. */
+    private static final int MAX_IDS = 4_096;
+
+    private final LinkedHashMap<String, String> clusterIds = new LinkedHashMap<>();
+
+    /** Records engine IDs by cluster ID, and returns all retained cluster IDs by engine ID. */
+    synchronized Map<String, String> add(Map<String, String> engineIds) {
+      engineIds.forEach((cluster, engine) -> clusterIds.put(engine, cluster));
+      while (clusterIds.size() > MAX_IDS) {
+        clusterIds.pollFirstEntry();
+      }
+      return Map.copyOf(clusterIds);
+    }
+  }
+
   /** Returns whether an engine network implements a cluster network. */
   static boolean isManaged(Tree network) {
     return network.at("Labels").at(LABEL).isPresent();
@@ -59,7 +78,7 @@ record NetworkIdMap(
   /**
    * Builds the map from the engine's current networks. It is empty if the engine does not respond.
    */
-  static CompletionStage<NetworkIdMap> fetch(LocalEngine engine) {
+  static CompletionStage<NetworkIdMap> fetch(EngineRelay engine, History history) {
     return engine
         .send(HttpMethod.GET, "/networks", Buffer.buffer())
         .thenApply(NetworkIdMap::parseNetworks)
@@ -78,7 +97,7 @@ record NetworkIdMap(
             }
           }
           return new NetworkIdMap(
-              managedNetworks, engineIds, localNetworks, engine.cacheNetworkIds(engineIds));
+              managedNetworks, engineIds, localNetworks, history.add(engineIds));
         });
   }
 

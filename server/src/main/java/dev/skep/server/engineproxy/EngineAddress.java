@@ -9,6 +9,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URI;
 import java.net.UnixDomainSocketAddress;
+import java.nio.file.Path;
 
 /**
  * The address of a Docker Engine API endpoint.
@@ -39,6 +40,14 @@ public record EngineAddress(String text, SocketAddress socket) {
           throw new IllegalArgumentException(
               "invalid engine address '" + text + "': use unix://PATH or tcp://HOST:PORT");
     };
+  }
+
+  /** Returns this address as a {@code unix} or {@code tcp} URI, with an explicit port. */
+  public String toUri() {
+    var address = toVertx();
+    return address.isDomainSocket()
+        ? "unix://" + Path.of(address.path()).toUri().getRawPath()
+        : "tcp://" + address.host() + ":" + address.port();
   }
 
   /** Converts this address to a Vert.x socket address. */

@@ -29,14 +29,12 @@ public final class ContainerOperations {
 
   private final Authorizer authorizer;
   private final NodeEndpoints endpoints;
-  private final EngineExecClient execClient;
   private final TerminalHangup terminalHangup;
 
   ContainerOperations(Authorizer authorizer, Vertx vertx, NodeEndpoints endpoints) {
     this.authorizer = authorizer;
     this.endpoints = endpoints;
-    this.execClient = new EngineExecClient(vertx);
-    this.terminalHangup = new TerminalHangup(vertx, execClient);
+    this.terminalHangup = new TerminalHangup(vertx);
   }
 
   /** A container's ID, and the address of the engine that runs it. */
@@ -48,13 +46,13 @@ public final class ContainerOperations {
     TaskContainer container =
         audited(principal, task, "exec " + String.join(" ", request.command()));
     return engineOf(container)
-        .thenCompose(engine -> execClient.createExec(engine, container.id(), request));
+        .thenCompose(engine -> EngineExecClient.createExec(engine, container.id(), request));
   }
 
   /** Returns the status of an exec instance. */
   public CompletionStage<ExecView> inspectExec(Principal principal, String task, String exec) {
     return engineOf(container(principal, task))
-        .thenCompose(engine -> execClient.inspectExec(engine, exec));
+        .thenCompose(engine -> EngineExecClient.inspectExec(engine, exec));
   }
 
   /** Returns the address of the daemon that starts a task's exec instances. */

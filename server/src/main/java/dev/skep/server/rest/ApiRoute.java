@@ -1,6 +1,7 @@
 package dev.skep.server.rest;
 
 import dev.skep.api.state.ClusterState;
+import dev.skep.server.engineproxy.BrowserTerminal;
 import dev.skep.server.engineproxy.EngineProxy;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;

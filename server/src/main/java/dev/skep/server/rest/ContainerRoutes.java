@@ -1,6 +1,7 @@
 package dev.skep.server.rest;
 
 import dev.skep.api.wire.rest.ExecRequest;
+import dev.skep.server.engineproxy.BrowserTerminal;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.http.HttpExchanges;
 import dev.skep.server.ops.ContainerOperations;
@@ -85,7 +86,7 @@ final class ContainerRoutes {
    * Returns the URL path for starting an exec instance through a node's daemon. The request goes
    * through that daemon because only the daemon can terminate the process later.
    */
-  static String startExecPath(String execId) {
+  private static String startExecPath(String execId) {
     return NativeApi.PREFIX + "/node/exec/" + execId + "/start";
   }
 
@@ -123,7 +124,8 @@ final class ContainerRoutes {
         .request()
         .toWebSocket()
         .onFailure(context.routing()::fail)
-        .onSuccess(browser -> sources.terminals().attach(browser, daemon, execId, size));
+        .onSuccess(
+            browser -> sources.terminals().attach(browser, daemon, startExecPath(execId), size));
   }
 
   private static void forwardPort(RequestContext context) {

@@ -3,6 +3,7 @@ package dev.skep.server.rest;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.server.engineproxy.BrowserTerminal;
 import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.server.http.Authentication;
 import dev.skep.server.http.EventStreams;

@@ -16,7 +16,6 @@ import dev.skep.server.rest.NativeApi;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.http.HttpServer;
-import io.vertx.core.net.SocketAddress;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.io.IOException;
@@ -59,7 +58,7 @@ final class DashboardFixture implements AutoCloseable {
     Router engineRouter = Router.router(vertx);
     containers.addTo(engineRouter);
     UnixListener.listen(vertx, engine, engineRouter::handle).await();
-    SocketAddress address = SocketAddress.domainSocketAddress(engine.toString());
+    EngineAddress address = EngineAddress.parse("unix://" + engine);
     ClusterLogs logs =
         new ClusterLogs(
             vertx, _ -> CompletableFuture.completedStage(address), InstantSource.system());

@@ -70,7 +70,7 @@ final class DockerClient implements AutoCloseable {
             vertx,
             node ->
                 node.equals(InMemoryManager.SELF)
-                    ? CompletableFuture.completedStage(address.toVertx())
+                    ? CompletableFuture.completedStage(address)
                     : CompletableFuture.failedStage(
                         new IllegalStateException("node is unreachable")),
             InstantSource.system());

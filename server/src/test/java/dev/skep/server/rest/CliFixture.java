@@ -14,7 +14,6 @@ import dev.skep.server.ops.logs.FakeLogsEngine;
 import dev.skep.testbed.process.ExecResult;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
-import io.vertx.core.net.SocketAddress;
 import io.vertx.ext.web.Router;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -52,9 +51,7 @@ final class CliFixture implements AutoCloseable {
     ClusterLogs logs =
         new ClusterLogs(
             vertx,
-            _ ->
-                CompletableFuture.completedStage(
-                    SocketAddress.domainSocketAddress(address.toString())),
+            _ -> CompletableFuture.completedStage(EngineAddress.parse("unix://" + address)),
             InstantSource.system());
     Router router =
         new NativeApi(vertx, manager.operations(vertx, images, logs, this::daemon)).router();

@@ -1,110 +1,96 @@
 package dev.skep.server.ops.containers;
 
+import static java.lang.Boolean.TRUE;
+import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
+
+import com.github.dockerjava.api.DockerClient;
+import com.github.dockerjava.api.command.SyncDockerCmd;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
-import dev.skep.api.wire.codec.ApiCodec;
-import dev.skep.api.wire.json.JsonReader;
-import dev.skep.api.wire.json.Tree;
+import dev.skep.agent.docker.DockerEngine;
+import dev.skep.agent.docker.EngineApiException;
+import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.wire.rest.ExecRequest;
 import dev.skep.api.wire.rest.ExecView;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
-import dev.skep.server.httpclient.BufferedResponse;
-import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpClientAgent;
-import io.vertx.core.http.HttpMethod;
-import java.util.Map;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
-/** A client for the exec endpoints of the Docker Engine API. */
+/** Runs the exec commands of the engine client without blocking the caller. */
 public final class EngineExecClient {
   /** Timeout for engine requests. A busy engine can take several seconds to respond. */
-  private static final long REQUEST_TIMEOUT_MILLIS = 30_000;
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  private static final int UNAVAILABLE = 503;
-
-  private final Vertx vertx;
-  private final HttpClientAgent client;
-
-  public EngineExecClient(Vertx vertx) {
-    this.vertx = vertx;
-    this.client = vertx.createHttpClient();
-  }
+  private EngineExecClient() {}
 
   /** Creates an exec instance. The command does not run until a client connects to start it. */
-  public CompletionStage<ExecView> createExec(
+  public static CompletionStage<ExecView> createExec(
       EngineAddress engine, String containerId, ExecRequest request) {
-    Map<String, Object> body =
-        Map.of(
-            "AttachStdin", request.input(),
-            "AttachStdout", true,
-            "AttachStderr", true,
-            "Tty", request.terminal(),
-            "Cmd", request.command(),
-            "User", request.user(),
-            "WorkingDir", request.directory(),
-            "Env", request.environment());
-    return send(
-            engine, HttpMethod.POST, "/containers/" + containerId + "/exec", ApiCodec.encode(body))
-        .thenApply(response -> new ExecView(response.at("Id").text(), false, 0));
+    return call(
+            engine,
+            docker ->
+                docker
+                    .execCreateCmd(containerId)
+                    .withAttachStdin(request.input())
+                    .withAttachStdout(true)
+                    .withAttachStderr(true)
+                    .withTty(request.terminal())
+                    .withCmd(request.command().toArray(String[]::new))
+                    .withUser(request.user())
+                    .withWorkingDir(request.directory())
+                    .withEnv(request.environment()))
+        .thenApply(created -> new ExecView(created.getId(), false, 0));
   }
 
-  /** Returns the status of an exec instance. */
-  public CompletionStage<ExecView> inspectExec(EngineAddress engine, String execId) {
-    return send(engine, HttpMethod.GET, "/exec/" + execId + "/json", "")
-        .thenApply(response ->
-            new ExecView(
-                execId,
-                response.at("Running").text().equals("true"),
-                parseIntOrZero(response.at("ExitCode").text())));
+  /** Returns the status of an exec instance. The exit code is 0 while the command is running. */
+  public static CompletionStage<ExecView> inspectExec(EngineAddress engine, String execId) {
+    return call(engine, docker -> docker.inspectExecCmd(execId))
+        .thenApply(exec ->
+            new ExecView(execId, TRUE.equals(exec.isRunning()), orZero(exec.getExitCodeLong())));
   }
 
   /** Returns the host process of an exec instance. */
-  CompletionStage<TerminalHangup.ExecProcess> inspectExecProcess(
+  static CompletionStage<TerminalHangup.ExecProcess> inspectExecProcess(
       EngineAddress engine, String execId) {
-    return send(engine, HttpMethod.GET, "/exec/" + execId + "/json", "")
-        .thenApply(response ->
+    return call(engine, docker -> docker.inspectExecCmd(execId))
+        .thenApply(exec ->
             new TerminalHangup.ExecProcess(
-                response.at("Running").text().equals("true")
-                    ? parseIntOrZero(response.at("Pid").text())
-                    : 0,
-                response.at("ProcessConfig").at("tty").text().equals("true"),
-                response.at("ContainerID").text()));
+                TRUE.equals(exec.isRunning()) ? orZero(exec.getPidLong()) : 0,
+                exec.getProcessConfig() != null && TRUE.equals(exec.getProcessConfig().isTty()),
+                Objects.requireNonNullElse(exec.getContainerID(), "")));
   }
 
   /** Returns the host PID of a container's main process, or 0 if the container is not running. */
-  CompletionStage<Integer> containerPid(EngineAddress engine, String containerId) {
-    return send(engine, HttpMethod.GET, "/containers/" + containerId + "/json", "")
-        .thenApply(response -> parseIntOrZero(response.at("State").at("Pid").text()));
+  static CompletionStage<Integer> containerPid(EngineAddress engine, String containerId) {
+    return call(engine, docker -> docker.inspectContainerCmd(containerId))
+        .thenApply(container -> orZero(container.getState().getPidLong()));
   }
 
-  /**
-   * Parses an exit code or PID. Returns 0 if the value is absent, which is the case for the exit
-   * code of a running command.
-   */
-  private static int parseIntOrZero(String text) {
-    return text.matches("-?\\d{1,9}") ? Integer.parseInt(text) : 0;
+  private static int orZero(@Nullable Long value) {
+    return value == null ? 0 : value.intValue();
   }
 
-  private CompletionStage<Tree> send(
-      EngineAddress engine, HttpMethod method, String uri, String body) {
-    return BufferedResponse.send(
-            vertx,
-            client,
-            engine.request(method, uri).setTimeout(REQUEST_TIMEOUT_MILLIS),
-            Buffer.buffer(body))
-        .toCompletionStage()
-        .thenApply(EngineExecClient::parseResponse);
-  }
-
-  private static Tree parseResponse(BufferedResponse reply) {
-    Tree response = JsonReader.read(reply.body().toString());
-    if (reply.status() == UNAVAILABLE) {
-      throw new UnreachableException(response.at("message").text());
-    } else if (!reply.isOk()) {
-      throw new RejectedException(new Rejection.FailedPrecondition(response.at("message").text()));
-    }
-    return response;
+  /** Each call has its own client, so that no connection outlives the tunnel to a node. */
+  private static <T> CompletionStage<T> call(
+      EngineAddress address, Function<DockerClient, SyncDockerCmd<T>> command) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try (DockerEngine engine =
+              new DockerEngine(address.toUri(), new DockerEngine.Timeouts(TIMEOUT, TIMEOUT))) {
+            return engine.query(command);
+          } catch (RuntimeFailure e) {
+            String message = EngineApiException.messageOf(e);
+            int status = EngineApiException.statusOf(e);
+            throw status == 0 || status == HTTP_UNAVAILABLE
+                ? new UnreachableException(message)
+                : new RejectedException(new Rejection.FailedPrecondition(message));
+          }
+        },
+        Thread::startVirtualThread);
   }
 }

@@ -18,7 +18,6 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
@@ -39,7 +38,6 @@ public final class HostTunnelTarget implements TunnelTarget {
 
   private final Optional<EngineAddress> engine;
   private final EngineAddress daemon;
-  private final EngineExecClient execClient;
 
   /**
    * Creates the tunnel target for this host.
@@ -47,10 +45,9 @@ public final class HostTunnelTarget implements TunnelTarget {
    * @param engine the engine's address, or empty if the node has no engine
    * @param daemon the address of this daemon's API
    */
-  public HostTunnelTarget(Vertx vertx, Optional<EngineAddress> engine, EngineAddress daemon) {
+  public HostTunnelTarget(Optional<EngineAddress> engine, EngineAddress daemon) {
     this.engine = engine;
     this.daemon = daemon;
-    this.execClient = new EngineExecClient(vertx);
   }
 
   @Override
@@ -64,8 +61,7 @@ public final class HostTunnelTarget implements TunnelTarget {
   }
 
   private CompletionStage<Channel> connect(ContainerPort port, EventLoop loop) {
-    return execClient
-        .containerPid(engine.get(), port.container())
+    return EngineExecClient.containerPid(engine.get(), port.container())
         .thenApplyAsync(HostTunnelTarget::openSocketInNamespace, BLOCKING_EXECUTOR)
         .thenCompose(socket -> connect(socket, port.port(), loop));
   }

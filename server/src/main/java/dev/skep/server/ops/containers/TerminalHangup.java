@@ -33,16 +33,14 @@ public final class TerminalHangup {
   private static final int SIGCONT = 18;
 
   private final Vertx vertx;
-  private final EngineExecClient execClient;
   private final Path proc;
 
-  public TerminalHangup(Vertx vertx, EngineExecClient execClient) {
-    this(vertx, execClient, Path.of("/proc"));
+  public TerminalHangup(Vertx vertx) {
+    this(vertx, Path.of("/proc"));
   }
 
-  TerminalHangup(Vertx vertx, EngineExecClient execClient, Path proc) {
+  TerminalHangup(Vertx vertx, Path proc) {
     this.vertx = vertx;
-    this.execClient = execClient;
     this.proc = proc;
   }
 
@@ -58,8 +56,7 @@ public final class TerminalHangup {
    * Handles a client's disconnection from an exec instance. The process may already have exited.
    */
   public void onDisconnect(EngineAddress engine, String command) {
-    execClient
-        .inspectExecProcess(engine, command)
+    EngineExecClient.inspectExecProcess(engine, command)
         .thenAccept(found -> {
           // The container ID is required to distinguish the container's processes from those of the
           // host.

@@ -1,23 +1,20 @@
 package dev.skep.server.ops.logs;
 
-import dev.skep.api.wire.json.JsonReader;
-import dev.skep.server.httpclient.BufferedResponse;
+import dev.skep.agent.docker.DockerEngine;
+import dev.skep.agent.docker.EngineApiException;
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.server.engineproxy.EngineAddress;
 import io.vertx.core.Context;
-import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpClientAgent;
-import io.vertx.core.http.HttpClientRequest;
-import io.vertx.core.http.HttpClientResponse;
-import io.vertx.core.http.HttpMethod;
-import io.vertx.core.http.RequestOptions;
-import io.vertx.core.net.SocketAddress;
-import java.util.Objects;
+import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Streams the log of one container from its engine, with backpressure. All methods run on a single
- * event loop.
+ * Streams the log of one container from its engine, with backpressure. A virtual thread reads the
+ * response. All other code runs on a single event loop.
  */
 final class ContainerLogStream {
   /** Number of buffered bytes above which reading is paused until lines are consumed. */
@@ -25,13 +22,18 @@ final class ContainerLogStream {
 
   private static final int LOW_WATERMARK_BYTES = 8 * 1024;
 
-  private static final int OK = 200;
-
   private final Context loop;
   private final LogDecoder decoder;
   private final Listener listener;
-  private @Nullable HttpClientRequest request;
-  private @Nullable HttpClientResponse response;
+
+  /** The number of bytes that the reader may still pass to the event loop. */
+  private final Semaphore window = new Semaphore(HIGH_WATERMARK_BYTES);
+
+  /** Bytes that arrived during a pause. They are returned to the window when the pause ends. */
+  private int withheldBytes;
+
+  private @Nullable Thread reader;
+  private boolean responded;
   private boolean paused;
   private boolean ended;
   private boolean corrupt;
@@ -67,65 +69,45 @@ final class ContainerLogStream {
   }
 
   /** Sends the log request to the engine. */
-  void open(HttpClientAgent client, SocketAddress engine, String path) {
-    RequestOptions options =
-        new RequestOptions()
-            .setServer(engine)
-            .setHost("docker")
-            .setPort(0)
-            .setMethod(HttpMethod.GET)
-            .setURI(path);
-    client
-        .request(options)
-        .compose(this::send)
-        .onFailure(failure -> end(new ReadFailure(0, false, String.valueOf(failure.getMessage()))));
+  void open(EngineAddress engine, String path) {
+    reader = Thread.ofVirtual().name("skep-logs").start(() -> read(engine, path));
   }
 
-  private Future<HttpClientResponse> send(HttpClientRequest newRequest) {
-    request = newRequest;
-    if (ended) {
-      newRequest.reset();
+  /** Each log has its own client, so followed logs cannot exhaust a shared connection pool. */
+  private void read(EngineAddress address, String path) {
+    try (DockerEngine engine =
+        new DockerEngine(address.toUri(), DockerEngine.Timeouts.defaults())) {
+      engine.download(path, () -> loop.runOnContext(_ -> onChunk(Buffer.buffer())), this::passOn);
+      loop.runOnContext(_ -> end(null));
+    } catch (RuntimeFailure e) {
+      loop.runOnContext(
+          _ -> end(new ReadFailure(EngineApiException.statusOf(e), responded, describe(e))));
     }
-    return newRequest.send().onSuccess(this::onResponse);
   }
 
-  private void onResponse(HttpClientResponse engineResponse) {
-    if (engineResponse.statusCode() != OK) {
-      BufferedResponse.read(engineResponse)
-          .onComplete(
-              reply -> end(new ReadFailure(reply.status(), false, message(reply.body()))),
-              failure ->
-                  end(
-                      new ReadFailure(
-                          engineResponse.statusCode(),
-                          false,
-                          String.valueOf(failure.getMessage()))));
-      return;
-    }
-    response = engineResponse;
-    engineResponse.handler(this::onChunk);
-    engineResponse.endHandler(_ -> end(null));
-    engineResponse.exceptionHandler(failure ->
-        end(new ReadFailure(0, true, Objects.requireNonNullElse(failure.getMessage(), ""))));
-    listener.onData();
+  private String describe(RuntimeFailure failure) {
+    return responded ? "the connection was closed" : EngineApiException.messageOf(failure);
   }
 
-  private static String message(Buffer body) {
+  private void passOn(byte[] chunk) {
     try {
-      return JsonReader.read(body.toString()).at("message").text();
-    } catch (IllegalArgumentException e) {
-      return body.toString().strip();
+      window.acquire(chunk.length);
+    } catch (InterruptedException e) {
+      throw new UncheckedIOException(new InterruptedIOException("the log was closed"));
     }
+    loop.runOnContext(_ -> onChunk(Buffer.buffer(chunk)));
   }
 
   private void onChunk(Buffer chunk) {
     if (ended) {
       return;
     }
+    responded = true;
     decoder.feed(chunk);
-    if (decoder.bufferedBytes() > HIGH_WATERMARK_BYTES && response != null) {
-      paused = true;
-      response.pause();
+    withheldBytes += chunk.length();
+    paused |= decoder.bufferedBytes() > HIGH_WATERMARK_BYTES;
+    if (!paused) {
+      resume();
     }
     listener.onData();
   }
@@ -143,7 +125,7 @@ final class ContainerLogStream {
       if (paused && (line.isEmpty() || decoder.bufferedBytes() < LOW_WATERMARK_BYTES)) {
         paused = false;
         listener.onResume();
-        loop.runOnContext(_ -> resume());
+        resume();
       }
       return line;
     } catch (LogDecoder.InvalidLogStreamException e) {
@@ -157,9 +139,8 @@ final class ContainerLogStream {
   }
 
   private void resume() {
-    if (response != null && !ended) {
-      response.resume();
-    }
+    window.release(withheldBytes);
+    withheldBytes = 0;
   }
 
   private void end(@Nullable ReadFailure readFailure) {
@@ -172,8 +153,8 @@ final class ContainerLogStream {
   /** Stops reading without notifying the listener. */
   void close() {
     ended = true;
-    if (request != null) {
-      request.reset();
+    if (reader != null) {
+      reader.interrupt();
     }
   }
 }

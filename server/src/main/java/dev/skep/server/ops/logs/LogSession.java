@@ -6,9 +6,9 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Store;
 import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.value.ContainerId;
+import dev.skep.server.engineproxy.EngineAddressResolver;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.HttpClientAgent;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -53,8 +53,7 @@ public final class LogSession implements AutoCloseable {
 
   private final Vertx vertx;
   private final Context loop;
-  private final HttpClientAgent client;
-  private final EngineSocketResolver engines;
+  private final EngineAddressResolver engines;
   private final Store store;
   private final ClusterLogs.Selection selection;
   private final LogQuery query;
@@ -84,8 +83,7 @@ public final class LogSession implements AutoCloseable {
 
   LogSession(
       Vertx vertx,
-      HttpClientAgent client,
-      EngineSocketResolver engines,
+      EngineAddressResolver engines,
       Store store,
       ClusterLogs.Selection selection,
       LogQuery query,
@@ -97,7 +95,6 @@ public final class LogSession implements AutoCloseable {
     this.delayedDrainTask =
         new CoalescingTask(
             run -> vertx.setTimer(REORDER_WINDOW_MILLIS / 4, _ -> run.run()), this::drain);
-    this.client = client;
     this.engines = engines;
     this.store = store;
     this.selection = selection;
@@ -189,7 +186,7 @@ public final class LogSession implements AutoCloseable {
             drainTask::request,
             clock);
     logs.put(task.id(), log);
-    log.open(loop, engines, client, container);
+    log.open(loop, engines, container);
   }
 
   /**

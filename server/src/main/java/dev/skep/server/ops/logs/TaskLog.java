@@ -3,9 +3,9 @@ package dev.skep.server.ops.logs;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.ContainerId;
+import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.engineproxy.EngineAddressResolver;
 import io.vertx.core.Context;
-import io.vertx.core.http.HttpClientAgent;
-import io.vertx.core.net.SocketAddress;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -78,23 +78,19 @@ final class TaskLog implements ContainerLogStream.Listener {
   }
 
   /** Requests the log from the engine. The request is sent on the event loop. */
-  void open(
-      Context loop, EngineSocketResolver engines, HttpClientAgent client, ContainerId container) {
+  void open(Context loop, EngineAddressResolver engines, ContainerId container) {
     engines
         .addressOf(task.node())
-        .whenComplete((socket, failure) ->
-            loop.runOnContext(_ -> sendRequest(client, container, socket, failure)));
+        .whenComplete(
+            (socket, failure) -> loop.runOnContext(_ -> sendRequest(container, socket, failure)));
   }
 
   private void sendRequest(
-      HttpClientAgent client,
-      ContainerId container,
-      @Nullable SocketAddress socket,
-      @Nullable Throwable failure) {
+      ContainerId container, @Nullable EngineAddress socket, @Nullable Throwable failure) {
     if (socket == null) {
       onEnd(Optional.of(new ContainerLogStream.ReadFailure(0, false, message(failure))));
     } else if (open) {
-      log.open(client, socket, query.path(container));
+      log.open(socket, query.path(container));
     }
   }
 

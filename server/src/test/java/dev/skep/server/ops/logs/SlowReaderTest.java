@@ -2,13 +2,13 @@ package dev.skep.server.ops.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.http.UnixListener;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerResponse;
-import io.vertx.core.net.SocketAddress;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -77,11 +77,7 @@ class SlowReaderTest {
               @Override
               public void onEnd(Optional<ContainerLogStream.ReadFailure> rejection) {}
             });
-    loop.runOnContext(_ ->
-        log.open(
-            vertx.createHttpClient(),
-            SocketAddress.domainSocketAddress(socket.toString()),
-            "/containers/a/logs"));
+    loop.runOnContext(_ -> log.open(EngineAddress.parse("unix://" + socket), "/containers/a/logs"));
     stalled.get(60, TimeUnit.SECONDS);
     assertThat(sent.get())
         .as("bytes buffered between the engine and the reader")

@@ -1,6 +1,5 @@
-package dev.skep.server.rest;
+package dev.skep.server.engineproxy;
 
-import dev.skep.server.engineproxy.EngineAddress;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -15,7 +14,7 @@ import java.util.concurrent.CompletionStage;
  * connection available to browsers. Messages carry raw terminal input and output, split at
  * arbitrary boundaries.
  */
-final class BrowserTerminal {
+public final class BrowserTerminal {
   private static final String SWITCHING_PROTOCOLS_PREFIX = "HTTP/1.1 101 ";
   private static final String END_OF_HEAD = "\r\n\r\n";
   private static final int MAX_HEAD_BYTES = 16 * 1024;
@@ -48,13 +47,13 @@ final class BrowserTerminal {
   private final Vertx vertx;
   private final NetClient client;
 
-  BrowserTerminal(Vertx vertx) {
+  public BrowserTerminal(Vertx vertx) {
     this.vertx = vertx;
     this.client = vertx.createNetClient();
   }
 
   /** The size of a terminal in characters. */
-  record Size(int rows, int columns) {}
+  public record Size(int rows, int columns) {}
 
   /**
    * Starts the exec instance and connects it to the browser. Must be called on the event loop of
@@ -62,15 +61,16 @@ final class BrowserTerminal {
    *
    * @param engine a stage that completes with the address of the daemon on the container's node, or
    *     fails if that node is unreachable
+   * @param startPath the request path that starts the exec instance
    */
-  void attach(
-      ServerWebSocket browser, CompletionStage<EngineAddress> engine, String execId, Size size) {
+  public void attach(
+      ServerWebSocket browser, CompletionStage<EngineAddress> engine, String startPath, Size size) {
     browser.pause();
     Future.fromCompletionStage(engine, vertx.getOrCreateContext())
         .compose(address -> client.connect(address.toVertx()))
         .onFailure(failure -> closeWithError(browser, String.valueOf(failure.getMessage())))
         .onSuccess(socket -> {
-          socket.write(startRequest(execId, size));
+          socket.write(startRequest(startPath, size));
           awaitUpgrade(socket, browser);
         });
   }
@@ -83,7 +83,7 @@ final class BrowserTerminal {
         sanitized.substring(0, Math.min(sanitized.length(), MAX_REASON_LENGTH)));
   }
 
-  private static String startRequest(String execId, Size size) {
+  private static String startRequest(String startPath, Size size) {
     String body =
         "{\"Detach\":false,\"Tty\":true,\"ConsoleSize\":[%d,%d]}"
             .formatted(size.rows(), size.columns());
@@ -96,7 +96,7 @@ final class BrowserTerminal {
     Content-Length: %d
 
     """
-            .formatted(ContainerRoutes.startExecPath(execId), body.length())
+            .formatted(startPath, body.length())
             .replace("\n", "\r\n")
         + body;
   }

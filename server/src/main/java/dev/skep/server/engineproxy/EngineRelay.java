@@ -1,6 +1,5 @@
-package dev.skep.server.dockerapi;
+package dev.skep.server.engineproxy;
 
-import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.httpclient.BufferedResponse;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -10,16 +9,16 @@ import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.PoolOptions;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /**
- * A client for the local container engine, which provides the parts of the Docker API that do not
- * come from the cluster.
+ * Forwards a client's request to the local engine and returns the undecoded response. Unlike with
+ * {@link EngineProxy}, the caller can add cluster data to it. A typed client would drop the fields
+ * that it does not know.
  */
-final class LocalEngine {
+public final class EngineRelay {
   private static final long REQUEST_TIMEOUT_MILLIS = 20_000;
 
   private final Vertx vertx;
@@ -32,15 +31,22 @@ final class LocalEngine {
    */
   private static final int MAX_STREAM_CONNECTIONS = 8_192;
 
-  /** Maximum number of cached network IDs. This is far more than a host has at any one time. */
-  private static final int MAX_NETWORK_IDS = 4_096;
-
-  private final Map<String, String> clusterIdsByEngineId = new LinkedHashMap<>();
+  private final Function<String, RuntimeException> unavailable;
   private final HttpClientAgent client;
   private final HttpClientAgent streamClient;
   private final Optional<EngineAddress> address;
 
-  LocalEngine(Vertx vertx, Optional<EngineAddress> address) {
+  /**
+   * Creates a relay that connects on first use.
+   *
+   * @param address the engine's address, or empty if the node has no engine
+   * @param unavailable creates the exception for a missing or unresponsive engine from a message
+   */
+  public EngineRelay(
+      Vertx vertx,
+      Optional<EngineAddress> address,
+      Function<String, RuntimeException> unavailable) {
+    this.unavailable = unavailable;
     this.vertx = vertx;
     this.client =
         vertx.createHttpClient(new PoolOptions().setHttp1MaxSize(MAX_REQUEST_CONNECTIONS));
@@ -49,23 +55,8 @@ final class LocalEngine {
     this.address = address;
   }
 
-  /**
-   * Records the engine's IDs for cluster networks. See {@link NetworkIdMap}.
-   *
-   * @return the cluster IDs of all recently seen networks, keyed by engine ID
-   */
-  synchronized Map<String, String> cacheNetworkIds(Map<String, String> ids) {
-    ids.forEach((cluster, engine) -> clusterIdsByEngineId.put(engine, cluster));
-    var oldest = clusterIdsByEngineId.keySet().iterator();
-    for (int surplus = clusterIdsByEngineId.size() - MAX_NETWORK_IDS; surplus > 0; surplus--) {
-      oldest.next();
-      oldest.remove();
-    }
-    return Map.copyOf(clusterIdsByEngineId);
-  }
-
   /** Sends a request. The returned stage fails if the engine does not respond in time. */
-  CompletionStage<BufferedResponse> send(HttpMethod method, String uri, Buffer body) {
+  public CompletionStage<BufferedResponse> send(HttpMethod method, String uri, Buffer body) {
     return address
         .map(engine ->
             BufferedResponse.send(
@@ -73,23 +64,23 @@ final class LocalEngine {
                 client,
                 engine.request(method, uri).setTimeout(REQUEST_TIMEOUT_MILLIS),
                 body))
-        .orElseGet(LocalEngine::failWithoutEngine)
+        .orElseGet(this::failWithoutEngine)
         .toCompletionStage();
   }
 
   /** Sends a request without a timeout. */
-  CompletionStage<BufferedResponse> sendWithoutTimeout(HttpMethod method, String uri, Buffer body) {
+  public CompletionStage<BufferedResponse> sendWithoutTimeout(
+      HttpMethod method, String uri, Buffer body) {
     return address
         .map(engine ->
             BufferedResponse.send(vertx, streamClient, engine.request(method, uri), body)
                 .recover(_ ->
                     Future.failedFuture(
-                        new DockerException(
-                            503,
+                        unavailable.apply(
                             "no response from the Docker Engine at "
                                 + engine.text()
                                 + ": check that it is running and inspect its logs"))))
-        .orElseGet(LocalEngine::failWithoutEngine)
+        .orElseGet(this::failWithoutEngine)
         .toCompletionStage();
   }
 
@@ -97,19 +88,18 @@ final class LocalEngine {
    * Opens a streaming response. Call this method on an event loop, which then receives all events
    * of the stream.
    */
-  Future<HttpClientResponse> openStream(String uri) {
+  public Future<HttpClientResponse> openStream(String uri) {
     return address
         .map(engine ->
             streamClient
                 .request(engine.request(HttpMethod.GET, uri))
                 .compose(HttpClientRequest::send))
-        .orElseGet(LocalEngine::failWithoutEngine);
+        .orElseGet(this::failWithoutEngine);
   }
 
-  private static <T> Future<T> failWithoutEngine() {
+  private <T> Future<T> failWithoutEngine() {
     return Future.failedFuture(
-        new DockerException(
-            503,
+        unavailable.apply(
             "this node has no Docker Engine: send the request to a node that runs containers"));
   }
 }
