@@ -10,6 +10,7 @@ import dev.skep.api.model.Resource;
 import dev.skep.api.model.Secret;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
+import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import java.util.List;
@@ -150,5 +151,23 @@ public final class ObjectLookup {
 
   private static boolean hasIdPrefix(Resource candidate, String prefix) {
     return candidate.id().toString().startsWith(prefix);
+  }
+
+  /** Finds a task by its full ID. */
+  public static Task task(ClusterState state, String id) {
+    return state.task(taskId(id)).orElseThrow(() -> taskNotFound(id));
+  }
+
+  /** Parses a full task ID. An invalid ID is reported as not found. */
+  public static Id taskId(String id) {
+    try {
+      return Id.parse(id);
+    } catch (IllegalArgumentException e) {
+      throw taskNotFound(id);
+    }
+  }
+
+  private static RejectedException taskNotFound(String id) {
+    return new RejectedException(new Rejection.NotFound("task " + id + " not found"));
   }
 }

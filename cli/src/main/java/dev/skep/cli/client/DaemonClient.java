@@ -1,5 +1,8 @@
 package dev.skep.cli.client;
 
+import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
+import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
+
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Scalar;
@@ -44,8 +47,6 @@ public final class DaemonClient {
 
   /** Timeout for requests that a manager serves from memory, such as a health check. */
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
-
-  private static final int MIN_ERROR_STATUS = 400;
 
   private final Path socket;
   private final Connector connector;
@@ -235,12 +236,12 @@ public final class DaemonClient {
   public boolean exists(String path) {
     try (DaemonChannel channel = connector.connect()) {
       int status = HttpRequestSender.request(channel, "HEAD", PREFIX + path, null).status();
-      if (status == DaemonException.UNAVAILABLE) {
+      if (status == HTTP_UNAVAILABLE) {
         throw DaemonException.unreachable(
             connector.describeTarget()
                 + " cannot check the path right now; try again in a few seconds");
       }
-      return status < MIN_ERROR_STATUS;
+      return status < HTTP_BAD_REQUEST;
     } catch (IOException e) {
       throw connectionFailure(e);
     }
@@ -257,7 +258,7 @@ public final class DaemonClient {
   public void write(String path, InputStream content) throws IOException {
     try (DaemonChannel channel = connector.connect()) {
       HttpResponse response = HttpRequestSender.upload(channel, PREFIX + path, content);
-      if (response.status() >= MIN_ERROR_STATUS) {
+      if (response.status() >= HTTP_BAD_REQUEST) {
         throw DaemonException.of(response.status(), response.text());
       }
     }
@@ -307,7 +308,7 @@ public final class DaemonClient {
     DaemonChannel channel = connector.connect();
     try {
       HttpResponse response = call.send(channel);
-      if (response.status() >= MIN_ERROR_STATUS) {
+      if (response.status() >= HTTP_BAD_REQUEST) {
         throw DaemonException.of(response.status(), response.text());
       }
       return reader.read(channel, response);
@@ -328,7 +329,7 @@ public final class DaemonClient {
           HttpRequestSender.requestKeepAlive(
               channel, method, PREFIX + path, body == null ? null : RecordMapper.write(body));
       String text = response.text();
-      if (response.status() >= MIN_ERROR_STATUS) {
+      if (response.status() >= HTTP_BAD_REQUEST) {
         throw DaemonException.of(response.status(), text);
       }
       kept = response.isKeepAlive() && connector.offerForReuse(channel);

@@ -1,5 +1,7 @@
 package dev.skep.cli.client;
 
+import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
+
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.ErrorResponse;
@@ -14,9 +16,6 @@ public final class DaemonException extends RuntimeException {
    * ErrorResponse}.
    */
   public static final String UNREACHABLE = "unreachable";
-
-  /** HTTP status of a temporary failure (Service Unavailable). */
-  static final int UNAVAILABLE = 503;
 
   private final transient ErrorResponse error;
 
@@ -40,7 +39,7 @@ public final class DaemonException extends RuntimeException {
       } else if (!error.message().isEmpty()) {
         // A manager's TCP listener omits the error code when it rejects a request before routing
         // it.
-        String code = status == UNAVAILABLE ? ErrorResponse.LOADING : ErrorResponse.REJECTED;
+        String code = status == HTTP_UNAVAILABLE ? ErrorResponse.LOADING : ErrorResponse.REJECTED;
         return new DaemonException(ErrorResponse.of(code, error.message()));
       }
     } catch (IllegalArgumentException e) {

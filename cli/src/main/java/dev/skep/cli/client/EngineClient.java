@@ -1,5 +1,7 @@
 package dev.skep.cli.client;
 
+import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
+
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
@@ -15,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EngineClient {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
-  private static final int MIN_ERROR_STATUS = 400;
 
   private final Path socket;
 
@@ -71,7 +72,7 @@ public final class EngineClient {
   private <T> T exchange(Call call, ResponseReader<T> reader) {
     try (DaemonChannel channel = UnixChannel.connect(socket, REQUEST_TIMEOUT)) {
       HttpResponse response = call.send(channel);
-      if (response.status() >= MIN_ERROR_STATUS) {
+      if (response.status() >= HTTP_BAD_REQUEST) {
         String message = JsonReader.read(response.text()).at("message").text();
         throw DaemonException.rejected(
             "the Docker Engine at " + socket + " returned an error: " + message);

@@ -10,6 +10,7 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.value.Kind;
+import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
@@ -30,7 +31,7 @@ final class ClusterEvents {
 
   private static final long NANOS_PER_SECOND = 1_000_000_000;
 
-  private final DockerFilters filters;
+  private final ListFilters filters;
 
   /**
    * Creates a converter that returns only the events that match the filters.
@@ -39,7 +40,7 @@ final class ClusterEvents {
    *     or name with its kind as the key. Filters on containers and other engine objects match no
    *     cluster events.
    */
-  ClusterEvents(DockerFilters filters) {
+  ClusterEvents(ListFilters filters) {
     this.filters = filters;
   }
 

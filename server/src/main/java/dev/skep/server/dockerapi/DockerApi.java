@@ -1,6 +1,5 @@
 package dev.skep.server.dockerapi;
 
-import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.engineproxy.EngineAddress;
@@ -53,7 +52,7 @@ public final class DockerApi implements AutoCloseable {
     this.vertx = vertx;
     this.ops = ops;
     this.engine = new EngineRelay(vertx, engine, message -> new DockerException(503, message));
-    this.proxy = new EngineProxy(Optional.empty());
+    this.proxy = new EngineProxy();
   }
 
   /**
@@ -147,8 +146,7 @@ public final class DockerApi implements AutoCloseable {
 
   private void fail(RoutingContext context, Throwable failure) {
     DockerException error = DockerErrors.of(failure);
-    Tree body =
-        new JsonObjectBuilder().put("message", Tree.of(String.valueOf(error.getMessage()))).build();
+    Tree body = DockerResponse.error(String.valueOf(error.getMessage()));
     send(context, error.status(), Optional.of(JsonWriter.compact(body)));
   }
 

@@ -29,7 +29,7 @@ final class DockerErrors {
       case OUTCOME_UNKNOWN -> new DockerException(500, rpc("DeadlineExceeded", message));
       case COMPACTED -> new DockerException(500, rpc("OutOfRange", message));
       case BAD_TOKEN, CANNOT_SERVE, INTERNAL -> new DockerException(500, message);
-      case UNSUPPORTED -> new DockerException(501, rpc("Unimplemented", message));
+      case UNSUPPORTED -> DockerException.unsupported(message);
       case MEMBERSHIP, NOT_MANAGER, LOADING, LEAVE_REJECTED, TIMEOUT, NODE_UNREACHABLE ->
           new DockerException(503, message);
     };

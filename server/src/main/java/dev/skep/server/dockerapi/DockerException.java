@@ -22,6 +22,10 @@ final class DockerException extends RuntimeException {
     return new DockerException(404, message);
   }
 
+  static DockerException unsupported(String message) {
+    return new DockerException(501, DockerErrors.rpc("Unimplemented", message));
+  }
+
   int status() {
     return status;
   }

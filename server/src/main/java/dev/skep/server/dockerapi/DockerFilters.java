@@ -1,5 +1,6 @@
 package dev.skep.server.dockerapi;
 
+import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Scalar;
@@ -9,15 +10,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiPredicate;
 
-/**
- * The filters of a list request. An object matches a key if it matches any of the key's values. For
- * {@code label}, it must match all values.
- *
- * @param valuesByKey the filter values by key
- */
-record DockerFilters(Map<String, List<String>> valuesByKey) {
+/** Parses the {@code filters} query parameter. */
+final class DockerFilters {
+  private DockerFilters() {}
+
   /**
    * Parses both formats that clients send: {@code {"name":["web"]}} and {@code
    * {"name":{"web":true}}}.
@@ -26,9 +23,9 @@ record DockerFilters(Map<String, List<String>> valuesByKey) {
    * @throws DockerException with Docker's message if the input is not valid JSON or contains an
    *     unsupported key
    */
-  static DockerFilters parse(String text, Set<String> allowedKeys) {
-    DockerFilters filters = parse(text);
-    for (String key : filters.valuesByKey.keySet()) {
+  static ListFilters parse(String text, Set<String> allowedKeys) {
+    ListFilters filters = parse(text);
+    for (String key : filters.valuesByKey().keySet()) {
       if (!allowedKeys.contains(key)) {
         throw DockerException.invalid("invalid filter '" + key + "'");
       }
@@ -37,12 +34,12 @@ record DockerFilters(Map<String, List<String>> valuesByKey) {
   }
 
   /** Parses filters without restricting their keys. */
-  static DockerFilters parse(String text) {
+  static ListFilters parse(String text) {
     Map<String, List<String>> valuesByKey = new LinkedHashMap<>();
     if (!text.isEmpty()) {
       json(text).fields().forEach((key, values) -> valuesByKey.put(key, values(values)));
     }
-    return new DockerFilters(valuesByKey);
+    return new ListFilters(valuesByKey);
   }
 
   private static Mapping json(String text) {
@@ -68,39 +65,5 @@ record DockerFilters(Map<String, List<String>> valuesByKey) {
 
   private static boolean isText(Tree value) {
     return value instanceof Scalar scalar && scalar.isText();
-  }
-
-  boolean has(String key) {
-    return valuesByKey.containsKey(key);
-  }
-
-  List<String> values(String key) {
-    return valuesByKey.getOrDefault(key, List.of());
-  }
-
-  /** Returns whether the filter is absent or one of its values matches. */
-  boolean matches(String key, BiPredicate<String, String> matcher, String actual) {
-    return !has(key) || values(key).stream().anyMatch(value -> matcher.test(actual, value));
-  }
-
-  boolean matchesPrefix(String key, String actual) {
-    return matches(key, String::startsWith, actual);
-  }
-
-  boolean matchesExactly(String key, String actual) {
-    return matches(key, String::equals, actual);
-  }
-
-  /**
-   * Returns whether the labels satisfy all label filters, each of the form {@code key} or {@code
-   * key=value}.
-   */
-  boolean matchesLabels(String key, Map<String, String> labels) {
-    return values(key).stream()
-        .map(label -> label.split("=", 2))
-        .allMatch(label ->
-            label.length == 1
-                ? labels.containsKey(label[0])
-                : label[1].equals(labels.get(label[0])));
   }
 }

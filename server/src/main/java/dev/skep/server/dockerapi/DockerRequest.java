@@ -2,6 +2,7 @@ package dev.skep.server.dockerapi;
 
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
@@ -140,7 +141,7 @@ final class DockerRequest {
   }
 
   /** Parses the {@code filters} query parameter, accepting only the given keys. */
-  DockerFilters filters(Set<String> allowedKeys) {
+  ListFilters filters(Set<String> allowedKeys) {
     return DockerFilters.parse(query("filters"), allowedKeys);
   }
 

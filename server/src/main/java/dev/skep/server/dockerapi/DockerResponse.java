@@ -42,11 +42,12 @@ record DockerResponse(int status, Optional<Supplier<String>> body) {
       return new DockerResponse(reply.status(), Optional.empty());
     }
     boolean isPlainTextError = !reply.isOk() && !text.startsWith("{");
-    Tree body =
-        isPlainTextError
-            ? new JsonObjectBuilder().put("message", Tree.of(text)).build()
-            : json(reply);
-    return new DockerResponse(reply.status(), json(body));
+    return new DockerResponse(reply.status(), json(isPlainTextError ? error(text) : json(reply)));
+  }
+
+  /** Returns the body of an error response. */
+  static Tree error(String message) {
+    return new JsonObjectBuilder().put("message", Tree.of(message)).build();
   }
 
   static DockerResponse ok() {

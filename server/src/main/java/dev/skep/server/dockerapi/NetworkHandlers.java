@@ -4,6 +4,7 @@ import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.model.Network;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
+import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.docker.NetworkResponse;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Mapping;
@@ -50,7 +51,7 @@ final class NetworkHandlers {
   }
 
   private static CompletionStage<DockerResponse> list(DockerRequest httpRequest) {
-    DockerFilters filters = httpRequest.filters(FILTERS);
+    ListFilters filters = httpRequest.filters(FILTERS);
     // Clients use the unfiltered list to resolve the network IDs in service specs, so they need
     // cluster IDs. Clients that filter usually want to connect a container, so they need engine
     // IDs.
@@ -95,9 +96,9 @@ final class NetworkHandlers {
         .orElse(Stream.empty());
   }
 
-  private static boolean matchesFilters(Mapping network, DockerFilters filters) {
-    return filters.matches("id", String::contains, network.text("Id"))
-        && filters.matches("name", String::contains, network.text("Name"))
+  private static boolean matchesFilters(Mapping network, ListFilters filters) {
+    return filters.matches("id", network.text("Id")::contains)
+        && filters.matches("name", network.text("Name")::contains)
         && filters.matchesLabels("label", network.at("Labels").stringMap())
         && filters.matchesExactly("driver", network.text("Driver"))
         && filters.matchesExactly("scope", "swarm")

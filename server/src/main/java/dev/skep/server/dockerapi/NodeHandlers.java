@@ -3,6 +3,7 @@ package dev.skep.server.dockerapi;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.docker.NodeResponse;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
@@ -33,7 +34,7 @@ final class NodeHandlers {
   }
 
   private static Tree list(ClusterState state, DockerRequest httpRequest) {
-    DockerFilters filters = httpRequest.filters(FILTERS);
+    ListFilters filters = httpRequest.filters(FILTERS);
     return Tree.of(
         state
             .nodes()

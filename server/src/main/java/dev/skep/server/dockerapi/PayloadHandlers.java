@@ -5,6 +5,7 @@ import dev.skep.api.Bytes;
 import dev.skep.api.model.Config;
 import dev.skep.api.model.Secret;
 import dev.skep.api.value.Kind;
+import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.docker.PayloadResponse;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Mapping;
@@ -47,7 +48,7 @@ final class PayloadHandlers {
     return DockerRoute.read(
         path,
         (state, httpRequest) -> {
-          DockerFilters filters = httpRequest.filters(FILTERS);
+          ListFilters filters = httpRequest.filters(FILTERS);
           return Tree.of(
               state
                   .resources(kind)
@@ -74,8 +75,7 @@ final class PayloadHandlers {
           Mapping spec =
               httpRequest.body("swarm." + (kind == Kind.SECRET ? "SecretSpec" : "ConfigSpec"));
           if (!spec.mappingOrEmpty("Driver").text("Name").isEmpty()) {
-            throw new DockerException(
-                501, DockerErrors.rpc("Unimplemented", "secret drivers are not supported"));
+            throw DockerException.unsupported("secret drivers are not supported");
           }
           decodeData(spec.text("Data"));
           PayloadView.CreateRequest desired =

@@ -7,6 +7,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.wire.docker.InvalidFieldListener;
+import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.docker.ReferenceResolver;
 import dev.skep.api.wire.docker.ServiceCodec;
 import dev.skep.api.wire.json.JsonObjectBuilder;
@@ -72,7 +73,7 @@ final class ServiceHandlers {
   }
 
   private static CompletionStage<DockerResponse> list(DockerRequest httpRequest) {
-    DockerFilters filters = httpRequest.filters(FILTERS);
+    ListFilters filters = httpRequest.filters(FILTERS);
     return httpRequest
         .latestState()
         .thenApply(state ->
@@ -82,7 +83,7 @@ final class ServiceHandlers {
                     .list(state, matchingServices(state, filters), httpRequest.isSet("status"))));
   }
 
-  private static List<Service> matchingServices(ClusterState state, DockerFilters filters) {
+  private static List<Service> matchingServices(ClusterState state, ListFilters filters) {
     if (filters.valuesByKey().isEmpty()) {
       return state.activeServices().toList();
     }
@@ -232,15 +233,11 @@ final class ServiceHandlers {
         .mappingOrEmpty("Privileges")
         .at("CredentialSpec")
         .isPresent()) {
-      throw unsupported("CredentialSpec (Windows only)");
+      throw DockerException.unsupported("not supported: CredentialSpec (Windows only)");
     }
     if (task.mappings("Networks").stream().anyMatch(it -> it.at("DriverOpts").isPresent())) {
-      throw unsupported("DriverOpts on service networks");
+      throw DockerException.unsupported("not supported: DriverOpts on service networks");
     }
-  }
-
-  private static DockerException unsupported(String feature) {
-    return new DockerException(501, DockerErrors.rpc("Unimplemented", "not supported: " + feature));
   }
 
   /**

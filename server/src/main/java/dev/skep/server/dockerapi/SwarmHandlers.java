@@ -11,6 +11,8 @@ import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
+import dev.skep.server.ops.Principal;
+import dev.skep.server.ops.SwarmOperations;
 import dev.skep.server.ops.view.ObjectViews;
 import java.time.Duration;
 import java.util.List;
@@ -27,18 +29,12 @@ final class SwarmHandlers {
   private static final int MAX_DATA_PATH_PORT = 49_151;
 
   private static DockerException autolockUnsupported() {
-    return new DockerException(
-        501,
-        DockerErrors.rpc(
-            "Unimplemented", "autolock is not supported yet; omit the autolock option"));
+    return DockerException.unsupported("autolock is not supported yet; omit the autolock option");
   }
 
   private static DockerException caChangeUnsupported() {
-    return new DockerException(
-        501,
-        DockerErrors.rpc(
-            "Unimplemented",
-            "changing the cluster's root CA is not supported yet; omit the CA options"));
+    return DockerException.unsupported(
+        "changing the cluster's root CA is not supported yet; omit the CA options");
   }
 
   private SwarmHandlers() {}
@@ -70,19 +66,15 @@ final class SwarmHandlers {
   }
 
   private static CompletionStage<DockerResponse> inspect(DockerRequest httpRequest) {
-
+    SwarmOperations swarm = httpRequest.ops().swarm();
+    Principal principal = httpRequest.principal();
     return httpRequest
         .latestState()
         .thenCompose(state ->
-            httpRequest
-                .ops()
-                .swarm()
-                .joinToken(httpRequest.principal(), Node.Role.WORKER, false)
+            swarm
+                .joinToken(principal, Node.Role.WORKER, false)
                 .thenCombine(
-                    httpRequest
-                        .ops()
-                        .swarm()
-                        .joinToken(httpRequest.principal(), Node.Role.MANAGER, false),
+                    swarm.joinToken(principal, Node.Role.MANAGER, false),
                     (worker, manager) ->
                         DockerResponse.ok(
                             ClusterResponse.of(ObjectViews.of(cluster(state)))

@@ -6,6 +6,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.docker.TaskResponse;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.controllers.slots.RolloutAttempts;
@@ -44,7 +45,7 @@ final class TaskHandlers {
   }
 
   private static Tree list(ClusterState state, DockerRequest request) {
-    DockerFilters filters = request.filters(FILTERS);
+    ListFilters filters = request.filters(FILTERS);
     Optional<Set<Id>> services =
         ids(filters, "service", ref -> ObjectLookup.service(state, ref).id());
     Optional<Set<Id>> nodes =
@@ -71,7 +72,7 @@ final class TaskHandlers {
   }
 
   private static Optional<Set<Id>> ids(
-      DockerFilters filters, String key, Function<String, Id> resolver) {
+      ListFilters filters, String key, Function<String, Id> resolver) {
     return filters.has(key)
         ? Optional.of(filters.values(key).stream().map(resolver).collect(Collectors.toSet()))
         : Optional.empty();

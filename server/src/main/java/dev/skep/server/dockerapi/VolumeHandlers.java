@@ -19,12 +19,9 @@ final class VolumeHandlers {
    */
   private static CompletionStage<DockerResponse> create(DockerRequest request) {
     if (request.body("volume.CreateOptions").at("ClusterVolumeSpec").isPresent()) {
-      throw new DockerException(
-          501,
-          DockerErrors.rpc(
-              "Unimplemented",
-              "cluster volumes are not supported; create a local volume on each host, or use a"
-                  + " volume driver with external storage"));
+      throw DockerException.unsupported(
+          "cluster volumes are not supported; create a local volume on each host, or use a"
+              + " volume driver with external storage");
     }
     return request
         .engine(UnaryOperator.identity(), UnaryOperator.identity())

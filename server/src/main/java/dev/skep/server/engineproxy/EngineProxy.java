@@ -35,36 +35,24 @@ public final class EngineProxy implements AutoCloseable {
     static final Limits DEFAULT = new Limits(8_192, 8_192 + 1_024);
   }
 
-  private final Optional<EngineAddress> engine;
   private final Limits limits;
   private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
-  /**
-   * Creates a proxy for an engine.
-   *
-   * @param engine the engine's address, or empty if the node has no engine
-   */
-  public EngineProxy(Optional<EngineAddress> engine) {
-    this(engine, Limits.DEFAULT);
+  /** Creates a proxy with the default limits. */
+  public EngineProxy() {
+    this(Limits.DEFAULT);
   }
 
-  EngineProxy(Optional<EngineAddress> engine, Limits limits) {
-    this.engine = engine;
+  EngineProxy(Limits limits) {
     this.limits = limits;
   }
 
   /**
-   * Forwards a request to the engine and relays the response. This method can be called from any
+   * Forwards a request to an engine and relays the response. This method can be called from any
    * thread, provided that none of the body has been read. A request that is handled asynchronously
    * must be paused first.
-   */
-  public void forward(HttpServerRequest request) {
-    forward(request, engine, request.uri());
-  }
-
-  /**
-   * Forwards a request to the given engine, or responds with status 503 if there is none.
    *
+   * @param address the engine's address, or empty to respond with status 503
    * @param uri the URI to send instead of the request's own
    */
   public void forward(HttpServerRequest request, Optional<EngineAddress> address, String uri) {

@@ -1,5 +1,7 @@
 package dev.skep.server.httpclient;
 
+import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
+
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
@@ -12,7 +14,6 @@ import io.vertx.core.http.RequestOptions;
 
 /** An HTTP response whose body has been read fully into memory. */
 public record BufferedResponse(int status, MultiMap headers, Buffer body) {
-  private static final int MIN_ERROR_STATUS = 400;
 
   /**
    * Maximum size of a successful response. It is large enough for list responses from a Docker
@@ -24,7 +25,7 @@ public record BufferedResponse(int status, MultiMap headers, Buffer body) {
 
   /** Returns whether the status code is below 400. */
   public boolean isOk() {
-    return status < MIN_ERROR_STATUS;
+    return status < HTTP_BAD_REQUEST;
   }
 
   /**
@@ -52,7 +53,7 @@ public record BufferedResponse(int status, MultiMap headers, Buffer body) {
    * event loop. The future fails if the body exceeds the size limit.
    */
   public static Future<BufferedResponse> read(HttpClientResponse response) {
-    int maxBytes = response.statusCode() < MIN_ERROR_STATUS ? MAX_BODY_BYTES : MAX_ERROR_BODY_BYTES;
+    int maxBytes = response.statusCode() < HTTP_BAD_REQUEST ? MAX_BODY_BYTES : MAX_ERROR_BODY_BYTES;
     Promise<BufferedResponse> promise = Promise.promise();
     Buffer body = Buffer.buffer();
     response

@@ -25,7 +25,6 @@ import dev.skep.manifests.tree.Dialect;
 import dev.skep.server.cluster.policy.PolicyProblems;
 import dev.skep.server.cluster.store.RequestLogins;
 import dev.skep.server.ops.images.ImageLookup;
-import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -107,17 +106,9 @@ record ApplyOperation(
   private Inputs inputs() {
     Map<String, Bytes> files = new HashMap<>();
     for (ApplyRequest.ReferencedFile file : applyRequest.referenced()) {
-      files.put(file.path(), decodeContent(file));
+      files.put(file.path(), PayloadStaging.decode(file.path(), file.content()));
     }
     return new Inputs(applyRequest.environment(), files);
-  }
-
-  private static Bytes decodeContent(ApplyRequest.ReferencedFile file) {
-    try {
-      return Bytes.of(Base64.getDecoder().decode(file.content()));
-    } catch (IllegalArgumentException e) {
-      throw Rejection.invalid("the content of " + file.path() + " is not valid base64");
-    }
   }
 
   private CompletionStage<ImagePinning> resolveImages(DesiredObjects state) {

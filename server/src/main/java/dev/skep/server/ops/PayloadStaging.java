@@ -1,5 +1,6 @@
 package dev.skep.server.ops;
 
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
@@ -9,6 +10,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.server.cluster.store.ClusterAccess;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -108,5 +110,14 @@ record PayloadStaging(ClusterAccess cluster, String actor) {
         .idByName(kind, name)
         .flatMap(id -> state.payload(kind, id))
         .flatMap(payload -> payload.version(digest));
+  }
+
+  /** Decodes the base64 content of the named file, secret or config. */
+  static Bytes decode(String name, String base64) {
+    try {
+      return Bytes.of(Base64.getDecoder().decode(base64));
+    } catch (IllegalArgumentException e) {
+      throw Rejection.invalid("the content of " + name + " is not valid base64");
+    }
   }
 }

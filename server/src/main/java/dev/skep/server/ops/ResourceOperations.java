@@ -16,7 +16,6 @@ import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.api.wire.rest.RegistryView;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.RequestLogins;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,7 +44,7 @@ public final class ResourceOperations {
   public CompletionStage<ChangeReport> createPayload(
       Principal principal, Kind kind, PayloadView.CreateRequest body) {
     ChangeRequest change = authorizer.change(principal);
-    Bytes content = content(body);
+    Bytes content = PayloadStaging.decode(body.name(), body.content());
     Function<PayloadVersion, AdmissionFunction> create =
         version ->
             (state, request) ->
@@ -60,14 +59,6 @@ public final class ResourceOperations {
         .commitOrPreview(true, create.apply(unstaged), List.of())
         .thenCompose(_ -> change.cluster().stage(change.actor(), content))
         .thenCompose(version -> change.commit(create.apply(version)));
-  }
-
-  private static Bytes content(PayloadView.CreateRequest body) {
-    try {
-      return Bytes.of(Base64.getDecoder().decode(body.content()));
-    } catch (IllegalArgumentException e) {
-      throw Rejection.invalid("the content of " + body.name() + " is not valid base64");
-    }
   }
 
   /**

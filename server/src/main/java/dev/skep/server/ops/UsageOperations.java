@@ -1,5 +1,6 @@
 package dev.skep.server.ops;
 
+import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.TaskUsageView;
@@ -47,7 +48,7 @@ public final class UsageOperations {
   /** Returns the last hour's usage of a task on this node. May block. */
   public TaskUsageView ofLocalTask(Principal principal, String task) {
     NodeLifecycle node = authorizer.node(principal, Permission.NODE_READ);
-    Id id = ClusterUsage.parseTaskId(task);
+    Id id = ObjectLookup.taskId(task);
     return UsageViews.history(id.toString(), node.usage().samplesOf(id));
   }
 }

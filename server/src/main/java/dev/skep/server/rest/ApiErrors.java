@@ -8,13 +8,10 @@ import dev.skep.server.ops.OperationException;
 final class ApiErrors {
   private ApiErrors() {}
 
-  /** An HTTP status code and its error body. */
-  record HttpError(int status, ErrorResponse body) {}
-
   /** Returns the error response for a failure. */
-  static HttpError of(Throwable failure) {
+  static ApiException of(Throwable failure) {
     if (Futures.unwrap(failure) instanceof ApiException own) {
-      return new HttpError(own.status(), own.body());
+      return own;
     }
     OperationException cause = OperationException.of(failure);
     return switch (cause.reason()) {
@@ -41,8 +38,8 @@ final class ApiErrors {
     };
   }
 
-  private static HttpError error(int status, String code, OperationException cause) {
-    return new HttpError(
+  private static ApiException error(int status, String code, OperationException cause) {
+    return new ApiException(
         status, new ErrorResponse(code, String.valueOf(cause.getMessage()), cause.problems()));
   }
 }

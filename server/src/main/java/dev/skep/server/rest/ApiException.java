@@ -2,7 +2,7 @@ package dev.skep.server.rest;
 
 import dev.skep.api.wire.rest.ErrorResponse;
 
-/** Thrown when the API layer itself rejects a request. */
+/** An error response of the native API. */
 final class ApiException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -3,7 +3,6 @@ package dev.skep.server.rest;
 import dev.skep.api.state.ClusterState;
 import dev.skep.server.engineproxy.BrowserTerminal;
 import dev.skep.server.engineproxy.EngineProxy;
-import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
@@ -63,8 +62,7 @@ sealed interface ApiRoute {
   }
 
   /** The shared objects that streaming routes use. */
-  record Sources(
-      Vertx vertx, WatchEventCache watchEvents, EngineProxy proxy, BrowserTerminal terminals) {}
+  record Sources(WatchEventCache watchEvents, EngineProxy proxy, BrowserTerminal terminals) {}
 
   /** Builds a response from the cluster state. Called on a worker thread. */
   @FunctionalInterface

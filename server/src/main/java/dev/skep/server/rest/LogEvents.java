@@ -25,7 +25,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
@@ -52,31 +51,23 @@ final class LogEvents implements LogSink {
   }
 
   /** Responds to a request with a log stream. */
-  static void open(ApiRoute.Sources sources, RequestContext context) {
+  static void open(RequestContext context) {
     RoutingContext request = context.routing();
     if (EventStreams.isWebSocketRequest(request.request())) {
       request
           .request()
           .pause(); // A request can only be upgraded to a WebSocket before it has ended.
     }
-    try {
-      LogQuery query = query(request);
-      ClusterReader reader = context.reader();
-      Future.fromCompletionStage(reader.latest(), sources.vertx().getOrCreateContext())
-          .map(state -> selection(request, state))
-          .onSuccess(tasks -> stream(sources, request, reader, tasks, query))
-          .onFailure(failure -> NativeApi.fail(request, failure));
-    } catch (RuntimeException e) {
-      NativeApi.fail(request, e);
-    }
+    LogQuery query = query(context);
+    ClusterReader reader = context.reader();
+    Future.fromCompletionStage(reader.latest(), request.vertx().getOrCreateContext())
+        .map(state -> selection(request, state))
+        .onSuccess(tasks -> stream(request, reader, tasks, query))
+        .onFailure(request::fail);
   }
 
   private static void stream(
-      ApiRoute.Sources sources,
-      RoutingContext request,
-      ClusterReader reader,
-      ClusterLogs.Selection tasks,
-      LogQuery query) {
+      RoutingContext request, ClusterReader reader, ClusterLogs.Selection tasks, LogQuery query) {
     if (request.response().closed()) {
       return;
     }
@@ -85,17 +76,17 @@ final class LogEvents implements LogSink {
         .onSuccess(sink -> {
           LogEvents events = new LogEvents(sink);
           LogSession session = reader.logs(tasks, query, events);
-          long ping = sources.vertx().setPeriodic(PING_INTERVAL_MILLIS, _ -> events.ping());
+          long ping = request.vertx().setPeriodic(PING_INTERVAL_MILLIS, _ -> events.ping());
           sink.onDrain(session::drain);
           sink.onClose(() -> {
-            sources.vertx().cancelTimer(ping);
+            request.vertx().cancelTimer(ping);
             session.close();
           });
         });
   }
 
-  private static LogQuery query(RoutingContext request) {
-    String stream = parameter(request, "stream").orElse("");
+  private static LogQuery query(RequestContext request) {
+    String stream = request.queryParam("stream").orElse("");
     if (!List.of("", "stdout", "stderr").contains(stream)) {
       throw ApiException.invalid(
           "invalid stream=" + stream + ": must be stdout or stderr, or omitted for both");
@@ -103,15 +94,11 @@ final class LogEvents implements LogSink {
     return new LogQuery(
         !stream.equals("stderr"),
         !stream.equals("stdout"),
-        parameter(request, "follow").filter(Boolean::parseBoolean).isPresent(),
-        parameter(request, "since").map(text -> parseTime("since", text)),
-        parameter(request, "until").map(text -> parseTime("until", text)),
-        parameter(request, "tail").map(LogEvents::parseTail).orElse(OptionalLong.empty()),
-        parameter(request, "details").filter(Boolean::parseBoolean).isPresent());
-  }
-
-  private static Optional<String> parameter(RoutingContext request, String name) {
-    return request.queryParam(name).stream().filter(text -> !text.isEmpty()).findFirst();
+        request.isSet("follow"),
+        request.queryParam("since").map(text -> parseTime("since", text)),
+        request.queryParam("until").map(text -> parseTime("until", text)),
+        request.queryParam("tail").map(LogEvents::parseTail).orElse(OptionalLong.empty()),
+        request.isSet("details"));
   }
 
   private static Instant parseTime(String name, String text) {

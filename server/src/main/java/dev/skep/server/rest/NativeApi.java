@@ -20,7 +20,7 @@ import io.vertx.ext.web.RoutingContext;
 import io.vertx.ext.web.handler.BodyHandler;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.concurrent.Callable;
 
 /** The daemon's native HTTP API. */
 public final class NativeApi implements AutoCloseable {
@@ -45,11 +45,7 @@ public final class NativeApi implements AutoCloseable {
     this.vertx = vertx;
     this.ops = ops;
     this.sources =
-        new ApiRoute.Sources(
-            vertx,
-            new WatchEventCache(),
-            new EngineProxy(Optional.empty()),
-            new BrowserTerminal(vertx));
+        new ApiRoute.Sources(new WatchEventCache(), new EngineProxy(), new BrowserTerminal(vertx));
   }
 
   /** Closes the connections that are being relayed. */
@@ -71,7 +67,8 @@ public final class NativeApi implements AutoCloseable {
     routes.addAll(UsageRoutes.all());
     routes.add(new ApiRoute.Read("/events", EventViews::of));
     routes.add(new ApiRoute.Stream(HttpMethod.GET, "/watch", WatchStream::open));
-    routes.add(new ApiRoute.Stream(HttpMethod.GET, "/logs", LogEvents::open));
+    routes.add(
+        new ApiRoute.Stream(HttpMethod.GET, "/logs", (_, context) -> LogEvents.open(context)));
     return List.copyOf(routes);
   }
 
@@ -109,9 +106,9 @@ public final class NativeApi implements AutoCloseable {
     return router;
   }
 
-  /** Rejects cross-origin WebSocket requests, which browsers do not block. */
+  /** Rejects cross-origin WebSocket requests, which browsers do not block. The check covers all upgrade requests, because the Upgrade header can list several protocols. */
   private static void requireSameOrigin(RoutingContext context) {
-    if (!EventStreams.isWebSocketRequest(context.request())
+    if (!context.request().headers().contains("Upgrade")
         || Authentication.isSameOrigin(context.request())) {
       context.next();
     } else {
@@ -153,7 +150,7 @@ public final class NativeApi implements AutoCloseable {
   }
 
   /** Sends a successful response. */
-  static void send(HttpServerResponse response, String json) {
+  private static void send(HttpServerResponse response, String json) {
     HttpExchanges.sendJson(response, HttpResponseStatus.OK.code(), json);
   }
 
@@ -166,7 +163,7 @@ public final class NativeApi implements AutoCloseable {
         .onFailure(failure -> fail(context, failure));
   }
 
-  private <T> Future<T> onWorker(java.util.concurrent.Callable<T> work) {
+  private <T> Future<T> onWorker(Callable<T> work) {
     return vertx.executeBlocking(work, false);
   }
 
@@ -190,8 +187,8 @@ public final class NativeApi implements AutoCloseable {
   }
 
   /** Sends the error response that {@link ApiErrors} defines for the failure. */
-  static void fail(RoutingContext context, Throwable failure) {
-    ApiErrors.HttpError error = ApiErrors.of(failure);
+  private static void fail(RoutingContext context, Throwable failure) {
+    ApiException error = ApiErrors.of(failure);
     HttpExchanges.sendJson(context.response(), error.status(), ApiCodec.encode(error.body()));
   }
 }

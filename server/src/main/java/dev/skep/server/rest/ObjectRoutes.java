@@ -38,11 +38,7 @@ final class ObjectRoutes {
             "/networks/{ref}",
             (state, context) -> ObjectViews.of(state, ObjectLookup.network(state, context.ref()))),
         ApiRoute.Command.of(HttpMethod.POST, "/networks", ObjectRoutes::createNetwork),
-        ApiRoute.Command.of(
-            HttpMethod.DELETE,
-            "/networks/{ref}",
-            context ->
-                context.ops().resources().remove(context.principal(), Kind.NETWORK, context.ref())),
+        remove("/networks/{ref}", Kind.NETWORK),
         new ApiRoute.Read(
             "/secrets",
             (state, context) -> ObjectViews.all(state, Kind.SECRET, Secret.class, ObjectViews::of)),
@@ -82,16 +78,8 @@ final class ObjectRoutes {
             context -> context.ops().resources().logOut(context.principal(), context.ref())),
         create("/secrets", Kind.SECRET),
         create("/configs", Kind.CONFIG),
-        ApiRoute.Command.of(
-            HttpMethod.DELETE,
-            "/secrets/{ref}",
-            context ->
-                context.ops().resources().remove(context.principal(), Kind.SECRET, context.ref())),
-        ApiRoute.Command.of(
-            HttpMethod.DELETE,
-            "/configs/{ref}",
-            context ->
-                context.ops().resources().remove(context.principal(), Kind.CONFIG, context.ref())));
+        remove("/secrets/{ref}", Kind.SECRET),
+        remove("/configs/{ref}", Kind.CONFIG));
   }
 
   private static ApiRoute create(String path, Kind kind) {
@@ -105,6 +93,13 @@ final class ObjectRoutes {
                 .resources()
                 .createPayload(
                     context.principal(), kind, context.body(PayloadView.CreateRequest.class)));
+  }
+
+  private static ApiRoute remove(String path, Kind kind) {
+    return ApiRoute.Command.of(
+        HttpMethod.DELETE,
+        path,
+        context -> context.ops().resources().remove(context.principal(), kind, context.ref()));
   }
 
   private static CompletionStage<?> createNetwork(RequestContext context) {

@@ -1,7 +1,6 @@
 package dev.skep.server.rest;
 
 import dev.skep.api.model.Cluster;
-import dev.skep.api.model.Node;
 import dev.skep.api.wire.rest.JoinToken;
 import dev.skep.api.wire.rest.SwarmInitRequest;
 import dev.skep.api.wire.rest.SwarmJoinRequest;
@@ -34,19 +33,11 @@ final class SwarmRoutes {
         ApiRoute.Command.of(
             HttpMethod.GET,
             "/swarm/join-token",
-            context ->
-                token(
-                    context,
-                    EnumParser.parseRole(context.queryParam("role").orElse("worker")),
-                    false)),
+            context -> token(context, context.queryParam("role").orElse("worker"), false)),
         ApiRoute.Command.of(
             HttpMethod.POST,
             "/swarm/join-token",
-            context ->
-                token(
-                    context,
-                    EnumParser.parseRole(context.body(JoinToken.RotateRequest.class).role()),
-                    true)));
+            context -> token(context, context.body(JoinToken.RotateRequest.class).role(), true)));
   }
 
   private static CompletionStage<?> init(RequestContext context) {
@@ -65,21 +56,16 @@ final class SwarmRoutes {
         .swarm()
         .init(context.principal(), request)
         .thenCompose(node ->
-            token(context, Node.Role.WORKER, false)
+            token(context, "worker", false)
                 .thenApply(token -> new SwarmInitRequest.Response(node.toString(), token)));
   }
 
   private static Cluster.Spec spec(SwarmInitRequest body) {
     Cluster.Spec defaults = Cluster.Spec.defaults();
-    return new Cluster.Spec(
-        defaults.heartbeatPeriod(),
-        defaults.missedHeartbeats(),
-        defaults.taskHistoryLimit(),
-        body.addressPool().isEmpty() ? defaults.addressPool() : body.addressPool(),
-        body.subnetSize() == 0 ? defaults.subnetSize() : body.subnetSize(),
-        defaults.certificateExpiry(),
-        defaults.orphanedAfter(),
-        body.dataPathPort());
+    return defaults
+        .withAddressPool(body.addressPool().isEmpty() ? defaults.addressPool() : body.addressPool())
+        .withSubnetSize(body.subnetSize() == 0 ? defaults.subnetSize() : body.subnetSize())
+        .withDataPathPort(body.dataPathPort());
   }
 
   private static CompletionStage<?> join(RequestContext context) {
@@ -108,7 +94,7 @@ final class SwarmRoutes {
   }
 
   private static CompletionStage<JoinToken> token(
-      RequestContext context, Node.Role role, boolean rotate) {
-    return context.ops().swarm().joinToken(context.principal(), role, rotate);
+      RequestContext context, String role, boolean rotate) {
+    return context.ops().swarm().joinToken(context.principal(), EnumParser.parseRole(role), rotate);
   }
 }

@@ -75,15 +75,14 @@ final class WatchStream {
           if (objects) {
             reader.watchObjects(after, sink);
           } else {
-            startStream(sources, reader, after, sink);
+            startStream(context.routing().vertx(), sources.watchEvents(), reader, after, sink);
           }
         });
   }
 
   private static void startStream(
-      ApiRoute.Sources sources, ClusterReader reader, Revision after, EventSink sink) {
-    Vertx vertx = sources.vertx();
-    WatchStream stream = new WatchStream(vertx.getOrCreateContext(), sink, sources.watchEvents());
+      Vertx vertx, WatchEventCache cache, ClusterReader reader, Revision after, EventSink sink) {
+    WatchStream stream = new WatchStream(vertx.getOrCreateContext(), sink, cache);
     Subscription subscription = reader.watch(after, stream::onCommit);
     long ping = vertx.setPeriodic(PING_INTERVAL_MILLIS, timer -> stream.ping());
     sink.onDrain(stream::drain);

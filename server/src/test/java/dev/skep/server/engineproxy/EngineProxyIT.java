@@ -44,8 +44,10 @@ class EngineProxyIT {
     engine = new EngineFixture();
     socket = files.resolve("skep.sock");
     vertx = Vertx.vertx();
-    proxy = new EngineProxy(Optional.of(EngineAddress.parse("unix://" + engine.socket())));
-    UnixListener.listen(vertx, socket, proxy::forward).await();
+    Optional<EngineAddress> address = Optional.of(EngineAddress.parse("unix://" + engine.socket()));
+    proxy = new EngineProxy();
+    UnixListener.listen(vertx, socket, request -> proxy.forward(request, address, request.uri()))
+        .await();
     GenericContainer<?> container = engine.container("skep/pause:1");
     container.start();
     box = container.getContainerId();

@@ -176,7 +176,11 @@ class EngineProxyTest {
     }
     Vertx vertx = Vertx.vertx();
     Path socket = files.resolve("simulated.sock");
-    UnixListener.listen(vertx, socket, new EngineProxy(Optional.empty())::forward).await();
+    UnixListener.listen(
+            vertx,
+            socket,
+            request -> new EngineProxy().forward(request, Optional.empty(), request.uri()))
+        .await();
     try (RawConnection client = RawConnection.connect(socket)) {
       client.send("GET /info HTTP/1.1\r\nHost: d\r\nConnection: close\r\n\r\n");
       assertThat(client.readHead()).startsWith("http/1.1 503 ");

@@ -13,6 +13,7 @@ import java.util.Optional;
 final class ProxyFixture implements AutoCloseable {
   final Path socket;
   final FakeEngine engine;
+  private final Optional<EngineAddress> address;
   private final EngineProxy proxy;
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
 
@@ -24,8 +25,10 @@ final class ProxyFixture implements AutoCloseable {
     socket = files.resolve("skep.sock");
     Path engineSocket = files.resolve("docker.sock");
     engine = new FakeEngine(engineSocket);
-    proxy = new EngineProxy(Optional.of(EngineAddress.parse("unix://" + engineSocket)), limits);
-    UnixListener.listen(vertx, socket, proxy::forward).await();
+    address = Optional.of(EngineAddress.parse("unix://" + engineSocket));
+    proxy = new EngineProxy(limits);
+    UnixListener.listen(vertx, socket, request -> proxy.forward(request, address, request.uri()))
+        .await();
   }
 
   /** Also serves the proxy on a loopback TCP port. */
@@ -33,7 +36,7 @@ final class ProxyFixture implements AutoCloseable {
     return new Port(
         vertx
             .createHttpServer(options)
-            .requestHandler(proxy::forward)
+            .requestHandler(request -> proxy.forward(request, address, request.uri()))
             .listen(0, "127.0.0.1")
             .await());
   }

@@ -45,7 +45,7 @@ class ApiErrorsTest {
   @ParameterizedTest
   @MethodSource("errorMappings")
   void mapsFailureToStatusAndCodeAndKeepsMessage(Throwable failure, int status, String code) {
-    ApiErrors.HttpError response = ApiErrors.of(new CompletionException(failure));
+    ApiException response = ApiErrors.of(new CompletionException(failure));
     assertThat(response.status()).isEqualTo(status);
     assertThat(response.body().code()).isEqualTo(code);
     assertThat(response.body().message()).startsWith("m");
@@ -57,7 +57,7 @@ class ApiErrorsTest {
         new StoreException[] {
           new StoreException.NoQuorum(), new StoreException.NotLeader("term 3")
         }) {
-      ApiErrors.HttpError response = ApiErrors.of(failure);
+      ApiException response = ApiErrors.of(failure);
       assertThat(response.status()).isEqualTo(503);
       assertThat(response.body())
           .isEqualTo(ErrorResponse.of(ErrorResponse.NO_QUORUM, StoreException.NoQuorum.MESSAGE));
@@ -67,7 +67,7 @@ class ApiErrorsTest {
 
   @Test
   void usesDedicatedErrorCodeWhileManagerIsLoading() {
-    ApiErrors.HttpError response = ApiErrors.of(LifecycleException.loading());
+    ApiException response = ApiErrors.of(LifecycleException.loading());
     assertThat(response.status()).isEqualTo(503);
     assertThat(response.body().code()).isEqualTo(ErrorResponse.LOADING);
   }
@@ -75,7 +75,7 @@ class ApiErrorsTest {
   @ParameterizedTest
   @EnumSource(Reason.class)
   void lifecycleErrorsReferToSkepCommandsInsteadOfDocker(Reason reason) {
-    ApiErrors.HttpError response =
+    ApiException response =
         ApiErrors.of(
             new LifecycleException(
                 reason, "Use \"skep swarm leave\" first", "Use \"docker swarm leave\" first"));
@@ -85,7 +85,7 @@ class ApiErrorsTest {
 
   @Test
   void internalErrorHidesExceptionDetails() {
-    ApiErrors.HttpError response = ApiErrors.of(new ArithmeticException("password=hunter2"));
+    ApiException response = ApiErrors.of(new ArithmeticException("password=hunter2"));
     assertThat(response.status()).isEqualTo(500);
     assertThat(response.body())
         .isEqualTo(
@@ -95,7 +95,7 @@ class ApiErrorsTest {
 
   @Test
   void managerWithStoppedStoreReportsCause() {
-    ApiErrors.HttpError response =
+    ApiException response =
         ApiErrors.of(LifecycleException.managerNotOpen("manager stopped: no disk"));
     assertThat(response.status()).isEqualTo(503);
     assertThat(response.body().message())

@@ -47,18 +47,22 @@ class WebSocketStreamsTest {
   }
 
   private HijackedConnection open(String path, String origin) {
+    return open(path, origin, "websocket");
+  }
+
+  private HijackedConnection open(String path, String origin, String upgrade) {
     String head =
         """
         GET %s HTTP/1.1
         Host: skep.example
         Origin: %s
         Connection: Upgrade
-        Upgrade: websocket
+        Upgrade: %s
         Sec-WebSocket-Version: 13
         Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==
 
         """
-            .formatted(NativeApi.PREFIX + path, origin)
+            .formatted(NativeApi.PREFIX + path, origin, upgrade)
             .replace("\n", "\r\n");
     return new DaemonClient(files.resolve("skep.sock"))
         .hijack(head.getBytes(StandardCharsets.US_ASCII));
@@ -95,6 +99,16 @@ class WebSocketStreamsTest {
     for (String path : List.of("/watch", "/logs?service=web")) {
       try (HijackedConnection connection = open(path, "http://evil.example")) {
         assertThat(head(connection.input())).startsWith("HTTP/1.1 403 ");
+      }
+    }
+  }
+
+  @Test
+  void rejectsCrossOriginTerminalWithAnyUpgradeHeader() throws IOException {
+    for (String upgrade : List.of("websocket", "websocket, other")) {
+      try (HijackedConnection connection =
+          open("/tasks/x/exec/y/terminal?h=24&w=80", "http://evil.example", upgrade)) {
+        assertThat(head(connection.input())).as(upgrade).startsWith("HTTP/1.1 403 ");
       }
     }
   }

@@ -1,6 +1,7 @@
 package dev.skep.cli.command.cluster;
 
 import dev.skep.api.model.Network;
+import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.docker.NetworkResponse;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
@@ -128,16 +129,16 @@ public final class NetworkCommands extends CommandGroup {
       if (noTrunc) {
         disableTruncation();
       }
-      Filters filter = Filters.parse(filters, "id", "name", "label", "driver", "scope");
+      ListFilters filter = Filters.parse(filters, "id", "name", "label", "driver", "scope");
       return list(
           Listing.NETWORKS,
           Listing.NETWORKS.path(),
           item ->
               filter.matchesPrefix("id", item.at("id").text())
                   && filter.matches("name", item.at("name").text()::contains)
-                  && filter.matches("driver", item.at("driver").text()::equals)
-                  && filter.matches("scope", "swarm"::equals)
-                  && filter.matchesLabels("label", item.at("labels")));
+                  && filter.matchesExactly("driver", item.at("driver").text())
+                  && filter.matchesExactly("scope", "swarm")
+                  && filter.matchesLabels("label", item.at("labels").stringMap()));
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.cluster;
 
+import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.docker.NodeResponse;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
@@ -58,7 +59,7 @@ public final class NodeCommands extends CommandGroup {
 
     @Override
     public Integer call() {
-      Filters filter =
+      ListFilters filter =
           Filters.parse(filters, "id", "name", "role", "node.label", "label", "membership");
       return list(
           Listing.NODES,
@@ -66,10 +67,10 @@ public final class NodeCommands extends CommandGroup {
           node ->
               filter.matchesPrefix("id", node.at("id").text())
                   && filter.matchesPrefix("name", node.at("hostname").text())
-                  && filter.matches("role", node.at("role").text()::equals)
-                  && filter.matches("membership", MEMBERSHIP::equals)
-                  && filter.matchesLabels("node.label", node.at("labels"))
-                  && filter.matchesLabels("label", node.at("host").at("engineLabels")));
+                  && filter.matchesExactly("role", node.at("role").text())
+                  && filter.matchesExactly("membership", MEMBERSHIP)
+                  && filter.matchesLabels("node.label", node.at("labels").stringMap())
+                  && filter.matchesLabels("label", node.at("host").at("engineLabels").stringMap()));
     }
   }
 

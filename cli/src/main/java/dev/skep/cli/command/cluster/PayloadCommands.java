@@ -2,6 +2,7 @@ package dev.skep.cli.command.cluster;
 
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.value.Kind;
+import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.docker.PayloadResponse;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
@@ -143,14 +144,14 @@ final class PayloadCommands {
 
     @Override
     public Integer call() {
-      Filters filter = Filters.parse(filters, "id", "name", "label");
+      ListFilters filter = Filters.parse(filters, "id", "name", "label");
       return list(
           listing,
           listing.path(),
           item ->
               filter.matchesPrefix("id", item.at("id").text())
                   && filter.matchesPrefix("name", item.at("name").text())
-                  && filter.matchesLabels("label", item.at("labels")));
+                  && filter.matchesLabels("label", item.at("labels").stringMap()));
     }
   }
 

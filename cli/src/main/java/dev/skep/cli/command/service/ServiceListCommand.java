@@ -1,5 +1,6 @@
 package dev.skep.cli.command.service;
 
+import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.cli.command.list.Filters;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
@@ -17,14 +18,14 @@ public abstract class ServiceListCommand extends ListCommand {
 
   /** Lists the services at an API path that match the filters. */
   protected int list(String path) {
-    Filters filter = Filters.parse(filters, "id", "name", "label", "mode");
+    ListFilters filter = Filters.parse(filters, "id", "name", "label", "mode");
     return list(
         Listing.SERVICES,
         path,
         service ->
             filter.matchesPrefix("id", service.at("id").text())
                 && filter.matchesPrefix("name", service.at("name").text())
-                && filter.matches("mode", service.at("mode").text()::equals)
-                && filter.matchesLabels("label", service.at("labels")));
+                && filter.matchesExactly("mode", service.at("mode").text())
+                && filter.matchesLabels("label", service.at("labels").stringMap()));
   }
 }

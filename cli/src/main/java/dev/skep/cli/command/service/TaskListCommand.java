@@ -1,5 +1,6 @@
 package dev.skep.cli.command.service;
 
+import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.cli.command.list.Filters;
 import dev.skep.cli.command.list.ListCommand;
@@ -29,7 +30,7 @@ public abstract class TaskListCommand extends ListCommand {
    * Lists the tasks of the given objects, and prints an error for each object that does not exist.
    */
   protected int list(List<String> objects, Function<String, Tree> fetchTasks) {
-    Filters filter = Filters.parse(filters, "id", "name", "service", "node", "desired-state");
+    ListFilters filter = Filters.parse(filters, "id", "name", "service", "node", "desired-state");
     List<Tree> found = new ArrayList<>();
     int code = forEachArgument(objects, object -> found.add(fetchTasks.apply(object)));
     if (noTrunc) {
@@ -49,7 +50,7 @@ public abstract class TaskListCommand extends ListCommand {
     return code;
   }
 
-  private static boolean matches(Filters filter, Tree task) {
+  private static boolean matches(ListFilters filter, Tree task) {
     String node = task.at("node").text();
     String nodeId = task.at("nodeId").text();
     return filter.matchesPrefix("id", task.at("id").text())

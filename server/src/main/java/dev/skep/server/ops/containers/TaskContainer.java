@@ -1,12 +1,12 @@
 package dev.skep.server.ops.containers;
 
+import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.api.Id;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,10 +25,7 @@ public record TaskContainer(Id task, String name, Id node, String id) {
    * @throws RejectedException if the task does not exist or has no container
    */
   public static TaskContainer of(ClusterState state, String task) {
-    Task found =
-        parse(task)
-            .flatMap(state::task)
-            .orElseThrow(() -> reject(new Rejection.NotFound("task " + task + " not found")));
+    Task found = ObjectLookup.task(state, task);
     String name =
         state
             .service(found.service())
@@ -38,23 +35,11 @@ public record TaskContainer(Id task, String name, Id node, String id) {
     Task.@Nullable ContainerStatus container = found.status().container();
     @Nullable Id node = found.node();
     if (container == null || node == null) {
-      throw reject(
+      throw new RejectedException(
           new Rejection.FailedPrecondition(
               "task %s has no container yet (current state: %s)"
                   .formatted(name, found.state().wireName())));
     }
     return new TaskContainer(found.id(), name, node, container.id().toString());
-  }
-
-  private static Optional<Id> parse(String task) {
-    try {
-      return Optional.of(Id.parse(task));
-    } catch (IllegalArgumentException e) {
-      return Optional.empty();
-    }
-  }
-
-  private static RejectedException reject(Rejection rejection) {
-    return new RejectedException(rejection);
   }
 }

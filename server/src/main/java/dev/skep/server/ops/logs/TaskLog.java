@@ -1,5 +1,9 @@
 package dev.skep.server.ops.logs;
 
+import static java.net.HttpURLConnection.HTTP_CONFLICT;
+import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
+import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
+
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.ContainerId;
@@ -24,12 +28,6 @@ final class TaskLog implements ContainerLogStream.Listener {
 
   /** How long to wait for remaining lines after the end of the requested time range. */
   private static final long GRACE_PERIOD_MILLIS = 2_000;
-
-  private static final int NO_SUCH_CONTAINER = 404;
-  private static final int DYING_CONTAINER = 409;
-
-  /** HTTP status returned when the engine is temporarily unreachable. */
-  private static final int UNAVAILABLE = 503;
 
   private final LoggedTask task;
   private final LogQuery query;
@@ -141,7 +139,7 @@ final class TaskLog implements ContainerLogStream.Listener {
   }
 
   private Optional<LogGap> toGap(ContainerLogStream.ReadFailure failure) {
-    permanentlyFailed = failure.status() > 0 && failure.status() != UNAVAILABLE;
+    permanentlyFailed = failure.status() > 0 && failure.status() != HTTP_UNAVAILABLE;
     // If a resumed stream fails again before it delivers a line, the log is corrupt.
     incomplete = !permanentlyFailed && (!failure.partial() || decoder.lastTimestamp() > 0);
     return switch (failure.status()) {
@@ -150,9 +148,9 @@ final class TaskLog implements ContainerLogStream.Listener {
               failure.partial()
                   ? new LogGap.Interrupted(task, failure.message())
                   : new LogGap.NodeUnreachable(task, failure.message()));
-      case UNAVAILABLE -> Optional.of(new LogGap.NodeUnreachable(task, failure.message()));
-      // The container has been removed, along with its log.
-      case NO_SUCH_CONTAINER, DYING_CONTAINER -> Optional.empty();
+      case HTTP_UNAVAILABLE -> Optional.of(new LogGap.NodeUnreachable(task, failure.message()));
+      // The container has been removed or is being removed, along with its log.
+      case HTTP_NOT_FOUND, HTTP_CONFLICT -> Optional.empty();
       default -> Optional.of(new LogGap.Unreadable(task, failure.message()));
     };
   }

@@ -1,7 +1,7 @@
 package dev.skep.server.ops.usage;
 
+import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.RejectedException;
-import dev.skep.admission.decision.Rejection;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
@@ -105,7 +105,6 @@ public final class ClusterUsage {
   }
 
   private static UsageView.UnresponsiveNode missing(Node node, Throwable failure) {
-
     String reason = String.valueOf(Futures.unwrap(failure).getMessage());
     return new UsageView.UnresponsiveNode(
         node.id().toString(), node.description().hostname(), reason);
@@ -117,24 +116,11 @@ public final class ClusterUsage {
    * @throws RejectedException if the task does not exist
    */
   public CompletionStage<TaskUsageView> taskHistory(ClusterState state, String task) {
-    Task found = state.task(parseTaskId(task)).orElseThrow(() -> notFound(task));
+    Task found = ObjectLookup.task(state, task);
     @Nullable Id node = found.node();
     return node == null
         ? CompletableFuture.completedStage(UsageViews.history(task, List.of()))
         : query(node, "/node/usage/" + found.id(), TaskUsageView.class);
-  }
-
-  /** Parses a task ID from a request. An invalid ID is reported as not found. */
-  public static Id parseTaskId(String task) {
-    try {
-      return Id.parse(task);
-    } catch (IllegalArgumentException e) {
-      throw notFound(task);
-    }
-  }
-
-  private static RejectedException notFound(String task) {
-    return new RejectedException(new Rejection.NotFound("task " + task + " not found"));
   }
 
   private <T extends Record> CompletionStage<T> query(Id node, String path, Class<T> type) {
