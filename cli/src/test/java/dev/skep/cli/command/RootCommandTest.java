@@ -107,7 +107,7 @@ class RootCommandTest {
         "stack deploy -c x.yml | Missing required parameter: 'STACK'",
         "swarm join-token king | unknown role king",
         "apply | no files",
-        "apply -f x.yml --timeout soon | use a number and a unit, such as 90s",
+        "apply -f x.yml --timeout soon | use a value such as 30s",
         "delete | specify either stack names or",
         "node update n | ",
         "service | Usage: skep service"

@@ -6,7 +6,6 @@ import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.server.engineproxy.BrowserTerminal;
 import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.server.http.Authentication;
-import dev.skep.server.http.EventStreams;
 import dev.skep.server.http.HttpExchanges;
 import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.Operations;
@@ -106,7 +105,10 @@ public final class NativeApi implements AutoCloseable {
     return router;
   }
 
-  /** Rejects cross-origin WebSocket requests, which browsers do not block. The check covers all upgrade requests, because the Upgrade header can list several protocols. */
+  /**
+   * Rejects cross-origin WebSocket requests, which browsers do not block. The check covers all
+   * upgrade requests, because the Upgrade header can list several protocols.
+   */
   private static void requireSameOrigin(RoutingContext context) {
     if (!context.request().headers().contains("Upgrade")
         || Authentication.isSameOrigin(context.request())) {
