@@ -47,6 +47,7 @@ public final class TestBed implements AutoCloseable {
    * The init process, if this JVM started the test bed. Holding this reference keeps its standard
    * input pipe open, which keeps the test bed running.
    */
+  @SuppressWarnings("UnusedVariable") // Only keeps the process reachable.
   private final Optional<DetachedProcess> lifeline;
 
   TestBed(

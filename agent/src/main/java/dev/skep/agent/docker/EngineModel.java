@@ -90,6 +90,7 @@ final class EngineModel {
     final Map<String, EndpointSettings> endpoints = new LinkedHashMap<>();
 
     /** Replaces the private field of the same name, which holds at most one endpoint. */
+    @SuppressWarnings("UnusedVariable") // Read by Jackson.
     @JsonProperty("NetworkingConfig")
     private final Map<String, ?> networkingConfig = Map.of("EndpointsConfig", endpoints);
 

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 class ContainerRequestTest {
-  private record RejectionCase(AssignedTask task, String error) {
+  record RejectionCase(AssignedTask task, String error) {
     @Override
     public String toString() {
       return error;

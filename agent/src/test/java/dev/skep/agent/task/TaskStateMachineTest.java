@@ -426,7 +426,7 @@ class TaskStateMachineTest {
     };
   }
 
-  private record Case(String name, Builder context, String expected) {
+  record Case(String name, Builder context, String expected) {
     @Override
     public String toString() {
       return name;

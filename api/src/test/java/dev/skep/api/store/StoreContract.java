@@ -127,7 +127,7 @@ public abstract class StoreContract {
       expected.add(await(store().commit(transaction(put("n" + i)))).revision());
     }
     BlockingQueue<Revision> seen = new LinkedBlockingQueue<>();
-    try (Subscription ignored = store().watch(start, c -> seen.add(c.revision()))) {
+    try (Subscription _ = store().watch(start, c -> seen.add(c.revision()))) {
       for (int i = 20; i < 40; i++) {
         expected.add(await(store().commit(transaction(put("n" + i)))).revision());
       }
@@ -159,7 +159,7 @@ public abstract class StoreContract {
                   throw new IllegalStateException("consumer");
                 });
     CompletableFuture<Revision> other = new CompletableFuture<>();
-    try (Subscription ignored = store().watch(start, c -> other.complete(c.revision()))) {
+    try (Subscription _ = store().watch(start, c -> other.complete(c.revision()))) {
       CommitResult committed = await(store().commit(transaction(put("a"))));
       assertThat(await(other)).isEqualTo(committed.revision());
     }
@@ -181,7 +181,7 @@ public abstract class StoreContract {
   @Test
   void leadershipListenerReceivesCurrentViewImmediately() throws Exception {
     BlockingQueue<Leadership.View> views = new LinkedBlockingQueue<>();
-    try (AutoCloseable ignored = store().leadership().listen(views::add)) {
+    try (AutoCloseable _ = store().leadership().listen(views::add)) {
       Leadership.View view = views.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
       assertThat(view).isNotNull();
       assertThat(view).isEqualTo(store().leadership().view());

@@ -58,6 +58,7 @@ class ConvergenceWaiterTest {
   }
 
   @SafeVarargs
+  @SuppressWarnings("varargs") // List.of only copies the array.
   private ConvergenceWaiter.Result wait(Supplier<List<ServiceProgress>>... stacks)
       throws InterruptedException {
     return new ConvergenceWaiter(

@@ -289,6 +289,7 @@ class ServiceProgressTest {
    * Returns a supplier that yields the given poll results in order and then repeats the last one.
    */
   @SafeVarargs
+  @SuppressWarnings("varargs") // List.of only copies the array.
   private static Supplier<List<ServiceProgress>> polls(Supplier<ServiceProgress>... polls) {
     Queue<Supplier<ServiceProgress>> remaining = new ArrayDeque<>(List.of(polls));
     return () -> List.of((remaining.size() > 1 ? remaining.remove() : remaining.element()).get());

@@ -18,6 +18,7 @@ import java.lang.invoke.VarHandle;
  * Bindings for system calls that the JDK does not expose. Names follow section 2 of the man pages.
  * Constants have the values for Linux on x86-64 and AArch64.
  */
+@SuppressWarnings("restricted") // Calling native code is the purpose of this class.
 public final class Libc {
   private static final int AF_NETLINK = 16;
   private static final int SOCK_RAW = 3;

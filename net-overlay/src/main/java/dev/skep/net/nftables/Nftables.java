@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>This class is thread-safe. Calls are serialized because the library has process-wide state.
  */
+@SuppressWarnings("restricted") // Calling native code is the purpose of this class.
 public final class Nftables {
   private static final String LIBRARY = "libnftables.so.1";
 

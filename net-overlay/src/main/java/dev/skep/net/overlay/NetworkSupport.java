@@ -224,7 +224,7 @@ public final class NetworkSupport {
   }
 
   private static boolean isFree(int port) {
-    try (DatagramSocket ignored = new DatagramSocket(port)) {
+    try (DatagramSocket _ = new DatagramSocket(port)) {
       return true;
     } catch (SocketException e) {
       return false;

@@ -169,8 +169,8 @@ class IpvsIT {
 
   @Test
   void sctpReachesTasksThroughVirtualIpAndPublishedPort() throws Exception {
-    try (SctpServerChannel first = serveSctp(a);
-        SctpServerChannel second = serveSctp(b)) {
+    try (SctpServerChannel _ = serveSctp(a);
+        SctpServerChannel _ = serveSctp(b)) {
       reconcile(host.dataPlane, networks(a, b));
       Host outside = lan.host("two", "192.0.2.2");
 

@@ -12,6 +12,7 @@ import dev.skep.net.netlink.NetlinkRequest;
 import dev.skep.net.netlink.NetlinkSocket;
 import dev.skep.net.netlink.NetlinkSocket.Family;
 import dev.skep.net.netlink.NetworkNamespace;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramPacket;
@@ -38,7 +39,7 @@ final class Lan implements AutoCloseable {
   private final Path directory;
   private final NamespaceDirectory namespaces;
   private final NetworkNamespace switchNamespace;
-  private final List<AutoCloseable> resources = new ArrayList<>();
+  private final List<Closeable> resources = new ArrayList<>();
 
   Lan(Path directory) {
     this.directory = directory;
@@ -98,7 +99,7 @@ final class Lan implements AutoCloseable {
   }
 
   /** A host and its data plane. */
-  final class Host implements AutoCloseable {
+  final class Host implements Closeable {
     final String name;
     final Ipv4 address;
     final NetworkNamespace namespace;
@@ -279,8 +280,8 @@ final class Lan implements AutoCloseable {
   }
 
   @Override
-  public void close() throws Exception {
-    for (AutoCloseable resource : resources.reversed()) {
+  public void close() throws IOException {
+    for (Closeable resource : resources.reversed()) {
       resource.close();
     }
     namespaces.names().forEach(namespaces::remove);

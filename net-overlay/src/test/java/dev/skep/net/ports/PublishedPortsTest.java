@@ -81,13 +81,13 @@ class PublishedPortsTest {
     int port = freePort();
     NodeNetworks desired = publishing(port);
 
-    var unused = ports.reconcile(desired);
+    var _ = ports.reconcile(desired);
 
     assertThat(forwarded).isSameAs(desired);
     assertThat(ports.conflictingPorts()).isEmpty();
     assertThatThrownBy(() -> new ServerSocket(port)).isInstanceOf(BindException.class);
 
-    unused = ports.reconcile(publishing());
+    var _ = ports.reconcile(publishing());
 
     try (ServerSocket free = new ServerSocket(port)) {
       assertThat(free.isBound()).isTrue();
@@ -98,14 +98,14 @@ class PublishedPortsTest {
   void skipsAndReportsPortInUseByAnotherProcess() throws IOException {
     int free = freePort();
     try (ServerSocket other = new ServerSocket(0)) {
-      var unused = ports.reconcile(publishing(other.getLocalPort(), free));
+      var _ = ports.reconcile(publishing(other.getLocalPort(), free));
 
       assertThat(ports.conflictingPorts())
           .containsExactly(new Node.Port(Protocol.TCP, other.getLocalPort()));
       assertThat(forwarded).isEqualTo(publishing(free));
     }
 
-    var unused = ports.reconcile(publishing(free));
+    var _ = ports.reconcile(publishing(free));
 
     assertThat(ports.conflictingPorts()).isEmpty();
   }

@@ -190,7 +190,7 @@ class ManifestDirectoryIT {
   private static ConditionFactory eventually() {
     return await()
         .ignoreExceptions()
-        .atMost(Duration.ofSeconds(120))
+        .atMost(Duration.ofMinutes(2))
         .pollInterval(Duration.ofMillis(50));
   }
 }

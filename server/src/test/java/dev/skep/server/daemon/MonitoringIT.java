@@ -38,7 +38,7 @@ class MonitoringIT {
   private static final Path EXAMPLE = Path.of("..", "examples", "monitoring");
   private static final Path CASES =
       Path.of("src", "test", "resources", "dev/skep/server/prometheus/alerts-test.yaml");
-  private static final Duration TIMEOUT = Duration.ofSeconds(120);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final String STACK =
       """
       services:

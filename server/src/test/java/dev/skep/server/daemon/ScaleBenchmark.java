@@ -252,7 +252,7 @@ public final class ScaleBenchmark implements AutoCloseable {
   }
 
   @Override
-  public void close() throws Exception {
+  public void close() {
     nodes.close();
     for (SkepdProcess manager : managers) {
       manager.close();

@@ -34,7 +34,7 @@ class SkepdIT {
    * Maximum duration of a timed operation. The limit is generous, so that the tests also pass on a
    * busy machine.
    */
-  private static final Duration MAX_DURATION = Duration.ofSeconds(120);
+  private static final Duration MAX_DURATION = Duration.ofMinutes(2);
 
   private static final int SIGTERM_EXIT_CODE = 128 + 15;
 
@@ -223,7 +223,7 @@ class SkepdIT {
     // A daemon that has just started may briefly reject requests.
     return await()
         .ignoreExceptions()
-        .atMost(Duration.ofSeconds(120))
+        .atMost(Duration.ofMinutes(2))
         .pollInterval(Duration.ofMillis(50));
   }
 }

@@ -203,8 +203,8 @@ final class SkepdProcess implements AutoCloseable {
   }
 
   /** Sends SIGKILL and waits for the process to exit. */
-  void kill() throws InterruptedException {
-    process.destroyForcibly().waitFor();
+  void kill() {
+    process.destroyForcibly().onExit().join();
   }
 
   /** Sends SIGTERM and returns the exit code. */
@@ -233,7 +233,7 @@ final class SkepdProcess implements AutoCloseable {
   }
 
   @Override
-  public void close() throws InterruptedException {
+  public void close() {
     kill();
   }
 }

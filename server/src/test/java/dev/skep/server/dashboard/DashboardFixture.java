@@ -57,7 +57,7 @@ final class DashboardFixture implements AutoCloseable {
     Path engine = directory.resolve("engine.sock");
     Router engineRouter = Router.router(vertx);
     containers.addTo(engineRouter);
-    UnixListener.listen(vertx, engine, engineRouter::handle).await();
+    UnixListener.listen(vertx, engine, engineRouter).await();
     EngineAddress address = EngineAddress.parse("unix://" + engine);
     ClusterLogs logs =
         new ClusterLogs(
@@ -82,7 +82,7 @@ final class DashboardFixture implements AutoCloseable {
         .handler(this::history);
 
     new DashboardFiles().addTo(router);
-    server = UnixListener.listen(vertx, socket, router::handle).await();
+    server = UnixListener.listen(vertx, socket, router).await();
     manager.init(InitRequest.defaults()).toCompletableFuture().join();
     command = new DashboardCommandRunner(socket);
   }
@@ -199,7 +199,7 @@ final class DashboardFixture implements AutoCloseable {
   }
 
   void resumeServing() {
-    server = UnixListener.listen(vertx, socket, router::handle).await();
+    server = UnixListener.listen(vertx, socket, router).await();
   }
 
   @Override

@@ -62,7 +62,7 @@ final class DockerClient implements AutoCloseable {
 
   DockerClient(Path directory) {
     Path engine = directory.resolve("engine.sock");
-    UnixListener.listen(vertx, engine, engine()::handle).await();
+    UnixListener.listen(vertx, engine, engine()).await();
     Router router = Router.router(vertx);
     EngineAddress address = EngineAddress.parse("unix://" + engine);
     ClusterLogs logs =
@@ -85,7 +85,7 @@ final class DockerClient implements AutoCloseable {
             InstantSource.system());
     new DockerApi(vertx, ops, Optional.of(address)).addTo(router);
     Path path = directory.resolve("skep.sock");
-    UnixListener.listen(vertx, path, router::handle).await();
+    UnixListener.listen(vertx, path, router).await();
     this.socket = address(path);
   }
 

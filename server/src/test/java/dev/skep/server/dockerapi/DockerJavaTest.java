@@ -31,6 +31,7 @@ import com.github.dockerjava.core.DockerClientImpl;
 import com.github.dockerjava.zerodep.ZerodepDockerHttpClient;
 import dev.skep.server.cluster.membership.InitRequest;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -156,7 +157,12 @@ class DockerJavaTest {
     SecretSpec key = new SecretSpec().withName("key").withData("eA==");
     String secret = docker.createSecretCmd(key).exec().getId();
     String config =
-        docker.createConfigCmd().withName("page").withData("hello".getBytes()).exec().getId();
+        docker
+            .createConfigCmd()
+            .withName("page")
+            .withData("hello".getBytes(StandardCharsets.UTF_8))
+            .exec()
+            .getId();
     String network =
         docker.createNetworkCmd().withName("behind").withDriver("overlay").exec().getId();
     ContainerSpec container =

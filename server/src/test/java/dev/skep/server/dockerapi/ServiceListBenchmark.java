@@ -100,7 +100,7 @@ public final class ServiceListBenchmark {
       nanos[round % ROUNDS] = System.nanoTime() - begin;
     }
     Arrays.sort(nanos);
-    MeasurementLog.recordTime("listing: " + scenario, nanos[ROUNDS / 2]);
+    MeasurementLog.recordTime("listing: " + scenario, (double) nanos[ROUNDS / 2]);
     System.out.printf(
         "%d services with %d tasks each, %s: median %.1f ms, p90 %.1f ms (%d bytes)%n",
         SERVICES,

@@ -41,7 +41,7 @@ class FencingIT {
    * Timeout for replacing the singleton. Covers the lease, the time to mark the node as down, the
    * safety margin, and delays on a loaded machine.
    */
-  private static final Duration REPLACEMENT_TIMEOUT = Duration.ofSeconds(120);
+  private static final Duration REPLACEMENT_TIMEOUT = Duration.ofMinutes(2);
 
   @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.of(3);
 

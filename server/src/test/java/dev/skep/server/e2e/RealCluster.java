@@ -34,7 +34,7 @@ public final class RealCluster implements AutoCloseable {
    * Default timeout for polling a condition. It is long enough for a heavily loaded machine, so a
    * timeout indicates a real failure.
    */
-  static final Duration TIMEOUT = Duration.ofSeconds(120);
+  static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   private static final int LOG_LINES = 60;
 

@@ -60,7 +60,7 @@ class CliEndToEndTest {
     UnixListener.listen(
             vertx,
             files.resolve("skep.sock"),
-            new NativeApi(vertx, manager.operations(vertx)).router()::handle)
+            new NativeApi(vertx, manager.operations(vertx)).router())
         .await();
     Files.createDirectories(files.resolve("Hello World"));
     Files.writeString(files.resolve("Hello World/motd.txt"), "welcome");

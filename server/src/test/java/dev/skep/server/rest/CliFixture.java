@@ -47,7 +47,7 @@ final class CliFixture implements AutoCloseable {
     Router engine = Router.router(vertx);
     containers.addTo(engine);
     Path address = directory.resolve("engine.sock");
-    UnixListener.listen(vertx, address, engine::handle).await();
+    UnixListener.listen(vertx, address, engine).await();
     ClusterLogs logs =
         new ClusterLogs(
             vertx,
@@ -55,7 +55,7 @@ final class CliFixture implements AutoCloseable {
             InstantSource.system());
     Router router =
         new NativeApi(vertx, manager.operations(vertx, images, logs, this::daemon)).router();
-    UnixListener.listen(vertx, socket(), router::handle).await();
+    UnixListener.listen(vertx, socket(), router).await();
     manager.init(InitRequest.defaults()).toCompletableFuture().join();
   }
 

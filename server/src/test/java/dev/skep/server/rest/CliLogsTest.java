@@ -48,7 +48,7 @@ class CliLogsTest {
     return state
         .tasksOfService(id)
         .filter(task -> task.state() == TaskState.RUNNING)
-        .sorted(Comparator.comparing(Task::slot))
+        .sorted(Comparator.comparingInt(Task::slot))
         .toList();
   }
 

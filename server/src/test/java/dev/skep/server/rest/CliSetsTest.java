@@ -41,7 +41,7 @@ class CliSetsTest {
     UnixListener.listen(
             vertx,
             directory.resolve("skep.sock"),
-            new NativeApi(vertx, manager.operations(vertx)).router()::handle)
+            new NativeApi(vertx, manager.operations(vertx)).router())
         .await();
     write(
         "git/cluster.yml",

@@ -52,8 +52,7 @@ class NativeApiTest {
   @BeforeEach
   void start() {
     Path socket = files.resolve("skep.sock");
-    UnixListener.listen(
-            vertx, socket, new NativeApi(vertx, manager.operations(vertx)).router()::handle)
+    UnixListener.listen(vertx, socket, new NativeApi(vertx, manager.operations(vertx)).router())
         .await();
     daemon = new DaemonClient(socket);
   }

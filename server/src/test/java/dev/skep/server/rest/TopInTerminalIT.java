@@ -149,7 +149,7 @@ class TopInTerminalIT {
     String[] lines = tmux("capture-pane", "-p").split("\n", -1);
     for (int i = 0; i < lines.length; i++) {
       if (lines[i].contains("q quit")) {
-        return i + 1;
+        return i + 1L;
       }
     }
     return 0;

@@ -38,8 +38,7 @@ class AtomixStoreTest extends StoreContract {
             settings.withRaft(singleNodeSettings), new TestManager.RecordingListener());
     store.start(new StartMode.Bootstrap(Set.of(SELF.toString())));
     CountDownLatch elected = new CountDownLatch(1);
-    try (AutoCloseable ignored =
-        store.leadership().listen(view -> countDownIfLeader(view, elected))) {
+    try (AutoCloseable _ = store.leadership().listen(view -> countDownIfLeader(view, elected))) {
       if (!elected.await(20, TimeUnit.SECONDS)) {
         throw new AssertionError("the only manager did not become the leader");
       }

@@ -145,7 +145,7 @@ final class DamagedCluster implements AutoCloseable {
   }
 
   @Override
-  public void close() throws Exception {
+  public void close() {
     ledger.close();
     managers.close();
   }

@@ -112,7 +112,7 @@ final class ManagerCluster implements AutoCloseable {
   }
 
   @Override
-  public void close() throws Exception {
+  public void close() {
     for (ManagerProcess manager : managers) {
       manager.close();
     }

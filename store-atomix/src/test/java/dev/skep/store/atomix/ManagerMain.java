@@ -12,6 +12,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -50,7 +51,8 @@ final class ManagerMain {
     for (String peer : Arrays.copyOfRange(arguments, 2, arguments.length)) {
       String[] parts = peer.split("=");
       addresses.put(
-          Id.parse(parts[0]), new InetSocketAddress("127.0.0.1", Integer.parseInt(parts[1])));
+          Id.parse(parts[0]),
+          new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), Integer.parseInt(parts[1])));
     }
     StoreSettings settings =
         TestManager.settings(

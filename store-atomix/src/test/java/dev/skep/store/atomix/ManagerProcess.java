@@ -92,10 +92,8 @@ final class ManagerProcess implements AutoCloseable {
   }
 
   /** Sends SIGKILL and waits for the process to exit. */
-  void kill() throws InterruptedException {
-    Process process = current.process;
-    process.destroyForcibly();
-    process.waitFor();
+  void kill() {
+    current.process.destroyForcibly().onExit().join();
   }
 
   /** Suspends the process with SIGSTOP, so that it stays alive but does not respond. */
@@ -154,7 +152,7 @@ final class ManagerProcess implements AutoCloseable {
   }
 
   @Override
-  public void close() throws Exception {
+  public void close() {
     kill();
   }
 

@@ -37,9 +37,9 @@ final class SmallDisks implements AutoCloseable {
     }
   }
 
-  private static boolean run(String... command) throws InterruptedException {
+  private static boolean run(String... command) {
     try {
-      return new ProcessBuilder(command).start().waitFor() == 0;
+      return new ProcessBuilder(command).start().onExit().join().exitValue() == 0;
     } catch (IOException e) {
       return false;
     }
@@ -75,7 +75,7 @@ final class SmallDisks implements AutoCloseable {
   }
 
   @Override
-  public void close() throws InterruptedException {
+  public void close() {
     for (Path mountPoint : mountPoints.values()) {
       run("umount", "-l", mountPoint.toString());
     }

@@ -62,7 +62,9 @@ class StoreClusterIT {
     for (String name : List.of("a", "b", "c")) {
       ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
       sockets.add(socket);
-      addresses.put(Samples.id(name), new InetSocketAddress("127.0.0.1", socket.getLocalPort()));
+      addresses.put(
+          Samples.id(name),
+          new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), socket.getLocalPort()));
     }
     for (ServerSocket socket : sockets) {
       socket.close();

@@ -5,6 +5,7 @@ import dev.skep.store.atomix.transport.PeerTransport;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import dev.skep.store.atomix.transport.TlsContextProvider;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
@@ -39,7 +40,7 @@ final class TestManager {
   static StoreSettings settings(
       Id self, Path directory, TlsContextProvider tls, Map<Id, InetSocketAddress> addresses) {
     InetSocketAddress listenAddress =
-        addresses.getOrDefault(self, new InetSocketAddress("127.0.0.1", 0));
+        addresses.getOrDefault(self, new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0));
     PeerTransport.Settings peers =
         new PeerTransport.Settings(
             self.toString(),

@@ -3,10 +3,13 @@ package dev.skep.testbed.demo;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.TestBedException;
+import java.io.Console;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Runs a distribution's skep command against one daemon.
@@ -24,8 +27,9 @@ record Cli(Path executable, Path socket) {
     System.out.println("\n$ skep " + String.join(" ", arguments));
     // On a terminal, the command draws its progress in place.
     ProcessBuilder builder = command(arguments).processBuilder();
-    ExecResult result =
-        run(System.console() != null ? builder.inheritIO() : builder.redirectErrorStream(true));
+    boolean terminal =
+        Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
+    ExecResult result = run(terminal ? builder.inheritIO() : builder.redirectErrorStream(true));
     System.out.print(result.stdout());
     int exit = result.exitCode();
     if (exit != 0) {
@@ -69,7 +73,7 @@ record Cli(Path executable, Path socket) {
   private ExecResult run(ProcessBuilder builder) {
     try {
       Process process = builder.start();
-      String output = new String(process.getInputStream().readAllBytes());
+      String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       return new ExecResult(builder.command(), process.waitFor(), output, "");
     } catch (IOException e) {
       throw new TestBedException("cannot run %s: %s".formatted(executable, e.getMessage()), e);

@@ -44,7 +44,8 @@ final class Json {
   /** Quotes and escapes a string as specified in RFC 8259, section 7. */
   private static String string(String value) {
     StringBuilder text = new StringBuilder("\"");
-    for (char c : value.toCharArray()) {
+    for (int i = 0; i < value.length(); i++) {
+      char c = value.charAt(i);
       if (c == '"' || c == '\\') {
         text.append('\\').append(c);
       } else if (c < 0x20) {

@@ -93,6 +93,7 @@ public final class EngineFixture implements AutoCloseable {
   }
 
   /** With the session labels, Testcontainers also removes the containers of an interrupted test. */
+  @SuppressWarnings("deprecation") // Testcontainers has no replacement.
   private Image labeled(Image image) {
     Map<String, String> labels = new HashMap<>(DockerClientFactory.DEFAULT_LABELS);
     labels.putAll(ResourceReaper.instance().getLabels());

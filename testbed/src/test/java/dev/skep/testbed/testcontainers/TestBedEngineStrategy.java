@@ -74,6 +74,7 @@ public final class TestBedEngineStrategy extends DockerClientProviderStrategy {
   }
 
   /** Shutdown hooks run concurrently, and the hook of Testcontainers still needs the engine. */
+  @SuppressWarnings("deprecation") // Testcontainers has no replacement.
   private static void closeAfterTestcontainers(TestBed bed) {
     try (bed) {
       ResourceReaper.instance().performCleanup();

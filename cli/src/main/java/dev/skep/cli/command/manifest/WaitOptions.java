@@ -170,7 +170,7 @@ public final class WaitOptions {
           invocation.err().flush();
         };
     invocation.out().flush();
-    try (var ignored = invocation.interrupts().register(printNotice)) {
+    try (var _ = invocation.interrupts().register(printNotice)) {
       ProgressDisplay display = quiet ? new QuietDisplay() : invocation.progressDisplay();
       ConvergenceWaiter waiter =
           new ConvergenceWaiter(pollers, display, invocation.clock(), invocation.sleeper());

@@ -12,6 +12,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.StandardProtocolFamily;
@@ -146,7 +147,7 @@ class CliFailoverTest {
       SSLParameters parameters = server.getSSLParameters();
       parameters.setUseCipherSuitesOrder(false);
       server.setSSLParameters(parameters);
-      server.bind(new InetSocketAddress("127.0.0.1", 0));
+      server.bind(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0));
       writeManagerList(server.getLocalPort());
       CompletableFuture<String> negotiated = CompletableFuture.supplyAsync(() -> cipher(server));
       assertThatThrownBy(() -> cluster.get("/nodes"))

@@ -19,7 +19,7 @@ import java.util.List;
  * engine, the required images, and a daemon that is not part of a cluster.
  */
 final class ReplayTestBed implements AutoCloseable {
-  private static final Duration TIMEOUT = Duration.ofSeconds(120);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int LOG_LINES = 60;
 
   /**

@@ -26,7 +26,9 @@ import org.junit.jupiter.api.Test;
 
 /** Tests how the JDK's errors for unusual certificates are classified. */
 class TlsFailureTest {
+  @SuppressWarnings("TimeInStaticInitializer") // TLS validates against the real clock.
   private static final Instant NOW = Instant.now();
+
   private static final ClusterCa AUTHORITY = ClusterCa.create(NOW, new SecureRandom());
 
   private static X509Certificate certificate(int usage, KeyPurposeId purpose) throws Exception {

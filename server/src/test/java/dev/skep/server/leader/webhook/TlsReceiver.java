@@ -33,6 +33,7 @@ final class TlsReceiver implements AutoCloseable {
    * The private CA that signs the receiver's certificate. It reuses the cluster CA class for
    * convenience.
    */
+  @SuppressWarnings("TimeInStaticInitializer") // TLS validates against the real clock.
   private static final ClusterCa PRIVATE_CA = ClusterCa.create(Instant.now(), RANDOM);
 
   private final HttpsServer server;

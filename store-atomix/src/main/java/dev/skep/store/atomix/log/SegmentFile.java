@@ -46,6 +46,7 @@ record SegmentFile(
   }
 
   /** Creates an empty segment. */
+  @SuppressWarnings("deprecation") // The segment header still stores the entry limit.
   static void create(Path path, long fileId, long firstIndex, int maxBytes) throws IOException {
     ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
     JournalSegmentDescriptor.builder(header)

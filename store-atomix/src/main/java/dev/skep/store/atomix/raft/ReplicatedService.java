@@ -98,6 +98,7 @@ record ReplicatedService(SnapshotManager snapshots, Consumer<Throwable> onFatalE
   }
 
   @Override
+  @SuppressWarnings("rawtypes") // The Atomix interface uses the raw type.
   public void register(Session session) {}
 
   @Override

@@ -12,6 +12,7 @@ import io.atomix.storage.journal.JournalReader;
 import io.atomix.storage.journal.SegmentedJournal;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -142,7 +143,9 @@ class SegmentWriterTest {
 
       Path file = journal.segments(1).iterator().next().file().file().toPath();
       Process stat = new ProcessBuilder("stat", "--format=%b", file.toString()).start();
-      long blocks = Long.parseLong(new String(stat.getInputStream().readAllBytes()).strip());
+      long blocks =
+          Long.parseLong(
+              new String(stat.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip());
       assertThat(blocks * 512).isGreaterThanOrEqualTo(SEGMENT_BYTES);
     }
   }

@@ -66,7 +66,7 @@ class DamagedMemberIT {
     try (Stream<Path> files = Files.list(directory.resolve(id).resolve("raft"))) {
       return files
           .filter(file -> file.toString().endsWith(".log"))
-          .max(Comparator.comparing(file -> file.toFile().lastModified()))
+          .max(Comparator.comparingLong(file -> file.toFile().lastModified()))
           .orElseThrow();
     }
   }

@@ -128,7 +128,10 @@ class MembershipIT {
       cluster.leader().propose("one");
       cluster.awaitLines(List.of("one"));
       List<String> followers =
-          cluster.members().stream().filter(m -> m != cluster.leader()).map(Member::id).toList();
+          cluster.members().stream()
+              .filter(m -> !m.equals(cluster.leader()))
+              .map(Member::id)
+              .toList();
       String live = followers.get(0);
       String dead = followers.get(1);
       cluster.stop(dead);

@@ -24,6 +24,7 @@ import io.atomix.protocols.raft.storage.log.entry.InitializeEntry;
 import io.atomix.protocols.raft.storage.log.entry.OpenSessionEntry;
 import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
 import io.atomix.utils.serializer.Serializer;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -73,7 +74,9 @@ class PeerRequestFilterTest {
         PeerTransport.open(
             new PeerTransport.Settings(
                 id,
-                known == null ? new InetSocketAddress("127.0.0.1", 0) : known,
+                known == null
+                    ? new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0)
+                    : known,
                 peer -> Optional.ofNullable(addresses.get(peer)),
                 authority.manager(id),
                 TestAuthority.verifier(),
@@ -136,6 +139,7 @@ class PeerRequestFilterTest {
    * Sends a request, retrying if it could not be sent, because a peer backs off after its
    * connection closes.
    */
+  @SuppressWarnings("TypeParameterUnusedInFormals") // The message determines the type.
   private <R> R send(String peer, RaftMessage message, Object request) throws Exception {
     PeerTransport from = Objects.requireNonNull(peers.get(peer));
     byte[] bytes = serializer.encode(request);

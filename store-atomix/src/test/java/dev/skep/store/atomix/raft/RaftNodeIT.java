@@ -72,7 +72,7 @@ class RaftNodeIT {
     try (TestCluster cluster = new TestCluster(directory).bootstrap("a", "b", "c")) {
       Member leader = cluster.leader();
       Member follower =
-          cluster.members().stream().filter(m -> m != leader).findFirst().orElseThrow();
+          cluster.members().stream().filter(m -> !m.equals(leader)).findFirst().orElseThrow();
       TestCluster.await("a leader", () -> follower.node().leader().leader().isPresent());
       assertThatThrownBy(() -> follower.propose("x"))
           .cause()

@@ -48,7 +48,7 @@ class SnapshotIT {
       cluster.awaitLines(lines);
       String absent =
           cluster.members().stream()
-              .filter(m -> m != cluster.leader())
+              .filter(m -> !m.equals(cluster.leader()))
               .findFirst()
               .orElseThrow()
               .id();

@@ -5,6 +5,7 @@ import dev.skep.store.atomix.log.RaftSettings;
 import dev.skep.store.atomix.transport.PeerTransport;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -89,7 +90,8 @@ final class TestCluster implements AutoCloseable {
         PeerTransport.open(
             new PeerTransport.Settings(
                 id,
-                new InetSocketAddress("127.0.0.1", known == null ? 0 : known.getPort()),
+                new InetSocketAddress(
+                    InetAddress.ofLiteral("127.0.0.1"), known == null ? 0 : known.getPort()),
                 peer -> Optional.ofNullable(addresses.get(peer)),
                 authority.manager(id),
                 TestAuthority.verifier(),

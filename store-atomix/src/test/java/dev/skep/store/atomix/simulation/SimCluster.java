@@ -78,6 +78,7 @@ final class SimCluster {
     return (id + 1 + random.nextInt(size - 1)) % size;
   }
 
+  @SuppressWarnings("AnnotateFormatMethod") // The annotation is not a dependency.
   void trace(String format, Object... values) {
     if (traced) {
       trace.append("%7d  ".formatted(now)).append(format.formatted(values)).append('\n');

@@ -123,6 +123,7 @@ final class SimDisk {
   }
 
   /** Zeroes the log from the given index onward. */
+  @SuppressWarnings("ReferenceEquality") // ZEROS is a sentinel.
   void clear(int from) {
     countOperation();
     for (int i = from; i < log.length; i++) {
@@ -212,6 +213,7 @@ final class SimDisk {
    * Simulates a power loss. Flushed data survives, and each unflushed write may survive, be lost or
    * be torn.
    */
+  @SuppressWarnings("ReferenceEquality") // An entry that was written again is dirty.
   void losePower() {
     operationsLeft = 0;
     int survivalMode = random.nextInt(4);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.store.atomix.TestAuthority;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -60,7 +61,7 @@ class PeerTransportTest {
         PeerTransport.open(
             new PeerTransport.Settings(
                 id,
-                new InetSocketAddress("127.0.0.1", port),
+                new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port),
                 peer -> Optional.ofNullable(addresses.get(peer)),
                 tls,
                 verifier,
@@ -252,7 +253,7 @@ class PeerTransportTest {
   void unknownAndUnreachablePeersFailFast() throws Exception {
     PeerTransport a = manager("a");
     assertFails(a, "nobody", ECHO, PeerException.DeliveryStatus.NOT_SENT, "address is unknown");
-    addresses.put("gone", new InetSocketAddress("127.0.0.1", 1));
+    addresses.put("gone", new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 1));
     assertFails(a, "gone", ECHO, PeerException.DeliveryStatus.NOT_SENT, "refused");
   }
 }

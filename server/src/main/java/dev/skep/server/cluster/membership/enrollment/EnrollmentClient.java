@@ -122,7 +122,7 @@ public final class EnrollmentClient {
       for (int hop = 0; hop <= MAX_REDIRECTS; hop++) {
         EnrollmentProtocol.Response response = send(client, address, path, request);
         if (response.probeRequired()) {
-          try (ProbeListener listener = probeListeners.open(response.peers())) {
+          try (ProbeListener _ = probeListeners.open(response.peers())) {
             response = send(client, address, path, request.asReadyForProbe());
           }
         }

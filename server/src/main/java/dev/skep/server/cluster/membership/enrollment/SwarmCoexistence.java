@@ -62,7 +62,7 @@ record SwarmCoexistence(IntPredicate isTcpPortInUse, IntPredicate isUdpPortInUse
   }
 
   private static boolean isUdpPortBound(int port) {
-    try (DatagramSocket ignored = new DatagramSocket(port)) {
+    try (DatagramSocket _ = new DatagramSocket(port)) {
       return false;
     } catch (SocketException e) {
       return true;

@@ -40,6 +40,7 @@ import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.RequestOptions;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -112,7 +113,7 @@ class NodeLifecycleIT {
   void initFailsCleanlyWhenPortIsInUse() throws IOException {
     TestNode node = node("a");
     try (ServerSocket occupied = new ServerSocket()) {
-      occupied.bind(new InetSocketAddress("127.0.0.1", node.listen.port()));
+      occupied.bind(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), node.listen.port()));
 
       assertThatThrownBy(node::init)
           .hasMessageContaining("listen tcp " + node.listen)
@@ -203,7 +204,7 @@ class NodeLifecycleIT {
     PeerTransport.Settings settings =
         new PeerTransport.Settings(
             caller.identity().node().toString(),
-            new InetSocketAddress("127.0.0.1", 0),
+            new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0),
             peer -> Optional.of(new InetSocketAddress(manager.raft.host(), manager.raft.port())),
             () -> new ClusterTls(() -> caller).context(),
             chain -> NodeIdentity.of(chain.getFirst()).node().toString(),

@@ -115,7 +115,7 @@ public final class StateFiles {
   /** Reads a chunk of a file to send to a peer. */
   public byte[] readChunk(StateFile file, long offset, int maxBytes) throws IOException {
     try (FileChannel channel = FileChannel.open(path(file), StandardOpenOption.READ)) {
-      int length = (int) Math.clamp(channel.size() - offset, 0, maxBytes);
+      int length = Math.clamp(channel.size() - offset, 0, maxBytes);
       ByteBuffer buffer = ByteBuffer.allocate(length);
       FileChannels.readFully(channel, buffer, offset);
       return buffer.array();
