@@ -259,6 +259,7 @@
           <configuration>
             <argLine>@{skep.test.agent} ${skep.test.jvm}</argLine>
             <skipTests>${skep.unit.skip}</skipTests>
+            <includes><include>**/*Test.java</include></includes>
             <excludedGroups>${skep.test.excluded}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
