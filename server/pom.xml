@@ -131,6 +131,35 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- Adds xterm.js to the dashboard's files. npm verifies the checksums in the lock file. The
+                 plugin resolves test dependencies, so an earlier phase would break `mvn compile`. -->
+            <id>xterm</id>
+            <phase>generate-test-resources</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <target>
+                <property name="npm" value="${project.build.directory}/npm"/>
+                <property name="from" value="${npm}/node_modules/@xterm"/>
+                <property name="to" value="${project.build.outputDirectory}/dev/skep/server/dashboard"/>
+                <copy todir="${npm}"><fileset dir="src/main/npm"/></copy>
+                <exec executable="npm" dir="${npm}" failonerror="true">
+                  <arg line="ci --ignore-scripts --prefer-offline --no-audit --no-fund --loglevel=error"/>
+                </exec>
+                <copy file="${from}/xterm/lib/xterm.mjs" tofile="${to}/xterm.js"/>
+                <copy file="${from}/xterm/css/xterm.css" tofile="${to}/xterm.css"/>
+                <copy file="${from}/xterm/LICENSE" tofile="${to}/xterm.LICENSE"/>
+                <copy file="${from}/addon-fit/lib/addon-fit.mjs" tofile="${to}/xterm-fit.js"/>
+                <copy file="${from}/addon-fit/LICENSE" tofile="${to}/xterm-fit.LICENSE"/>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <!-- Tests with three-host clusters spend most of their time waiting, so use an extra fork. -->

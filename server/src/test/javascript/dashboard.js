@@ -8,8 +8,6 @@ const { command } = await import('/dashboard/actions.js');
 const { follow, get, parseEvents, path } = await import('/dashboard/api.js');
 const { findLocalReferences } = await import('/dashboard/apply.js');
 const { nodeRef } = await import('/dashboard/node.js');
-const { Screen, styleRuns } = await import('/dashboard/screen.js');
-const { encodeKey } = await import('/dashboard/terminal.js');
 
 const failures = [];
 const assertEqual = (description, actual, expected) => {
@@ -58,27 +56,6 @@ assertEqual('formats byte sizes', [formatBytes(0), formatBytes(1536), formatByte
 assertEqual('shortens task names', [shortName('shop_web.3', 'shop'), shortName('web.3', ''), shortName('agent.7g2sa37avxml8zocalhmsfcyx', '')], ['web.3', 'web.3', 'agent']);
 assertEqual('quotes command arguments for the shell', command('service', 'scale', "it's=1"), "skep service scale 'it'\\''s=1'");
 assertEqual('URL-encodes path segments', path`/stacks/${'a/b?'}/tasks`, '/stacks/a%2Fb%3F/tasks');
-
-const replies = [];
-const screen = (...parts) => {
-  const result = new Screen(10, 3, (reply) => replies.push(reply));
-  parts.forEach((part) => result.write(part));
-  return result;
-};
-const rows = (...parts) => screen(...parts).rows.map((row) => row.map((cell) => cell.text).join(''));
-assertEqual('wraps long lines and scrolls old rows off the screen', rows('0123456789ab\r\nc\r\nd'), ['ab', 'c', 'd']);
-assertEqual('handles an escape sequence that is split across writes', rows('one\x1b', '[2', ';3Htwo'), ['one', '  two', '']);
-assertEqual('ignores invalid and unsupported escape sequences', rows('a\x1b\x1b[Bb\x1b]0;title\x07c'), ['a', ' bc', '']);
-assertEqual('restores the primary buffer after leaving the alternate screen', rows('one\x1b[?1049h\x1b[Htwo\x1b[?1049l!'), ['one!', '', '']);
-assertEqual('inserts and deletes rows within the scroll region', rows('1\r\n2\r\n3\x1b[1;2r\x1b[H\x1b[Lnew\x1b[r\x1b[3H\x1b[M'), ['new', '1', '']);
-assertEqual('wide characters take two cells and combining marks take none', [screen('漢e\u0301').column, rows('e\u0301x')[0]], [3, 'e\u0301x']);
-assertEqual('applies foreground and background colors', styleRuns(screen('\x1b[31mred\x1b[0m x\x1b[48;5;196m!').rows[0]), [['red', { foreground: 1 }], [' x', {}], ['!', { background: 'rgb(255,0,0)' }]]);
-screen('ab\x1b[6n\x1b[c');
-assertEqual('responds to cursor position and device attribute queries', replies, ['\x1b[1;3R', '\x1b[?1;2c']);
-const key = (name, overrides) => encodeKey({ key: name, shiftKey: false, altKey: false, ctrlKey: false, metaKey: false, ...overrides }, false);
-assertEqual('encodes special keys', [key('ArrowUp'), key('c', { ctrlKey: true }), key('b', { altKey: true }), key('Tab')], ['\x1b[A', '\x03', '\x1bb', '\t']);
-assertEqual('treats symbols typed with Alt as text input', [key('@', { altKey: true }), key('|', { altKey: true })], [undefined, undefined]);
-assertEqual('leaves text input and Shift+Tab to the browser', [key('a'), key('Tab', { shiftKey: true })], [undefined, undefined]);
 
 const lines = ['image: a:${TAG}', 'command: echo $$HOME ./run', '- ./data:/data', '# $OLD', "volumes: ['~/a:/a', b:/b]", '- /srv:/srv', 'source: ../x', 'image: $TAG', '- type: bind', '  source: data', '- {type: bind, source: data}', '- type: volume', '  source: data', '- type: bind', '  source: /data'];
 assertEqual('finds variables and relative paths in a Compose file', findLocalReferences(lines.join('\n'), '').map((each) => each.line), [1, 3, 5, 7, 8, 10, 11]);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests what {@code make} does on a machine that has neither JDK 25 nor Maven. */
+/** Tests what {@code make} does on a machine that has none of JDK 25, Maven and npm. */
 class BuildToolsTest {
   @TempDir Path machine;
 
@@ -26,6 +26,7 @@ class BuildToolsTest {
       Files.createSymbolicLink(machine.resolve("bin/" + tool), Command.find(tool).orElseThrow());
     }
     script("packages/bin/mvn", "");
+    script("packages/bin/npm", "");
     script("packages/jdk/bin/javac", "");
     Files.writeString(machine.resolve("packages/jdk/release"), "JAVA_VERSION=\"25.0.1\"\n");
     script("bin/apt-get", "[ \"$1\" = update ] || cp -R \"$HOME\"/packages/* \"$HOME\"");
@@ -56,7 +57,7 @@ class BuildToolsTest {
     script("bin/id", "echo 0");
 
     assertThat(ensureTools().orThrow().stderr())
-        .contains("apt-get install -y openjdk-25-jdk-headless maven");
+        .contains("apt-get install -y openjdk-25-jdk-headless maven npm");
     assertThat(ensureTools().orThrow().stderr()).isEmpty();
   }
 
@@ -66,7 +67,8 @@ class BuildToolsTest {
 
     assertThat(result.succeeded()).isFalse();
     assertThat(result.stderr())
-        .contains("JDK 25 and Maven", "  sudo apt-get install -y openjdk-25-jdk-headless maven\n");
+        .contains(
+            "JDK 25 and Maven", "  sudo apt-get install -y openjdk-25-jdk-headless maven npm\n");
     assertThat(machine.resolve("jdk")).doesNotExist();
   }
 
@@ -76,6 +78,6 @@ class BuildToolsTest {
     script("bin/micromamba", "");
 
     assertThat(ensureTools().stderr())
-        .contains("  sudo apt-get install -y maven && micromamba create", "openjdk=25\n");
+        .contains("  sudo apt-get install -y maven npm && micromamba create", "openjdk=25\n");
   }
 }

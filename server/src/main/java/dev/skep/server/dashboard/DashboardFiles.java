@@ -23,9 +23,12 @@ public final class DashboardFiles {
   private static final String PREACT_BUNDLE =
       "/META-INF/resources/_static/htm/3.1.1/preact/standalone.module.js";
 
-  /** Content Security Policy that allows only same-origin resources and forbids framing. */
+  /**
+   * Content Security Policy that allows only same-origin resources and forbids framing. Inline
+   * styles are allowed because xterm.js generates them and does not support a nonce.
+   */
   private static final String CONTENT_SECURITY_POLICY =
-      "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
+      "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self'; connect-src 'self';"
           + " base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
           + " require-trusted-types-for 'script'; trusted-types 'none'";
 

@@ -49,7 +49,7 @@ class DashboardIT {
 
   /** A JavaScript condition that is true when the terminal shows a root or user shell prompt. */
   private static final String PROMPT =
-      "/^[#$]/m.test(document.querySelector('.screen')?.innerText)";
+      "/^[#$]/m.test(document.querySelector('.xterm-rows')?.innerText)";
 
   private static final String XSS_PAYLOAD = "<img src=x onerror=console.log(1)>";
 
@@ -196,20 +196,36 @@ class DashboardIT {
     browser.await("a prompt", PROMPT);
     browser.type("stty size; printf '\\033[31m%s\\033[0m\\n' $((6*7))done\n");
     browser.awaitText("42done");
-    String size = "document.querySelector('.screen').innerText.match(/^(\\d+) (\\d+)$/m)";
+    String size = "document.querySelector('.xterm-rows').innerText.match(/^(\\d+) (\\d+)$/m)";
     assertThat(browser.evaluate("Number(" + size + "[2])").number()).isGreaterThan(80);
     assertThat(AccessibilityChecker.violations(browser)).isEmpty();
+    browser.setColorScheme("dark");
+    browser.await(
+        "the dark theme",
+        "getComputedStyle(document.querySelector('.xterm-rows')).color === getComputedStyle(document.body).color");
+    assertThat(AccessibilityChecker.contrastViolations(browser)).as("in dark mode").isEmpty();
+    browser.setColorScheme("light");
     browser.evaluate("document.querySelector('.screen').style.height = '200px'");
     await(
-        "the new size", () -> bed.shells().requests.stream().anyMatch(it -> it.contains("?h=10&")));
+        "the new size",
+        () -> bed.shells().requests.stream().anyMatch(it -> it.matches(".*[?]h=(9|1[0-2])&.*")));
     browser.type("seq 200\n");
     browser.awaitText("\n200\n");
-    browser.type("echo $((6*7))more\n");
-    browser.awaitText("42more");
-    browser.await(
-        "the input line to stay visible",
-        "(it => it.scrollTop > 1000 && it.scrollHeight - it.scrollTop - it.clientHeight < 40)"
-            + "(document.querySelector('.screen'))");
+    // Without filtering, the pasted Ctrl-U would erase the start of the command.
+    browser.evaluate(
+        """
+        const clipboardData = new DataTransfer();
+        clipboardData.setData('text', 'echo $((6*7))\\x15pasted');
+        document.activeElement.dispatchEvent(
+          new ClipboardEvent('paste', { clipboardData, bubbles: true }));
+        """);
+    browser.type("\n");
+    browser.awaitText("42pasted");
+    String shiftTab =
+        "new KeyboardEvent('keydown', { key: 'Tab', keyCode: 9, shiftKey: true, cancelable: true })";
+    assertThat(browser.evaluate("document.activeElement.dispatchEvent(" + shiftTab + ")").isTrue())
+        .as("Shift+Tab is left to the browser")
+        .isTrue();
     browser.type("exit 3\n");
     browser.awaitText("Shell exited with code 3");
 

@@ -196,7 +196,7 @@ class DashboardScreenshotsTest {
   }
 
   private void runInTerminal(String command, String expectedOutput) {
-    browser.await("a prompt", "/[#$]\\s*$/.test(document.querySelector('.screen div')?.innerText)");
+    browser.await("a prompt", "/[#$]\\s*$/.test(document.querySelector('.xterm-rows')?.innerText)");
     browser.type(command + "\n");
     browser.awaitText(expectedOutput);
   }

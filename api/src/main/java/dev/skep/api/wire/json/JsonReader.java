@@ -21,7 +21,7 @@ public final class JsonReader {
 
   private static final int MAX_NUMBER_LENGTH = 1000;
 
-  /** Keys and strings have no limit of their own, because callers bound the size of the input. */
+  /** Keys and strings have no length limit, because callers bound the size of the input. */
   private static final JsonFactory FACTORY =
       JsonFactory.builder()
           .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES)

@@ -1,6 +1,7 @@
 package dev.skep.cli.command.migration;
 
 import dev.skep.api.wire.json.JsonObjectBuilder;
+import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.cli.client.DaemonClient;
@@ -139,7 +140,9 @@ record SecretTransfer(
   }
 
   private String container(String service) {
-    String filter = DaemonClient.encode("{\"service\":[\"" + service + "\"]}");
+    String filter =
+        DaemonClient.encode(
+            JsonWriter.compact(Tree.of(Map.of("service", Tree.ofStrings(List.of(service))))));
     String pendingReason = "";
     for (int attempt = 0; attempt < MAX_POLLS; attempt++) {
       for (Tree task : swarm.get("/tasks?filters=" + filter).items()) {
