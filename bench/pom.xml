@@ -16,6 +16,13 @@
       <artifactId>skep-api</artifactId>
     </dependency>
     <dependency>
+      <!-- The controller benchmarks run against InMemoryStore. -->
+      <groupId>dev.skep</groupId>
+      <artifactId>skep-api</artifactId>
+      <type>test-jar</type>
+      <scope>compile</scope>
+    </dependency>
+    <dependency>
       <groupId>dev.skep</groupId>
       <artifactId>skep-controllers</artifactId>
     </dependency>

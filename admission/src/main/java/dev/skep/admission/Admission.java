@@ -321,7 +321,7 @@ public final class Admission {
 
   /** Replaces the labels of a secret or config. No other field can be changed. */
   public static AdmissionResult relabelPayload(
-      ClusterState state, Request request, Resource payload, Map<String, String> labels) {
+      Request request, Resource payload, Map<String, String> labels) {
     return decide(() -> PayloadAdmission.relabel(request, payload, labels));
   }
 

@@ -1,6 +1,7 @@
 package dev.skep.manifests.composespec;
 
 import dev.skep.api.Bytes;
+import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
@@ -15,7 +16,6 @@ import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.ComposeVersion;
 import dev.skep.manifests.validate.EmptyKeys;
-import dev.skep.manifests.validate.Suggestion;
 import dev.skep.manifests.validate.Validator;
 import dev.skep.manifests.values.InvalidValueException;
 import dev.skep.manifests.yaml.Limits;
@@ -225,7 +225,9 @@ public final class ComposeLoader {
           file.position(),
           "service '%s' is not defined in %s%s"
               .formatted(
-                  service, path, Suggestion.forName(service, services.get().entries().keySet())));
+                  service,
+                  path,
+                  SpellingSuggester.suggestion(service, services.get().entries().keySet())));
     }
     return found.map(Mapping.class::cast);
   }

@@ -1,5 +1,6 @@
 package dev.skep.manifests.composespec;
 
+import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
@@ -7,7 +8,6 @@ import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.merge.Merge;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
-import dev.skep.manifests.validate.Suggestion;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -97,7 +97,7 @@ final class ExtendsResolver {
             "cannot extend service '"
                 + service.text()
                 + "': it is not defined in this file"
-                + Suggestion.forName(service.text(), services.entries().keySet()));
+                + SpellingSuggester.suggestion(service.text(), services.entries().keySet()));
         return Optional.empty();
       }
       return Optional.of(resolve(service.text()));

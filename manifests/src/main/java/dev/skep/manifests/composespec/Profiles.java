@@ -1,11 +1,11 @@
 package dev.skep.manifests.composespec;
 
+import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.tree.Problems;
-import dev.skep.manifests.validate.Suggestion;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -99,7 +99,7 @@ public final class Profiles {
     }
     return problem
         + "but that service is not defined"
-        + Suggestion.forName(dependency, services.entries().keySet());
+        + SpellingSuggester.suggestion(dependency, services.entries().keySet());
   }
 
   /**

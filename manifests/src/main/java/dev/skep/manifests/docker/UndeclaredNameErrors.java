@@ -1,6 +1,6 @@
 package dev.skep.manifests.docker;
 
-import dev.skep.manifests.validate.Suggestion;
+import dev.skep.api.validation.engine.SpellingSuggester;
 import java.util.Collection;
 
 /** Builds the error messages for references to resources that the file does not declare. */
@@ -9,17 +9,17 @@ final class UndeclaredNameErrors {
 
   static String network(String name, Collection<String> known) {
     return "network '%s' is not declared; add it to the top-level 'networks' section%s"
-        .formatted(name, Suggestion.forName(name, known));
+        .formatted(name, SpellingSuggester.suggestion(name, known));
   }
 
   static String payload(String kind, String name, Collection<String> known) {
     return "%s '%s' is not declared; add it to the top-level '%ss' section%s"
-        .formatted(kind, name, kind, Suggestion.forName(name, known));
+        .formatted(kind, name, kind, SpellingSuggester.suggestion(name, known));
   }
 
   static String volume(String name, Collection<String> known) {
     return ("volume '%s' is not declared; add it to the top-level 'volumes' section, or use ./%s to"
             + " mount a directory%s")
-        .formatted(name, name, Suggestion.forName(name, known));
+        .formatted(name, name, SpellingSuggester.suggestion(name, known));
   }
 }

@@ -7,6 +7,7 @@ import dev.skep.api.intent.DesiredNotification;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredPolicy;
+import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
@@ -21,7 +22,6 @@ import dev.skep.manifests.normalize.FileContext;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.KindValidator;
-import dev.skep.manifests.validate.Suggestion;
 import dev.skep.manifests.yaml.YamlReader;
 import dev.skep.schemas.Schemas;
 import java.nio.file.NoSuchFileException;
@@ -240,7 +240,7 @@ public final class ApplySetReader {
       case "Namespace" -> "; use a Stack to group related resources";
       default -> {
         Set<String> kinds = new TreeSet<>(conversions.keySet());
-        String hint = Suggestion.forName(kind, kinds);
+        String hint = SpellingSuggester.suggestion(kind, kinds);
         yield hint.isEmpty() ? "; valid kinds are " + String.join(", ", kinds) : hint;
       }
     };

@@ -1,5 +1,6 @@
 package dev.skep.manifests.normalize;
 
+import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
@@ -7,7 +8,6 @@ import dev.skep.api.wire.json.Scalar.Type;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.tree.Problems;
-import dev.skep.manifests.validate.Suggestion;
 import dev.skep.manifests.values.ByteSize;
 import dev.skep.manifests.values.FileMode;
 import dev.skep.manifests.values.InvalidValueException;
@@ -223,7 +223,7 @@ final class ComposeSpecServiceNormalizer {
         problems.warning(
             text.position(),
             "mount option '%s' is ignored%s"
-                .formatted(option, Suggestion.forName(option, MOUNT_OPTIONS)));
+                .formatted(option, SpellingSuggester.suggestion(option, MOUNT_OPTIONS)));
       }
     }
   }

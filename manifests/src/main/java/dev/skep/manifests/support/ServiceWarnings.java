@@ -6,10 +6,10 @@ import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.TaskSpec.Placement;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.validation.engine.LogOptions;
+import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.api.validation.rules.ConstraintSyntax;
 import dev.skep.api.wire.json.Position;
 import dev.skep.manifests.tree.Problems;
-import dev.skep.manifests.validate.Suggestion;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -117,7 +117,7 @@ public final class ServiceWarnings {
               .formatted(
                   key,
                   String.join(", ", NODE_ATTRIBUTES),
-                  Suggestion.forName(key, NODE_ATTRIBUTES)));
+                  SpellingSuggester.suggestion(key, NODE_ATTRIBUTES)));
     }
     return Optional.empty();
   }

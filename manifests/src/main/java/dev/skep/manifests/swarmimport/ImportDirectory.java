@@ -130,7 +130,7 @@ public final class ImportDirectory {
             DocumentWriter.write(
                 "Network",
                 network.at("Name"),
-                SwarmSnapshot.sortedMapping(settings.labels()),
+                Tree.ofSortedStringMap(settings.labels()),
                 settings.toDocumentSpec()));
       }
     }
@@ -156,7 +156,7 @@ public final class ImportDirectory {
             DocumentWriter.write(
                 "Config",
                 config.at("Name"),
-                SwarmSnapshot.sortedMapping(SwarmSnapshot.labels(config)),
+                Tree.ofSortedStringMap(SwarmSnapshot.labels(config)),
                 Map.of("file", Tree.of("./" + path))));
       }
     }
@@ -186,7 +186,7 @@ public final class ImportDirectory {
           DocumentWriter.write(
               "Node",
               Tree.of(SwarmSnapshot.hostname(node)),
-              SwarmSnapshot.sortedMapping(SwarmSnapshot.labels(spec)),
+              Tree.ofSortedStringMap(SwarmSnapshot.labels(spec)),
               active ? Map.of() : Map.of("availability", availability)));
     }
     put("nodes.yml", documents);

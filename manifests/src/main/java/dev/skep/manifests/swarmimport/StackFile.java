@@ -68,9 +68,8 @@ final class StackFile {
             mount.source(),
             volume -> {
               volume.putIfNotEmpty("driver", Tree.of(mount.volumeDriver()));
-              volume.putIfNotEmpty(
-                  "driver_opts", SwarmSnapshot.sortedMapping(mount.volumeOptions()));
-              volume.putIfNotEmpty("labels", SwarmSnapshot.sortedMapping(labels));
+              volume.putIfNotEmpty("driver_opts", Tree.ofSortedStringMap(mount.volumeOptions()));
+              volume.putIfNotEmpty("labels", Tree.ofSortedStringMap(labels));
             });
   }
 
@@ -97,7 +96,7 @@ final class StackFile {
               settings.putIfNotEmpty(
                   "template_driver", Tree.of(config.get().at("Templating").at("Name").text()));
               settings.putIfNotEmpty(
-                  "labels", SwarmSnapshot.sortedMapping(SwarmSnapshot.labels(config.get())));
+                  "labels", Tree.ofSortedStringMap(SwarmSnapshot.labels(config.get())));
             });
   }
 

@@ -112,18 +112,18 @@ record SwarmNetwork(
   /** Adds the settings to a network declaration in a Compose file. */
   void writeComposeSettings(JsonObjectBuilder network) {
     writeCommonSettings(network);
-    network.putIfNotEmpty("driver_opts", SwarmSnapshot.sortedMapping(options));
+    network.putIfNotEmpty("driver_opts", Tree.ofSortedStringMap(options));
     network.putIfNotEmpty(
         "ipam.config",
         Tree.of(subnets.stream().map(it -> Tree.of(Map.of("subnet", Tree.of(it)))).toList()));
-    network.putIfNotEmpty("labels", SwarmSnapshot.sortedMapping(labels));
+    network.putIfNotEmpty("labels", Tree.ofSortedStringMap(labels));
   }
 
   /** Returns the settings as the {@code spec} of a Network document. */
   Map<String, Tree> toDocumentSpec() {
     JsonObjectBuilder network = new JsonObjectBuilder();
     writeCommonSettings(network);
-    network.putIfNotEmpty("options", SwarmSnapshot.sortedMapping(options));
+    network.putIfNotEmpty("options", Tree.ofSortedStringMap(options));
     network.putIfNotEmpty("subnets", Tree.of(subnets.stream().map(Tree::of).toList()));
     return network.build().fields();
   }

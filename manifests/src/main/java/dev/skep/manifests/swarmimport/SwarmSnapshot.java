@@ -1,7 +1,6 @@
 package dev.skep.manifests.swarmimport;
 
 import dev.skep.api.Bytes;
-import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.docker.Namespace;
 import java.util.Base64;
@@ -101,13 +100,6 @@ public record SwarmSnapshot(
     Map<String, String> labels = new TreeMap<>(resource.at("Labels").stringMap());
     labels.keySet().removeIf(name -> name.startsWith(STACK_LABELS));
     return labels;
-  }
-
-  /** Converts a string map to a mapping that is sorted by key. */
-  static Mapping sortedMapping(Map<String, String> pairs) {
-    Map<String, Tree> sortedMapping = new TreeMap<>();
-    pairs.forEach((name, text) -> sortedMapping.put(name, Tree.of(text)));
-    return Tree.of(sortedMapping);
   }
 
   /** Returns the decoded content of a config. */

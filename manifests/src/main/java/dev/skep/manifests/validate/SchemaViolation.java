@@ -2,6 +2,7 @@ package dev.skep.manifests.validate;
 
 import com.networknt.schema.Error;
 import com.networknt.schema.path.NodePath;
+import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
@@ -121,7 +122,8 @@ final class SchemaViolation {
 
   private String unknownKeyHint(String key) {
     Set<String> known = schema.at("properties").fields().keySet();
-    String hint = Suggestion.forLeadingSpace(key).orElseGet(() -> Suggestion.forName(key, known));
+    String hint =
+        Suggestion.forLeadingSpace(key).orElseGet(() -> SpellingSuggester.suggestion(key, known));
     return hint.isEmpty() ? "; valid keys are " + String.join(", ", known) : hint;
   }
 
@@ -134,7 +136,7 @@ final class SchemaViolation {
         yield "must be "
             + String.join(" or ", choices)
             + actual()
-            + (sensitive ? "" : Suggestion.forName(value.text(), choices));
+            + (sensitive ? "" : SpellingSuggester.suggestion(value.text(), choices));
       }
       case "minimum", "maximum" ->
           schema.at("minimum").isPresent() && schema.at("maximum").isPresent()

@@ -46,12 +46,4 @@ public final class Suggestion {
                 + " with a regular space")
         : Optional.empty();
   }
-
-  /**
-   * Returns a "did you mean" hint for an unknown name, or an empty string if no known name is
-   * similar.
-   */
-  public static String forName(String name, Collection<String> known) {
-    return SpellingSuggester.suggestion(name, known);
-  }
 }

@@ -84,7 +84,7 @@ public final class ResourceOperations {
           || !digest.stream().allMatch(payload.versions().getLast().digest()::equals)) {
         throw Rejection.invalid("only updates to Labels are allowed");
       }
-      return Admission.relabelPayload(state, request, payload, labels);
+      return Admission.relabelPayload(request, payload, labels);
     });
   }
 

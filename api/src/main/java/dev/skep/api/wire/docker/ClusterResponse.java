@@ -37,7 +37,7 @@ public final class ClusterResponse {
     return ObjectResponse.of(
             cluster.id(), cluster.version(), cluster.createdAt(), cluster.updatedAt())
         .put("Spec.Name", Tree.of(cluster.name()))
-        .put("Spec.Labels", ObjectResponse.sortedMap(cluster.labels()))
+        .put("Spec.Labels", Tree.ofSortedStringMap(cluster.labels()))
         .put("Spec.Orchestration.TaskHistoryRetentionLimit", Tree.of(cluster.taskHistoryLimit()))
         .put("Spec.Raft", RAFT)
         .put("Spec.Dispatcher.HeartbeatPeriod", nanos(cluster.heartbeatPeriod()))

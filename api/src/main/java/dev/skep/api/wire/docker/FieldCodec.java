@@ -9,7 +9,6 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -72,13 +71,7 @@ abstract class FieldCodec {
   }
 
   final Map<String, String> stringMap(String key, Map<String, String> value) {
-    return value(key, value, FieldCodec::ofPairs, Tree::stringMap);
-  }
-
-  private static Tree ofPairs(Map<String, String> entries) {
-    Map<String, Tree> fields = new LinkedHashMap<>();
-    entries.forEach((name, text) -> fields.put(name, Tree.of(text)));
-    return Tree.of(fields);
+    return value(key, value, Tree::ofStringMap, Tree::stringMap);
   }
 
   final boolean bool(String key, boolean value) {

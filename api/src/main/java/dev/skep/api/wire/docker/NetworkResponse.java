@@ -39,8 +39,8 @@ public final class NetworkResponse {
         .put("ConfigFrom.Network", Tree.of(""))
         .put("ConfigOnly", Tree.of(false))
         .put("Containers", Scalar.NULL_VALUE)
-        .put("Options", ObjectResponse.sortedMap(options(network)))
-        .put("Labels", ObjectResponse.sortedMap(network.labels()))
+        .put("Options", Tree.ofSortedStringMap(options(network)))
+        .put("Labels", Tree.ofSortedStringMap(network.labels()))
         .build();
   }
 
@@ -49,17 +49,17 @@ public final class NetworkResponse {
     return ObjectResponse.of(
             network.id(), network.version(), network.createdAt(), network.updatedAt())
         .put("Spec.Name", Tree.of(network.name()))
-        .put("Spec.Labels", ObjectResponse.sortedMap(network.labels()))
+        .put("Spec.Labels", Tree.ofSortedStringMap(network.labels()))
         .put("Spec.DriverConfiguration.Name", Tree.of(network.driver()))
         .putIfNotEmpty(
-            "Spec.DriverConfiguration.Options", ObjectResponse.sortedMap(network.options()))
+            "Spec.DriverConfiguration.Options", Tree.ofSortedStringMap(network.options()))
         .putIfNotEmpty("Spec.Internal", Tree.of(network.internal()))
         .putIfNotEmpty("Spec.IPv6Enabled", Tree.of(network.ipv6()))
         .putIfNotEmpty("Spec.Attachable", Tree.of(network.attachable()))
         .putIfNotEmpty("Spec.Ingress", Tree.of(isIngress(network)))
         .put("Spec.Scope", Tree.of("swarm"))
         .put("DriverState.Name", Tree.of(network.driver()))
-        .putIfNotEmpty("DriverState.Options", ObjectResponse.sortedMap(options(network)))
+        .putIfNotEmpty("DriverState.Options", Tree.ofSortedStringMap(options(network)))
         .put("IPAMOptions.Driver.Name", Tree.of("default"))
         .putIfNotEmpty("IPAMOptions.Configs", pools(network))
         .build();

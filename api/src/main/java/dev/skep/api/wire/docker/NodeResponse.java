@@ -24,7 +24,7 @@ public final class NodeResponse {
     NodeView node = detail.node();
     NodeView.ManagerStatus manager = node.manager() == null ? NO_MANAGER : node.manager();
     return ObjectResponse.of(node.id(), node.version(), node.createdAt(), node.updatedAt())
-        .put("Spec.Labels", ObjectResponse.sortedMap(node.labels()))
+        .put("Spec.Labels", Tree.ofSortedStringMap(node.labels()))
         .put("Spec.Role", Tree.of(node.role()))
         .put("Spec.Availability", Tree.of(node.availability()))
         .put("Description", description(node.host(), detail.trustRoot()))
@@ -47,7 +47,7 @@ public final class NodeResponse {
             .put("Resources.MemoryBytes", Tree.of(host.memoryBytes()))
             .putIfNotEmpty("Resources.GenericResources", generic(host.genericResources()))
             .put("Engine.EngineVersion", Tree.of(host.engineVersion()))
-            .putIfNotEmpty("Engine.Labels", ObjectResponse.sortedMap(host.engineLabels()))
+            .putIfNotEmpty("Engine.Labels", Tree.ofSortedStringMap(host.engineLabels()))
             .putIfNotEmpty(
                 "Engine.Plugins",
                 Tree.of(host.plugins().stream().map(NodeResponse::plugin).toList()));

@@ -1,12 +1,8 @@
 package dev.skep.api.wire.docker;
 
 import dev.skep.api.wire.json.JsonObjectBuilder;
-import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
 import java.time.Instant;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.TreeMap;
 
 /** Builds the fields that are common to all Swarm object responses. */
 final class ObjectResponse {
@@ -19,12 +15,5 @@ final class ObjectResponse {
         .put("Version.Index", Tree.of(version))
         .put("CreatedAt", Tree.of(createdAt.toString()))
         .put("UpdatedAt", Tree.of(updatedAt.toString()));
-  }
-
-  /** Converts a map to a JSON object with sorted keys, as Go does. */
-  static Mapping sortedMap(Map<String, String> map) {
-    Map<String, Tree> fields = new LinkedHashMap<>();
-    new TreeMap<>(map).forEach((name, value) -> fields.put(name, Tree.of(value)));
-    return Tree.of(fields);
   }
 }

@@ -23,7 +23,7 @@ public final class PayloadResponse {
     JsonObjectBuilder json =
         ObjectResponse.of(payload.id(), payload.version(), payload.createdAt(), payload.updatedAt())
             .put("Spec.Name", Tree.of(payload.name()))
-            .put("Spec.Labels", ObjectResponse.sortedMap(payload.labels()))
+            .put("Spec.Labels", Tree.ofSortedStringMap(payload.labels()))
             .putIfNotEmpty("Spec.Data", Tree.of(content));
     String driver = payload.templateDriver();
     return (driver.isEmpty()

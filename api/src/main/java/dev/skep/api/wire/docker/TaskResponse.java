@@ -40,7 +40,7 @@ public final class TaskResponse {
                 task.meta().version(),
                 task.meta().createdAt(),
                 task.meta().updatedAt())
-            .put("Labels", ObjectResponse.sortedMap(task.meta().labels()))
+            .put("Labels", Tree.ofSortedStringMap(task.meta().labels()))
             .put(
                 "Spec",
                 spec.map(value -> taskSpec(state, value)).orElseGet(TaskResponse::emptyObject))

@@ -3,6 +3,7 @@ package dev.skep.api.wire.json;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * A value in a YAML or JSON (RFC 8259) document.
@@ -63,6 +64,11 @@ public sealed interface Tree permits Mapping, Sequence, Scalar {
     LinkedHashMap<String, Tree> values = new LinkedHashMap<>();
     strings.forEach((key, text) -> values.put(key, of(text)));
     return of(values);
+  }
+
+  /** Creates a mapping of strings that is sorted by key, which is how Go encodes maps. */
+  static Mapping ofSortedStringMap(Map<String, String> strings) {
+    return ofStringMap(new TreeMap<>(strings));
   }
 
   /**

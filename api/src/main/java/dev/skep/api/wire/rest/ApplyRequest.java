@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import java.util.List;
 import java.util.Map;
 
@@ -41,14 +42,14 @@ public record ApplyRequest(
     String resolveImage,
     List<RegistryView.Login> logins) {
   public ApplyRequest {
-    files = WireDefaults.list(files);
-    directory = WireDefaults.string(directory);
-    stack = WireDefaults.string(stack);
+    files = Immutable.list(files);
+    directory = Immutable.string(directory);
+    stack = Immutable.string(stack);
     environment = WireDefaults.map(environment);
-    referenced = WireDefaults.list(referenced);
-    profiles = WireDefaults.list(profiles);
-    resolveImage = WireDefaults.string(resolveImage);
-    logins = WireDefaults.list(logins);
+    referenced = Immutable.list(referenced);
+    profiles = Immutable.list(profiles);
+    resolveImage = Immutable.string(resolveImage);
+    logins = Immutable.list(logins);
   }
 
   /**
@@ -65,9 +66,9 @@ public record ApplyRequest(
    */
   public record File(String name, String text, String path, boolean named) {
     public File {
-      name = WireDefaults.string(name);
-      text = WireDefaults.string(text);
-      path = WireDefaults.string(path);
+      name = Immutable.string(name);
+      text = Immutable.string(text);
+      path = Immutable.string(path);
     }
   }
 

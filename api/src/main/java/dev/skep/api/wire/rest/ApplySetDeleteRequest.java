@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import java.util.List;
 
 /**
@@ -11,7 +12,7 @@ import java.util.List;
  */
 public record ApplySetDeleteRequest(List<Item> objects, boolean dryRun) {
   public ApplySetDeleteRequest {
-    objects = WireDefaults.list(objects);
+    objects = Immutable.list(objects);
   }
 
   /**
@@ -23,8 +24,8 @@ public record ApplySetDeleteRequest(List<Item> objects, boolean dryRun) {
    */
   public record Item(String kind, String name) {
     public Item {
-      kind = WireDefaults.string(kind);
-      name = WireDefaults.string(name);
+      kind = Immutable.string(kind);
+      name = Immutable.string(name);
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import java.time.Instant;
 import java.util.List;
 
@@ -15,7 +16,7 @@ import java.util.List;
 public record ApplySetView(
     String name, List<Member> members, Instant createdAt, Instant updatedAt) {
   public ApplySetView {
-    members = WireDefaults.list(members);
+    members = Immutable.list(members);
   }
 
   /**
@@ -30,7 +31,7 @@ public record ApplySetView(
    */
   public record Member(String kind, String name, List<String> fields, boolean pendingDeletion) {
     public Member {
-      fields = WireDefaults.list(fields);
+      fields = Immutable.list(fields);
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import java.util.List;
 
 /**
@@ -21,10 +22,10 @@ public record ChangeReport(
     List<ObjectChange> changes,
     List<ManifestProblem> warnings) {
   public ChangeReport {
-    stack = WireDefaults.string(stack);
-    set = WireDefaults.string(set);
-    changes = WireDefaults.list(changes);
-    warnings = WireDefaults.list(warnings);
+    stack = Immutable.string(stack);
+    set = Immutable.string(set);
+    changes = Immutable.list(changes);
+    warnings = Immutable.list(warnings);
   }
 
   /**
@@ -50,7 +51,7 @@ public record ChangeReport(
       boolean replacesTasks,
       List<FieldChange> fields) {
     public ObjectChange {
-      fields = WireDefaults.list(fields);
+      fields = Immutable.list(fields);
     }
   }
 

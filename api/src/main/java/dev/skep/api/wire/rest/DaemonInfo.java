@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -46,8 +47,8 @@ public record DaemonInfo(
     @Nullable Raft raft,
     List<Alarm> alarms) {
   public DaemonInfo {
-    managers = WireDefaults.list(managers);
-    alarms = WireDefaults.list(alarms);
+    managers = Immutable.list(managers);
+    alarms = Immutable.list(alarms);
   }
 
   /**

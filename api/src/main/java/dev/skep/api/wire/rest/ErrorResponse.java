@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import java.util.List;
 
 /**
@@ -86,9 +87,9 @@ public record ErrorResponse(String code, String message, List<ManifestProblem> p
   public static final String INTERNAL = "internal";
 
   public ErrorResponse {
-    code = WireDefaults.string(code);
-    message = WireDefaults.string(message);
-    problems = WireDefaults.list(problems);
+    code = Immutable.string(code);
+    message = Immutable.string(message);
+    problems = Immutable.list(problems);
   }
 
   /** Creates an error response that has no manifest problems. */

@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import java.util.List;
 
 /**
@@ -20,9 +21,9 @@ public record ExecRequest(
     String directory,
     List<String> environment) {
   public ExecRequest {
-    command = WireDefaults.list(command);
-    user = WireDefaults.string(user);
-    directory = WireDefaults.string(directory);
-    environment = WireDefaults.list(environment);
+    command = Immutable.list(command);
+    user = Immutable.string(user);
+    directory = Immutable.string(directory);
+    environment = Immutable.list(environment);
   }
 }

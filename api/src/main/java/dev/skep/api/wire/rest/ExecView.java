@@ -1,5 +1,7 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
+
 /**
  * The status of a command executed in a task's container.
  *
@@ -9,6 +11,6 @@ package dev.skep.api.wire.rest;
  */
 public record ExecView(String id, boolean running, int exitCode) {
   public ExecView {
-    id = WireDefaults.string(id);
+    id = Immutable.string(id);
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import java.util.List;
 import java.util.Map;
 
@@ -36,6 +37,6 @@ public record HostView(
   public HostView {
     genericResources = WireDefaults.map(genericResources);
     engineLabels = WireDefaults.map(engineLabels);
-    plugins = WireDefaults.list(plugins);
+    plugins = Immutable.list(plugins);
   }
 }

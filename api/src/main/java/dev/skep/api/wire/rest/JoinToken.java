@@ -1,5 +1,7 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
+
 /**
  * The token and manager address that a node needs to join the cluster.
  *
@@ -17,7 +19,7 @@ public record JoinToken(String role, String token, String address) {
   /** A request to rotate a join token. The old token becomes invalid. */
   public record RotateRequest(String role) {
     public RotateRequest {
-      role = WireDefaults.string(role);
+      role = Immutable.string(role);
     }
   }
 }

@@ -1,6 +1,7 @@
 package dev.skep.api.wire.rest;
 
 import dev.skep.api.intent.Problem;
+import dev.skep.api.value.Immutable;
 import java.util.Locale;
 
 /**
@@ -15,9 +16,9 @@ import java.util.Locale;
  */
 public record ManifestProblem(String severity, String file, int line, int column, String message) {
   public ManifestProblem {
-    severity = WireDefaults.string(severity);
-    file = WireDefaults.string(file);
-    message = WireDefaults.string(message);
+    severity = Immutable.string(severity);
+    file = Immutable.string(file);
+    message = Immutable.string(message);
   }
 
   /** Converts a problem to its API representation. */

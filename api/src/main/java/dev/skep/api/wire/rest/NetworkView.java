@@ -1,6 +1,7 @@
 package dev.skep.api.wire.rest;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.skep.api.value.Immutable;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -50,11 +51,11 @@ public record NetworkView(
     String waitingOn) {
   public NetworkView {
     options = WireDefaults.map(options);
-    subnets = WireDefaults.list(subnets);
+    subnets = Immutable.list(subnets);
     labels = WireDefaults.map(labels);
-    pools = WireDefaults.list(pools);
+    pools = Immutable.list(pools);
     loadBalancers = WireDefaults.map(loadBalancers);
-    waitingOn = WireDefaults.string(waitingOn);
+    waitingOn = Immutable.string(waitingOn);
   }
 
   /**
@@ -66,7 +67,7 @@ public record NetworkView(
    */
   public record Pool(String subnet, String gateway, String range) {
     public Pool {
-      range = WireDefaults.string(range);
+      range = Immutable.string(range);
     }
   }
 
@@ -97,12 +98,12 @@ public record NetworkView(
       List<String> ranges,
       Map<String, String> labels) {
     public CreateRequest {
-      name = WireDefaults.string(name);
-      driver = WireDefaults.string(driver);
+      name = Immutable.string(name);
+      driver = Immutable.string(driver);
       options = WireDefaults.map(options);
-      subnets = WireDefaults.list(subnets);
-      gateways = WireDefaults.list(gateways);
-      ranges = WireDefaults.list(ranges);
+      subnets = Immutable.list(subnets);
+      gateways = Immutable.list(gateways);
+      ranges = Immutable.list(ranges);
       labels = WireDefaults.map(labels);
     }
   }

@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -80,7 +81,7 @@ public record NodeView(
       List<String> labelsRemove) {
     public Patch {
       labelsAdd = WireDefaults.map(labelsAdd);
-      labelsRemove = WireDefaults.list(labelsRemove);
+      labelsRemove = Immutable.list(labelsRemove);
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import dev.skep.api.wire.json.Tree;
 import java.time.Instant;
 import java.util.List;
@@ -45,9 +46,9 @@ public record NotificationView(
     Instant updatedAt) {
   public NotificationView {
     labels = WireDefaults.map(labels);
-    kinds = WireDefaults.list(kinds);
-    names = WireDefaults.list(names);
-    reasons = WireDefaults.list(reasons);
+    kinds = Immutable.list(kinds);
+    names = Immutable.list(names);
+    reasons = Immutable.list(reasons);
     headers = WireDefaults.map(headers);
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import java.time.Instant;
 import java.util.Map;
 
@@ -47,10 +48,10 @@ public record PayloadView(
   public record CreateRequest(
       String name, Map<String, String> labels, String templateDriver, String content) {
     public CreateRequest {
-      name = WireDefaults.string(name);
+      name = Immutable.string(name);
       labels = WireDefaults.map(labels);
-      templateDriver = WireDefaults.string(templateDriver);
-      content = WireDefaults.string(content);
+      templateDriver = Immutable.string(templateDriver);
+      content = Immutable.string(content);
     }
 
     /** Returns a string representation that omits the content, which may be secret. */

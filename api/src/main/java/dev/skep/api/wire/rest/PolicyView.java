@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import dev.skep.api.wire.json.Tree;
 import java.time.Instant;
 import java.util.List;
@@ -39,7 +40,7 @@ public record PolicyView(
   public PolicyView {
     labels = WireDefaults.map(labels);
     appliesTo = WireDefaults.map(appliesTo);
-    violations = WireDefaults.list(violations);
+    violations = Immutable.list(violations);
   }
 
   /**

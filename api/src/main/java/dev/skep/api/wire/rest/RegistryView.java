@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import java.time.Instant;
 
 /**
@@ -23,8 +24,8 @@ public record RegistryView(String registry, String service, String repository, I
    */
   public record Login(String registry, String credentials) {
     public Login {
-      registry = WireDefaults.string(registry);
-      credentials = WireDefaults.string(credentials);
+      registry = Immutable.string(registry);
+      credentials = Immutable.string(credentials);
     }
 
     /** Returns a string representation that omits the credentials. */

@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import dev.skep.api.wire.json.Tree;
 import java.time.Instant;
 import java.util.List;
@@ -62,7 +63,7 @@ public record ServiceView(
     Instant createdAt,
     Instant updatedAt) {
   public ServiceView {
-    ports = WireDefaults.list(ports);
+    ports = Immutable.list(ports);
     labels = WireDefaults.map(labels);
   }
 
@@ -78,7 +79,7 @@ public record ServiceView(
    */
   public record Detail(ServiceView service, Tree swarm, List<VirtualAddress> addresses) {
     public Detail {
-      addresses = WireDefaults.list(addresses);
+      addresses = Immutable.list(addresses);
     }
   }
 
@@ -133,10 +134,10 @@ public record ServiceView(
       Map<String, List<String>> flags,
       List<RegistryView.Login> logins) {
     public CreateRequest {
-      image = WireDefaults.string(image);
-      args = WireDefaults.list(args);
+      image = Immutable.string(image);
+      args = Immutable.list(args);
       flags = WireDefaults.lists(flags);
-      logins = WireDefaults.list(logins);
+      logins = Immutable.list(logins);
     }
   }
 
@@ -152,7 +153,7 @@ public record ServiceView(
   public record UpdateRequest(Map<String, List<String>> flags, List<RegistryView.Login> logins) {
     public UpdateRequest {
       flags = WireDefaults.lists(flags);
-      logins = WireDefaults.list(logins);
+      logins = Immutable.list(logins);
     }
   }
 

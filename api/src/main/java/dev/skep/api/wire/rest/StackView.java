@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import java.time.Instant;
 import java.util.List;
 
@@ -43,7 +44,7 @@ public record StackView(
       int services,
       String changes) {
     public Revision {
-      files = WireDefaults.list(files);
+      files = Immutable.list(files);
     }
   }
 

@@ -1,5 +1,7 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
+
 /**
  * A request to create a cluster. Empty strings and zeros select the daemon's defaults.
  *
@@ -24,11 +26,11 @@ public record SwarmInitRequest(
     int subnetSize,
     int dataPathPort) {
   public SwarmInitRequest {
-    advertiseAddress = WireDefaults.string(advertiseAddress);
-    listenAddress = WireDefaults.string(listenAddress);
-    dataPathAddress = WireDefaults.string(dataPathAddress);
-    availability = WireDefaults.string(availability);
-    addressPool = WireDefaults.string(addressPool);
+    advertiseAddress = Immutable.string(advertiseAddress);
+    listenAddress = Immutable.string(listenAddress);
+    dataPathAddress = Immutable.string(dataPathAddress);
+    availability = Immutable.string(availability);
+    addressPool = Immutable.string(addressPool);
   }
 
   /** The response to an init request, containing this node's ID and the worker join token. */

@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import java.util.List;
 
 /**
@@ -21,12 +22,12 @@ public record SwarmJoinRequest(
     String dataPathAddress,
     String availability) {
   public SwarmJoinRequest {
-    remoteAddresses = WireDefaults.list(remoteAddresses);
-    token = WireDefaults.string(token);
-    advertiseAddress = WireDefaults.string(advertiseAddress);
-    listenAddress = WireDefaults.string(listenAddress);
-    dataPathAddress = WireDefaults.string(dataPathAddress);
-    availability = WireDefaults.string(availability);
+    remoteAddresses = Immutable.list(remoteAddresses);
+    token = Immutable.string(token);
+    advertiseAddress = Immutable.string(advertiseAddress);
+    listenAddress = Immutable.string(listenAddress);
+    dataPathAddress = Immutable.string(dataPathAddress);
+    availability = Immutable.string(availability);
   }
 
   /** Returns a string representation that omits the secret token. */

@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import java.time.Instant;
 import java.util.List;
 
@@ -12,7 +13,7 @@ import java.util.List;
  */
 public record TaskUsageView(String task, int intervalSeconds, List<Sample> samples) {
   public TaskUsageView {
-    samples = WireDefaults.list(samples);
+    samples = Immutable.list(samples);
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import java.time.Instant;
 import java.util.List;
 
@@ -52,7 +53,7 @@ public record TaskView(
     Instant createdAt,
     boolean misconfigured) {
   public TaskView {
-    ports = WireDefaults.list(ports);
+    ports = Immutable.list(ports);
   }
 
   /**

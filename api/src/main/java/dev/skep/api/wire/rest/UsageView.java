@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -12,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record UsageView(List<Node> nodes, List<UnresponsiveNode> missing) {
   public UsageView {
-    nodes = WireDefaults.list(nodes);
-    missing = WireDefaults.list(missing);
+    nodes = Immutable.list(nodes);
+    missing = Immutable.list(missing);
   }
 
   /**
@@ -38,7 +39,7 @@ public record UsageView(List<Node> nodes, List<UnresponsiveNode> missing) {
       long memoryTotalBytes,
       List<Task> tasks) {
     public Node {
-      tasks = WireDefaults.list(tasks);
+      tasks = Immutable.list(tasks);
     }
   }
 

@@ -1,21 +1,14 @@
 package dev.skep.api.wire.rest;
 
-import java.util.Collections;
+import dev.skep.api.value.Immutable;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Helpers that substitute empty values for fields that are missing from a request or response body.
- */
+/** Copies the maps of a request or response body. A missing map is empty; null values fail. */
 final class WireDefaults {
   private WireDefaults() {}
-
-  static <T> List<T> list(@Nullable List<T> source) {
-    return source == null ? List.of() : List.copyOf(source);
-  }
 
   static <V> Map<String, V> map(@Nullable Map<String, V> source) {
     if (source == null || source.isEmpty()) {
@@ -27,7 +20,7 @@ final class WireDefaults {
             "'" + key + "' must not be null: specify a value or omit the key");
       }
     });
-    return Collections.unmodifiableMap(new TreeMap<>(source));
+    return Immutable.map(source);
   }
 
   /** Returns an immutable map of lists, rejecting null elements. */
@@ -39,9 +32,5 @@ final class WireDefaults {
       }
     });
     return lists;
-  }
-
-  static String string(@Nullable String source) {
-    return source == null ? "" : source;
   }
 }

@@ -43,10 +43,6 @@ record TopState(
       this.comparator = comparator.thenComparing(Row::name);
     }
 
-    char key() {
-      return key;
-    }
-
     List<Row> sort(List<Row> unordered) {
       return unordered.stream().sorted(comparator).toList();
     }

@@ -6,12 +6,9 @@ import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.Credentials;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -60,13 +57,13 @@ public final class MemberFiles {
 
   /** Removes the files left behind by operations that were interrupted by a crash. */
   public void cleanUp() throws IOException {
-    delete(root.resolve(STAGING_DIRECTORY));
+    AtomicFile.deleteTree(root.resolve(STAGING_DIRECTORY));
     try (Stream<Path> all = Files.list(root)) {
       List<Path> removed =
           all.filter(path -> path.getFileName().toString().startsWith(REMOVED_DIRECTORY_PREFIX))
               .toList();
       for (Path path : removed) {
-        delete(path);
+        AtomicFile.deleteTree(path);
       }
     }
     if (isMember()) {
@@ -92,7 +89,7 @@ public final class MemberFiles {
       @Nullable BootstrapRecord bootstrapRecord)
       throws IOException {
     Path staging = root.resolve(STAGING_DIRECTORY);
-    delete(staging);
+    AtomicFile.deleteTree(staging);
     AtomicFile.directory(staging);
     writeJson(staging.resolve(RECORD_FILE), record);
     credentials.save(staging.resolve(CREDENTIALS_FILE));
@@ -114,7 +111,7 @@ public final class MemberFiles {
     if (isMember()) {
       Path removed = root.resolve(REMOVED_DIRECTORY_PREFIX + "." + System.nanoTime());
       AtomicFile.rename(member, removed);
-      delete(removed);
+      AtomicFile.deleteTree(removed);
     }
     deleteJoinAttempt();
   }
@@ -148,14 +145,14 @@ public final class MemberFiles {
    * never be reused.
    */
   public void deleteStore() throws IOException {
-    delete(store());
+    AtomicFile.deleteTree(store());
   }
 
   /** Deletes the manager-only files after this node has been demoted to a worker. */
   public void deleteManagerFiles() throws IOException {
     Files.deleteIfExists(member.resolve(CLUSTER_KEY_FILE));
     Files.deleteIfExists(member.resolve(BOOTSTRAP_FILE));
-    delete(store());
+    AtomicFile.deleteTree(store());
   }
 
   public Optional<BootstrapRecord> bootstrapRecord() throws IOException {
@@ -208,31 +205,5 @@ public final class MemberFiles {
     } catch (IllegalArgumentException e) {
       throw new IOException(file + " is corrupt: " + e.getMessage(), e);
     }
-  }
-
-  private static void delete(Path tree) throws IOException {
-    if (!Files.exists(tree)) {
-      return;
-    }
-    Files.walkFileTree(
-        tree,
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
-              throws IOException {
-            Files.delete(file);
-            return FileVisitResult.CONTINUE;
-          }
-
-          @Override
-          public FileVisitResult postVisitDirectory(Path directory, @Nullable IOException failure)
-              throws IOException {
-            if (failure != null) {
-              throw failure;
-            }
-            Files.delete(directory);
-            return FileVisitResult.CONTINUE;
-          }
-        });
   }
 }

@@ -4,9 +4,7 @@ import dev.skep.api.util.AtomicFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * Quarantines the Raft log of a manager that has lost its hard state. The manager must be
@@ -59,13 +57,13 @@ final class LogQuarantine {
 
   private void clear() throws IOException {
     for (String name : FILE_NAMES) {
-      delete(directory.resolve(name));
+      AtomicFile.deleteTree(directory.resolve(name));
     }
   }
 
   /** Deletes the quarantined log once this manager has been readmitted. */
   void discard() throws IOException {
-    delete(quarantineDirectory);
+    AtomicFile.deleteTree(quarantineDirectory);
   }
 
   private static void move(Path from, Path to) throws IOException {
@@ -76,15 +74,5 @@ final class LogQuarantine {
     }
     AtomicFile.syncDirectory(from);
     AtomicFile.syncDirectory(to);
-  }
-
-  private static void delete(Path path) throws IOException {
-    if (Files.exists(path)) {
-      try (Stream<Path> files = Files.walk(path)) {
-        for (Path file : (Iterable<Path>) files.sorted(Comparator.reverseOrder())::iterator) {
-          Files.delete(file);
-        }
-      }
-    }
   }
 }

@@ -81,7 +81,7 @@ public final class EnrollmentService {
     if (redirect.isPresent()) {
       return redirect.get();
     }
-    Cluster cluster = cluster(access.store().state());
+    Cluster cluster = JoinTokens.cluster(access.store().state());
     Node.Role role = roleOf(request.token(), cluster);
     SigningRequest key = signingRequest(request);
     Id node = key.nodeId();
@@ -182,7 +182,7 @@ public final class EnrollmentService {
   private EnrollmentProtocol.Response issueCertificate(
       Id member, SigningRequest key, String address) {
     ClusterState state = access.store().state();
-    Cluster cluster = cluster(state);
+    Cluster cluster = JoinTokens.cluster(state);
     Node.Role role = NodeIdentity.roleFor(node(state, member));
     boolean isManager = role == Node.Role.MANAGER;
     if (isManager) {
@@ -260,14 +260,6 @@ public final class EnrollmentService {
 
   private static LifecycleException noLeader() {
     return new LifecycleException(Reason.TIMEOUT, "the cluster has no leader; try again");
-  }
-
-  private static Cluster cluster(ClusterState state) {
-    return state
-        .cluster()
-        .orElseThrow(() ->
-            new LifecycleException(
-                Reason.TIMEOUT, "the cluster is still being initialized; try again"));
   }
 
   private static Node node(ClusterState state, Id id) {

@@ -35,7 +35,8 @@ public record JoinTokens(StoreAccess access, EnvelopeCipher cipher) {
         .text();
   }
 
-  private static Cluster cluster(ClusterState state) {
+  /** Returns the cluster, or throws a retryable error if it is still being initialized. */
+  static Cluster cluster(ClusterState state) {
     return state
         .cluster()
         .orElseThrow(() ->

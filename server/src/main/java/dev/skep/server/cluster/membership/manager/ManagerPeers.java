@@ -115,9 +115,7 @@ final class ManagerPeers implements AddressBook, PeerVerifier {
   }
 
   private boolean isNotManager(Id id) {
-    return state()
-        .filter(state -> state.node(id).filter(node -> node.manager() != null).isEmpty())
-        .isPresent();
+    return state().filter(state -> MembershipChange.isNotManager(state, id)).isPresent();
   }
 
   private Optional<ClusterState> state() {

@@ -112,7 +112,7 @@ sealed interface MembershipChange {
     };
   }
 
-  private static boolean isNotManager(ClusterState state, Id id) {
+  static boolean isNotManager(ClusterState state, Id id) {
     return state.node(id).filter(node -> node.manager() != null).isEmpty();
   }
 }
