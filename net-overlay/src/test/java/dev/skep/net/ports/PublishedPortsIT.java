@@ -24,7 +24,7 @@ import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class PublishedPortsTest {
+class PublishedPortsIT {
   private NodeNetworks forwarded = new NodeNetworks(0, 0, List.of());
 
   private final PublishedPorts ports =
