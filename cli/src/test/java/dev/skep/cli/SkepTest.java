@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -43,7 +44,16 @@ class SkepTest {
   private Process skep(String... arguments) throws IOException {
     String classPath =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
-            .filter(entry -> !entry.contains("jackson") && !entry.contains("vavr"))
+            .filter(entry ->
+                Stream.of(
+                        "databind",
+                        "jackson-dataformat",
+                        "vavr",
+                        "vertx",
+                        "netty",
+                        "jline",
+                        "networknt")
+                    .noneMatch(entry::contains))
             .collect(Collectors.joining(File.pathSeparator));
     List<String> command =
         new ArrayList<>(
@@ -76,7 +86,7 @@ class SkepTest {
   }
 
   @Test
-  void listCommandRunsWithoutJacksonAndPrintsUtf8InAnyLocale() throws Exception {
+  void listCommandPrintsUtf8InAnyLocale() throws Exception {
     daemon.json("GET /nodes", 200, "[{\"id\":\"n1\",\"hostname\":\"mazgas-ž\",\"self\":true}]");
     Process process = skep("node", "ls");
     try (var out =
@@ -91,7 +101,7 @@ class SkepTest {
   }
 
   @Test
-  void createsServiceWithoutJackson() throws Exception {
+  void createsService() throws Exception {
     daemon.json(
         "POST /services",
         200,

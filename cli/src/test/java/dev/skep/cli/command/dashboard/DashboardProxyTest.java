@@ -80,7 +80,7 @@ class DashboardProxyTest {
   }
 
   private Socket send(String text) throws IOException {
-    Socket browser = new Socket("127.0.0.1", port);
+    Socket browser = new Socket(InetAddress.ofLiteral("127.0.0.1"), port);
     browser.getOutputStream().write(text.getBytes(ISO_8859_1));
     return browser;
   }
