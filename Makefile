@@ -71,8 +71,8 @@ simulate: ## Run the control plane and disk failure simulations (SEEDS=200 FROM=
 	@$(UNIT_TESTS) -q --fail-at-end -pl store-atomix,simulation -am '-Dtest=DiskSimulationTest,SimulationTest' \
 	  $(if $(shell [ $(SEEDS) -lt 500 ] || echo long),$(LONG_SIMULATION)) -Dskep.sim.seeds=$(SEEDS) -Dskep.sim.from=$(FROM)
 
-mutations: ## Check that the simulation detects each injected controller bug (BUGS=a,b selects bugs)
-	@$(UNIT_TESTS) $(WITH_SOAK) -q -pl simulation -am -Dtest=PlantedBugsTest -Dskep.mutations.bugs=$(BUGS)
+mutations: ## Check that the simulation detects each injected bug (BUGS=a,b selects bugs; RECORD=1 saves the seeds)
+	@$(UNIT_TESTS) $(WITH_SOAK) -q -pl simulation -am -Dtest=PlantedBugsTest -Dskep.mutations.bugs=$(BUGS) -Dskep.mutations.record=$(RECORD)
 
 soak: require-root ## Run all long tests. Each of the following parts takes at most 45 minutes
 	@$(MAKE) --keep-going --jobs=1 $(SOAK_PARTS)

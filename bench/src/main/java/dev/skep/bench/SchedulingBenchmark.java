@@ -8,7 +8,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.state.TransactionOutcome;
 import dev.skep.controllers.Plan;
-import dev.skep.controllers.scheduling.SchedulerController;
+import dev.skep.controllers.task.SchedulerController;
 import dev.skep.testbed.measurement.MeasurementLog;
 import java.time.Duration;
 import java.util.List;

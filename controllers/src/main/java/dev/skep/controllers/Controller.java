@@ -16,11 +16,13 @@ import java.util.stream.Stream;
  * @param <S> the slice of the cluster state that is relevant to one key
  */
 public interface Controller<K, S> {
-  /**
-   * Returns the name used in error reports. It is the last segment of the package name, which is
-   * also the source of the controller's events.
-   */
+  /** Returns the class name, which identifies the controller in error reports and metrics. */
   default String name() {
+    return getClass().getSimpleName();
+  }
+
+  /** Returns the source of the controller's events, which is the last segment of its package. */
+  default String eventSource() {
     String packageName = getClass().getPackageName();
     return packageName.substring(packageName.lastIndexOf('.') + 1);
   }

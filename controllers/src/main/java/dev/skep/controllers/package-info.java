@@ -1,7 +1,12 @@
 /**
  * The controllers, which reconcile the actual state of the cluster with the desired state. Each
- * controller has its own package and is a pure function from a slice of the cluster state to a
- * {@link dev.skep.controllers.Plan}. A single driver runs all controllers.
+ * controller is a pure function from a slice of the cluster state to a {@link
+ * dev.skep.controllers.Plan}.
+ *
+ * <p>The controllers are in the packages {@code service}, {@code task}, {@code nodeavailability},
+ * {@code rollingupdate}, {@code rollback}, {@code network} and {@code gc}, which never import each
+ * other. They share the rules in {@code slots} and {@code placement}. The driver in {@code runtime}
+ * runs all controllers.
  *
  * <p>Controllers never use threads, clocks or random numbers. The current time is passed as an
  * argument, new IDs are derived deterministically, and every effect is a mutation that the store
@@ -22,48 +27,50 @@
  *
  * <p>Allocating addresses also moves a task to {@code pending}, and assigning a node moves it to
  * {@code assigned}. Admission writes the members of an apply set; controllers only remove members
- * that no longer exist. Any controller can record events.
+ * that no longer exist. Any controller can record events. The writer {@code Eviction} stands for
+ * the controllers that use that class, and {@code gc} for the controllers in that package.
  *
  * <table>
  * <caption>Writers of system-managed state</caption>
  * <tr><th>object or field</th><th>condition</th><th>mutation</th><th>writer</th></tr>
- * <tr><td>Node.description</td><td>always</td><td>DescribeNode</td><td>nodeavailability</td></tr>
- * <tr><td>Node.status</td><td>always</td><td>ReportNode</td><td>nodeavailability</td></tr>
- * <tr><td>Task</td><td>the slot is empty</td><td>Put</td><td>replicated</td></tr>
- * <tr><td>Task</td><td>the node has no task</td><td>Put</td><td>global</td></tr>
- * <tr><td>Task</td><td>the job is incomplete</td><td>Put</td><td>job</td></tr>
- * <tr><td>Task</td><td>the spec changed</td><td>Put</td><td>rollingupdate</td></tr>
- * <tr><td>Task</td><td>replaces a dead task</td><td>Put</td><td>restart</td></tr>
- * <tr><td>Task</td><td>replaces an evicted task</td><td>Put</td><td>enforcement</td></tr>
- * <tr><td>Task.node</td><td>always</td><td>AssignTask</td><td>scheduling</td></tr>
- * <tr><td>Task.addresses</td><td>always</td><td>AllocateTask</td><td>allocation</td></tr>
+ * <tr><td>Node.description</td><td>always</td><td>DescribeNode</td><td>NodeAvailabilityController</td></tr>
+ * <tr><td>Node.status</td><td>always</td><td>ReportNode</td><td>NodeAvailabilityController</td></tr>
+ * <tr><td>Task</td><td>the slot is empty</td><td>Put</td><td>ReplicatedServiceController</td></tr>
+ * <tr><td>Task</td><td>the node has no task</td><td>Put</td><td>GlobalServiceController</td></tr>
+ * <tr><td>Task</td><td>the job is incomplete</td><td>Put</td><td>JobController</td></tr>
+ * <tr><td>Task</td><td>the spec changed</td><td>Put</td><td>RollingUpdateController</td></tr>
+ * <tr><td>Task</td><td>replaces a dead task</td><td>Put</td><td>RestartController</td></tr>
+ * <tr><td>Task</td><td>replaces an evicted task</td><td>Put</td><td>Eviction</td></tr>
+ * <tr><td>Task.node</td><td>always</td><td>AssignTask</td><td>SchedulerController</td></tr>
+ * <tr><td>Task.addresses</td><td>always</td><td>AllocateTask</td><td>AllocationController</td></tr>
  * <tr><td>Task.status</td><td>the node reports</td><td>ReportTask</td><td>its node's session</td></tr>
- * <tr><td>Task.status</td><td>rejected</td><td>ReportTask</td><td>enforcement</td></tr>
- * <tr><td>Task.status</td><td>orphaned</td><td>ReportTask</td><td>nodeavailability</td></tr>
- * <tr><td>Task.desired</td><td>running</td><td>SetDesiredState</td><td>restart</td></tr>
- * <tr><td>Task.desired</td><td>complete</td><td>SetDesiredState</td><td>restart</td></tr>
- * <tr><td>Task.desired</td><td>shutdown: dead</td><td>SetDesiredState</td><td>restart</td></tr>
- * <tr><td>Task.desired</td><td>shutdown: outdated</td><td>SetDesiredState</td><td>rollingupdate</td></tr>
- * <tr><td>Task.desired</td><td>shutdown: evicted</td><td>SetDesiredState</td><td>enforcement</td></tr>
- * <tr><td>Task.desired</td><td>shutdown: node ineligible</td><td>SetDesiredState</td><td>global</td></tr>
- * <tr><td>Task.desired</td><td>shutdown: job node ineligible</td><td>SetDesiredState</td><td>job</td></tr>
- * <tr><td>Task.desired</td><td>remove</td><td>SetDesiredState</td><td>replicated</td></tr>
- * <tr><td>Task.desired</td><td>remove: global service</td><td>SetDesiredState</td><td>global</td></tr>
- * <tr><td>Task.desired</td><td>remove: job</td><td>SetDesiredState</td><td>job</td></tr>
- * <tr><td>Service</td><td>the update failed</td><td>Put</td><td>rollingupdate</td></tr>
- * <tr><td>ServiceRevision</td><td>the update failed</td><td>Put</td><td>rollingupdate</td></tr>
- * <tr><td>Service.update</td><td>always</td><td>ReportUpdate</td><td>rollingupdate</td></tr>
- * <tr><td>Service.endpoint</td><td>always</td><td>AllocateService</td><td>allocation</td></tr>
- * <tr><td>Service.waitingOn</td><td>always</td><td>SetWaitReason</td><td>rollingupdate</td></tr>
- * <tr><td>Service.waitingOn</td><td>job</td><td>SetWaitReason</td><td>job</td></tr>
- * <tr><td>Task.waitingOn</td><td>new</td><td>SetWaitReason</td><td>allocation</td></tr>
- * <tr><td>Task.waitingOn</td><td>unassigned</td><td>SetWaitReason</td><td>scheduling</td></tr>
- * <tr><td>Task.waitingOn</td><td>being evicted</td><td>SetWaitReason</td><td>enforcement</td></tr>
- * <tr><td>Task.waitingOn</td><td>assigned</td><td>SetWaitReason</td><td>restart</td></tr>
- * <tr><td>Network</td><td>ingress network needed</td><td>Put</td><td>allocation</td></tr>
- * <tr><td>Network.status</td><td>unallocated</td><td>AllocateNetwork</td><td>allocation</td></tr>
- * <tr><td>Network.status</td><td>node set changed</td><td>AllocateLoadBalancers</td><td>allocation</td></tr>
- * <tr><td>Network.waitingOn</td><td>always</td><td>SetWaitReason</td><td>allocation</td></tr>
+ * <tr><td>Task.status</td><td>rejected</td><td>ReportTask</td><td>Eviction</td></tr>
+ * <tr><td>Task.status</td><td>orphaned</td><td>ReportTask</td><td>OrphanedTaskController</td></tr>
+ * <tr><td>Task.desired</td><td>running</td><td>SetDesiredState</td><td>RestartController</td></tr>
+ * <tr><td>Task.desired</td><td>complete</td><td>SetDesiredState</td><td>RestartController</td></tr>
+ * <tr><td>Task.desired</td><td>shutdown: dead</td><td>SetDesiredState</td><td>RestartController</td></tr>
+ * <tr><td>Task.desired</td><td>shutdown: outdated</td><td>SetDesiredState</td><td>RollingUpdateController</td></tr>
+ * <tr><td>Task.desired</td><td>shutdown: evicted</td><td>SetDesiredState</td><td>Eviction</td></tr>
+ * <tr><td>Task.desired</td><td>shutdown: node ineligible</td><td>SetDesiredState</td><td>GlobalServiceController</td></tr>
+ * <tr><td>Task.desired</td><td>shutdown: job node ineligible</td><td>SetDesiredState</td><td>JobController</td></tr>
+ * <tr><td>Task.desired</td><td>remove</td><td>SetDesiredState</td><td>ReplicatedServiceController</td></tr>
+ * <tr><td>Task.desired</td><td>remove: global service</td><td>SetDesiredState</td><td>GlobalServiceController</td></tr>
+ * <tr><td>Task.desired</td><td>remove: job</td><td>SetDesiredState</td><td>JobController</td></tr>
+ * <tr><td>Service</td><td>the update failed</td><td>Put</td><td>RollbackController</td></tr>
+ * <tr><td>ServiceRevision</td><td>the update failed</td><td>Put</td><td>RollbackController</td></tr>
+ * <tr><td>Service.update</td><td>the update has not failed</td><td>ReportUpdate</td><td>RollingUpdateController</td></tr>
+ * <tr><td>Service.update</td><td>the update failed</td><td>ReportUpdate</td><td>RollbackController</td></tr>
+ * <tr><td>Service.endpoint</td><td>always</td><td>AllocateService</td><td>AllocationController</td></tr>
+ * <tr><td>Service.waitingOn</td><td>always</td><td>SetWaitReason</td><td>RollingUpdateController</td></tr>
+ * <tr><td>Service.waitingOn</td><td>job</td><td>SetWaitReason</td><td>JobController</td></tr>
+ * <tr><td>Task.waitingOn</td><td>new</td><td>SetWaitReason</td><td>AllocationController</td></tr>
+ * <tr><td>Task.waitingOn</td><td>unassigned</td><td>SetWaitReason</td><td>SchedulerController</td></tr>
+ * <tr><td>Task.waitingOn</td><td>being evicted</td><td>SetWaitReason</td><td>Eviction</td></tr>
+ * <tr><td>Task.waitingOn</td><td>assigned</td><td>SetWaitReason</td><td>RestartController</td></tr>
+ * <tr><td>Network</td><td>ingress network needed</td><td>Put</td><td>AllocationController</td></tr>
+ * <tr><td>Network.status</td><td>unallocated</td><td>AllocateNetwork</td><td>AllocationController</td></tr>
+ * <tr><td>Network.status</td><td>node set changed</td><td>AllocateLoadBalancers</td><td>AllocationController</td></tr>
+ * <tr><td>Network.waitingOn</td><td>always</td><td>SetWaitReason</td><td>AllocationController</td></tr>
  * <tr><td>Task</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>
  * <tr><td>Service</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>
  * <tr><td>ServiceRevision</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>

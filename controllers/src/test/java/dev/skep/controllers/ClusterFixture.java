@@ -21,7 +21,7 @@ import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Observations.NodeObservation;
-import dev.skep.controllers.allocation.AllocationController;
+import dev.skep.controllers.network.AllocationController;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

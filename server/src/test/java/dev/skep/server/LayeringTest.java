@@ -15,6 +15,7 @@ import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import dev.skep.api.util.AtomicFile;
 import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.util.TokenBucket;
+import dev.skep.controllers.Controller;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -24,6 +25,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -41,6 +43,10 @@ class LayeringTest {
       Pattern.compile(
           "Vertx\\.(create\\w+Client|httpClientBuilder)|\\.Bootstrap\\.<init>|\\.SocketChannel\\.open"
               + "|java\\.net\\.(http\\.HttpClient\\.new|Socket\\.<init>)");
+  private static final String[] CONTROLLER_PACKAGES =
+      Stream.of("service", "task", "nodeavailability", "rollingupdate", "rollback", "network", "gc")
+          .map(name -> "dev.skep.controllers." + name)
+          .toArray(String[]::new);
 
   private static void assertDependsOnlyOn(String layer, String... allowed) {
     String[] packages = new String[allowed.length + 5];
@@ -95,6 +101,39 @@ class LayeringTest {
   @Test
   void controllersDependOnlyOnApi() {
     assertDependsOnlyOn("dev.skep.controllers", "dev.skep.api..");
+  }
+
+  @Test
+  void controllersAreNamedConsistentlyAndResideInControllerPackages() {
+    classes()
+        .that()
+        .implement(Controller.class)
+        // The metrics wrapper only delegates to another controller.
+        .and()
+        .doNotHaveSimpleName("InstrumentedController")
+        .should()
+        .haveSimpleNameEndingWith("Controller")
+        .andShould()
+        .resideInAnyPackage(CONTROLLER_PACKAGES)
+        .check(SKEP);
+  }
+
+  @Test
+  void controllerPackagesDependOnlyOnApiAndSharedPackages() {
+    for (String controllerPackage : CONTROLLER_PACKAGES) {
+      assertDependsOnlyOn(
+          controllerPackage,
+          "dev.skep.api..",
+          "dev.skep.controllers",
+          "dev.skep.controllers.slots",
+          "dev.skep.controllers.placement");
+    }
+    assertDependsOnlyOn(
+        "dev.skep.controllers.slots",
+        "dev.skep.api..",
+        "dev.skep.controllers",
+        "dev.skep.controllers.placement");
+    assertDependsOnlyOn("dev.skep.controllers.placement", "dev.skep.api..", "dev.skep.controllers");
   }
 
   @Test

@@ -21,33 +21,37 @@ final class FailingSeedSearch {
   }
 
   /**
-   * Runs seeds in parallel on all processors, starting at 0.
+   * Runs the given seed. If it passes, runs seeds in parallel on all processors, starting at 0.
    *
-   * @param args the maximum number of seeds to run
+   * @param args the maximum number of seeds to search, and the seed to try first
    */
   public static void main(String[] args) {
     FailingSeedSearch search = new FailingSeedSearch(Long.parseLong(args[0]));
+    search.run(Long.parseLong(args[1]));
     int processors = Runtime.getRuntime().availableProcessors();
     try (ExecutorService pool = Executors.newFixedThreadPool(processors)) {
       for (int i = 0; i < processors; i++) {
-        pool.execute(search::run);
+        pool.execute(search::search);
       }
     }
     @Nullable Result failure = search.firstFailure.get();
     if (failure != null) {
-      System.out.println(
-          "seed " + failure.seed() + ": " + failure.violation().orElseThrow().invariant());
+      System.out.println(failure.seed() + ": " + failure.violation().orElseThrow().invariant());
     }
   }
 
-  private void run() {
+  private void search() {
     for (long seed = next.getAndIncrement();
         seed < seeds && firstFailure.get() == null;
         seed = next.getAndIncrement()) {
-      Result result = Simulation.run(seed, Trace.DEFAULT_LIMIT);
-      if (result.violation().isPresent()) {
-        firstFailure.compareAndSet(null, result);
-      }
+      run(seed);
+    }
+  }
+
+  private void run(long seed) {
+    Result result = Simulation.run(seed, Trace.DEFAULT_LIMIT);
+    if (result.violation().isPresent()) {
+      firstFailure.compareAndSet(null, result);
     }
   }
 }

@@ -16,13 +16,16 @@ import java.util.stream.Stream;
  * @param name the file name without its extension
  * @param effect a description of the faulty behavior
  * @param file the name of the source file to modify, which is in one of the {@link #MODULES}
+ * @param seed the seed that last detected the bug, which is tried first; 0 if none is recorded
  * @param replacements the edits that introduce the bug
  */
-record PlantedBug(String name, String effect, String file, List<Replacement> replacements) {
+record PlantedBug(
+    String name, String effect, String file, long seed, List<Replacement> replacements) {
   private static final Path BUGS = Path.of("src", "test", "mutations");
   private static final List<String> MODULES = List.of("controllers", "admission", "api");
   private static final String SUFFIX = ".bug";
   private static final String FILE = "file: ";
+  private static final String SEED = "\nseed: ";
   private static final String RIGHT = "--- right\n";
   private static final String WRONG = "\n+++ wrong\n";
 
@@ -46,6 +49,7 @@ record PlantedBug(String name, String effect, String file, List<Replacement> rep
     String name = path.getFileName().toString();
     String[] parts = text(path).split(RIGHT, -1);
     String[] header = parts[0].split("\n" + FILE, 2);
+    String[] fileAndSeed = header[1].strip().split(SEED, 2);
     List<Replacement> replacements = new ArrayList<>();
     for (String part : List.of(parts).subList(1, parts.length)) {
       String[] sides = part.split(java.util.regex.Pattern.quote(WRONG), 2);
@@ -54,7 +58,8 @@ record PlantedBug(String name, String effect, String file, List<Replacement> rep
     return new PlantedBug(
         name.substring(0, name.length() - SUFFIX.length()),
         header[0].strip(),
-        header[1].strip(),
+        fileAndSeed[0],
+        fileAndSeed.length == 1 ? 0 : Long.parseLong(fileAndSeed[1]),
         List.copyOf(replacements));
   }
 
@@ -70,6 +75,14 @@ record PlantedBug(String name, String effect, String file, List<Replacement> rep
       source = source.replace(replacement.original(), replacement.mutated());
     }
     return source;
+  }
+
+  /** Writes a seed that detects the bug to the bug's file. */
+  void recordSeed(long detecting) throws IOException {
+    Path path = BUGS.resolve(name + SUFFIX);
+    Files.writeString(
+        path,
+        text(path).replaceFirst("(\n" + FILE + ".*)(" + SEED + ".*)?", "$1" + SEED + detecting));
   }
 
   private Path sourceFile() {

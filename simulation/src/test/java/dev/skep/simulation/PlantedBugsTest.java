@@ -1,7 +1,6 @@
 package dev.skep.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.File;
 import java.io.IOException;
@@ -14,16 +13,17 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Mutation tests that verify that the simulation detects every planted bug. */
 class PlantedBugsTest {
-  /**
-   * Maximum number of seeds to run per bug. The default of 0 skips the search, which takes several
-   * minutes.
-   */
-  private static final int SEEDS = Integer.getInteger("skep.mutations.seeds", 0);
+  /** Maximum number of seeds to search if a bug's recorded seed does not detect it. */
+  private static final int SEEDS = Integer.getInteger("skep.mutations.seeds", 2_000);
+
+  /** Whether to write each detecting seed to its bug's file. */
+  private static final boolean RECORD = !System.getProperty("skep.mutations.record", "").isEmpty();
 
   /** Comma-separated names of the bugs to test, or empty to test all of them. */
   private static final String SELECTED_BUGS = System.getProperty("skep.mutations.bugs", "");
@@ -43,9 +43,16 @@ class PlantedBugsTest {
         .allSatisfy(bug -> assertThat(bug.source()).isNotEmpty());
   }
 
+  /** Reports every bug that no longer compiles, without waiting for the simulation. */
   @Test
+  @Tag("soak")
+  void everyBugCompiles() {
+    assertThat(selectedBugs()).allSatisfy(this::compile);
+  }
+
+  @Test
+  @Tag("soak")
   void simulationDetectsEveryBug() throws IOException, InterruptedException {
-    assumeTrue(SEEDS > 0, "run 'make mutations' to test the planted bugs");
     List<String> survivors = new ArrayList<>();
     for (PlantedBug bug : selectedBugs()) {
       long start = System.nanoTime();
@@ -55,9 +62,11 @@ class PlantedBugsTest {
           "%-36s %5.1f s  %s%n",
           bug.name(),
           (System.nanoTime() - start) / 1e9,
-          found.isEmpty() ? "SURVIVED " + SEEDS + " seeds" : found);
+          found.isEmpty() ? "SURVIVED " + SEEDS + " seeds" : "seed " + found);
       if (found.isEmpty()) {
         survivors.add(bug.name() + ": " + bug.effect());
+      } else if (RECORD) {
+        bug.recordSeed(Long.parseLong(found.substring(0, found.indexOf(':'))));
       }
     }
     assertThat(survivors).isEmpty();
@@ -89,13 +98,14 @@ class PlantedBugsTest {
                 "-cp",
                 classes + File.pathSeparator + System.getProperty("java.class.path"),
                 FailingSeedSearch.class.getName(),
-                String.valueOf(SEEDS))
+                String.valueOf(SEEDS),
+                String.valueOf(bug.seed()))
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .redirectOutput(classes.resolve("found").toFile())
             .start();
     if (!process.waitFor(TIMEOUT_MINUTES, TimeUnit.MINUTES)) {
       process.destroyForcibly().waitFor();
-      return "timed out";
+      throw new AssertionError(bug.name() + ": no result after " + TIMEOUT_MINUTES + " minutes");
     }
     assertThat(process.exitValue()).as(bug.name()).isZero();
     return Files.readString(classes.resolve("found"), StandardCharsets.UTF_8).strip();

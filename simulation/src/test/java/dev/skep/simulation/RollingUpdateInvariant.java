@@ -108,20 +108,27 @@ final class RollingUpdateInvariant implements Invariant {
     boolean sameTaskConfig = earlier.hasSameTaskConfig(later);
     if (sameTaskConfig && isUnfinished(before)) {
       checkUpdateUnaffected(
-          before, after, !earlier.equals(later) && later.update().equals(earlier.update()));
+          before,
+          after,
+          !earlier.equals(later)
+              && later.update().equals(earlier.update())
+              && later.rollback().equals(earlier.rollback()));
     }
-    boolean paused = before.update() != null && before.update().isPaused();
     boolean isRollback =
         after.update() != null
             && after.update().isRollback()
             && after.update().revision().equals(after.revision());
-    if (paused || isRollback || !sameTaskConfig) {
+    if (isPaused(before) || isRollback || !sameTaskConfig) {
       updates.remove(after.id());
     }
   }
 
   private static boolean isUnfinished(Service service) {
-    return isInProgress(service) || (service.update() != null && service.update().isPaused());
+    return isInProgress(service) || isPaused(service);
+  }
+
+  private static boolean isPaused(Service service) {
+    return service.update() != null && service.update().isPaused();
   }
 
   /**
@@ -133,7 +140,7 @@ final class RollingUpdateInvariant implements Invariant {
    */
   private static void checkUpdateUnaffected(Service before, Service after, boolean staysPaused) {
     boolean isRollback = after.update() != null && after.update().isRollback();
-    if (staysPaused && !isRollback && isInProgress(after) && !isInProgress(before)) {
+    if (staysPaused && !isRollback && isPaused(before) && !isPaused(after)) {
       throw new InvariantViolation(
           "a paused update stays paused", after.meta().name() + " was resumed");
     }
@@ -168,6 +175,15 @@ final class RollingUpdateInvariant implements Invariant {
     Optional<Service> service = plan.baseState().service(task.service());
     if (service.isEmpty() || !replacesHealthyTask(task, plan.baseState())) {
       return;
+    }
+    if (commit
+        .before()
+        .service(task.service())
+        .filter(current -> current.revision().equals(task.revision()))
+        .isEmpty()) {
+      throw new InvariantViolation(
+          "updates replace healthy tasks only with the current spec",
+          TraceFormatter.describe(task) + " was created after its service changed again");
     }
     ServiceSpec spec = spec(plan.baseState(), service.get().revision());
     Optional<UpdateStatus> status =
@@ -219,7 +235,7 @@ final class RollingUpdateInvariant implements Invariant {
       UpdatePolicy policy,
       UpdateProgress steps,
       ClusterState planned) {
-    if (update.isPaused()) {
+    if (update.isPaused() || update.awaitsRollback()) {
       throw new InvariantViolation(
           "a paused update stays paused",
           TraceFormatter.describe(task) + " was created during " + update);

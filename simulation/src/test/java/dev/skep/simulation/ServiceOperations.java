@@ -31,6 +31,7 @@ final class ServiceOperations {
         new WeightedOperation(4, () -> Optional.of(create(generator.standaloneService()))),
         new WeightedOperation(8, () -> anyService().map(this::update)),
         new WeightedOperation(6, this::repeatUpdate),
+        new WeightedOperation(6, () -> anyService().map(this::updateAndScale)),
         new WeightedOperation(6, () -> anyOf(ServiceOperations::isUpdating).map(this::scale)),
         new WeightedOperation(4, () -> anyOf(ServiceOperations::isUpdating).map(this::rollBack)),
         new WeightedOperation(6, () -> anyService().map(this::rollBack)),
@@ -90,6 +91,15 @@ final class ServiceOperations {
    */
   private Operation update(String service) {
     return update(service, generator.edit());
+  }
+
+  /**
+   * Returns an operation that scales a service immediately after changing its image, so that the
+   * second request races with the first steps of the rolling update.
+   */
+  private Operation updateAndScale(String service) {
+    return update(service, generator.imageEdit())
+        .followedBy(transaction -> Optional.of(scale(service)));
   }
 
   /**

@@ -129,16 +129,10 @@ final class SpecGenerator {
 
   /** Generates a manual edit that can be applied to any service. */
   ServiceEdit edit() {
-    String image = image(random.below(4));
     UpdatePolicy policy = policy();
     Map<String, String> labels = Map.of("by", "hand " + random.below(3));
     return switch (random.below(4)) {
-      case 0 ->
-          spec -> {
-            TaskSpec task = spec.task();
-            return spec.withTask(
-                task.withContainer(task.container().toBuilder().image(image).build()));
-          };
+      case 0 -> imageEdit();
       case 1 -> spec -> spec.withTask(spec.task().withForceUpdate(spec.task().forceUpdate() + 1));
       case 2 -> spec -> isJob(spec.mode()) ? spec : spec.withUpdate(policy);
       default ->
@@ -147,6 +141,15 @@ final class SpecGenerator {
             all.putAll(labels);
             return spec.withLabels(all);
           };
+    };
+  }
+
+  /** Generates an edit that sets a random image. */
+  ServiceEdit imageEdit() {
+    String image = image(random.below(4));
+    return spec -> {
+      TaskSpec task = spec.task();
+      return spec.withTask(task.withContainer(task.container().toBuilder().image(image).build()));
     };
   }
 

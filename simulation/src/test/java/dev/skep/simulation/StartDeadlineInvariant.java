@@ -5,7 +5,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
-import dev.skep.controllers.enforcement.StartDeadlineController;
+import dev.skep.controllers.task.StartDeadlineController;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

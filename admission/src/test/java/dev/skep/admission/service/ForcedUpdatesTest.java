@@ -107,7 +107,10 @@ class ForcedUpdatesTest {
     Service web = fixture.service("shop_web");
     UpdateStatus update = UpdateStatus.updating(web.revision(), fixture.state().time(), 1);
     fixture.and(
-        List.of(new Mutation.ReportUpdate(web.id(), update.paused(Samples.id("task"), ""))));
+        List.of(
+            new Mutation.ReportUpdate(
+                web.id(),
+                update.paused("failure or early termination of task " + Samples.id("task")))));
 
     fixture.apply(services(NEW_DB, broken));
 

@@ -227,7 +227,7 @@ class ServiceAdmissionTest {
             new Mutation.ReportUpdate(
                 service.id(),
                 state == UpdateStatus.State.PAUSED
-                    ? update.paused(Samples.id("task"), "")
+                    ? update.paused("failure or early termination of task " + Samples.id("task"))
                     : update)));
     fixture.request(scale("web", 5));
     assertThat(fixture.service("web").previousRevision()).isEqualTo(good);
@@ -269,7 +269,7 @@ class ServiceAdmissionTest {
     Service service = fixture.service("web");
     UpdateStatus paused =
         UpdateStatus.updating(service.revision(), fixture.state().time(), 2)
-            .paused(Samples.id("task"), "");
+            .paused("failure or early termination of task " + Samples.id("task"));
     return fixture.and(List.of(new Mutation.ReportUpdate(service.id(), paused)));
   }
 

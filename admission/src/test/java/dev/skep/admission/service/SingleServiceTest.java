@@ -132,7 +132,8 @@ class SingleServiceTest {
     fixture.request(update("web", image("web:2")));
     Service service = fixture.service("web");
     UpdateStatus paused =
-        UpdateStatus.updating(service.revision(), Instant.EPOCH, 2).paused(Samples.id("t"), "");
+        UpdateStatus.updating(service.revision(), Instant.EPOCH, 2)
+            .paused("failure or early termination of task " + Samples.id("t"));
     fixture.and(List.of(new Mutation.ReportUpdate(service.id(), paused)));
     Service before = fixture.service("web");
     fixture.request(update("web", spec -> spec));

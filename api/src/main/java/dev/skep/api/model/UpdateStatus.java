@@ -9,7 +9,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The progress of a service's latest update or rollback. The states and messages match Swarm's.
+ * The progress of a service's latest update or rollback. The states and messages match Swarm's,
+ * except for {@link State#FAILED}.
  *
  * @param state the state of the update
  * @param revision the ID of the revision being rolled out
@@ -45,6 +46,11 @@ public record UpdateStatus(
   /** The state of an update or rollback. */
   public enum State {
     UPDATING,
+    /**
+     * The update exceeded its failure limit and is waiting for the rollback controller. Swarm has
+     * no such state, so the APIs report it as {@code updating}.
+     */
+    FAILED,
     PAUSED,
     COMPLETED,
     ROLLBACK_STARTED,
@@ -53,7 +59,7 @@ public record UpdateStatus(
 
     /** Returns the name that Swarm uses, for example {@code rollback_started}. */
     public String wireName() {
-      return name().toLowerCase(Locale.ROOT);
+      return (this == FAILED ? UPDATING : this).name().toLowerCase(Locale.ROOT);
     }
   }
 
@@ -72,9 +78,9 @@ public record UpdateStatus(
     return new UpdateStatus(State.ROLLBACK_STARTED, revision, now, null, message, 0, List.of());
   }
 
-  /** Returns whether slots are still being updated. */
+  /** Returns whether slots are still being updated, or a rollback is about to start. */
   public boolean isInProgress() {
-    return state == State.UPDATING || state == State.ROLLBACK_STARTED;
+    return state == State.UPDATING || state == State.FAILED || state == State.ROLLBACK_STARTED;
   }
 
   /**
@@ -93,7 +99,7 @@ public record UpdateStatus(
   /** Returns whether this is a rollback, in which case the rollback policy applies. */
   public boolean isRollback() {
     return switch (state) {
-      case UPDATING, PAUSED, COMPLETED -> false;
+      case UPDATING, FAILED, PAUSED, COMPLETED -> false;
       case ROLLBACK_STARTED, ROLLBACK_PAUSED, ROLLBACK_COMPLETED -> true;
     };
   }
@@ -106,19 +112,36 @@ public record UpdateStatus(
     return startedAt.isAfter(commit) ? withStartedAt(commit) : this;
   }
 
-  /**
-   * Returns a copy that is paused because a task failed.
-   *
-   * @param task the ID of the most recently failed task
-   * @param error the task's error, or empty if unknown. It is appended to Swarm's message because
-   *     the task may be deleted before a user checks the status.
-   */
-  public UpdateStatus paused(Id task, String error) {
+  /** Returns whether the update has failed and is waiting for the rollback controller. */
+  public boolean awaitsRollback() {
+    return state == State.FAILED;
+  }
+
+  /** Returns Swarm's description of the latest failure. At least one task must have failed. */
+  public String lastFailure() {
+    return "failure or early termination of task " + failed.getLast();
+  }
+
+  /** Returns a copy that requests a rollback. The description of the failure is its message. */
+  public UpdateStatus awaitingRollback(String failure) {
+    return withState(State.FAILED).withMessage(failure);
+  }
+
+  /** Returns a copy that is paused because of the described failure. */
+  public UpdateStatus paused(String failure) {
     boolean rollback = isRollback();
     return withState(rollback ? State.ROLLBACK_PAUSED : State.PAUSED)
-        .withMessage(
-            "%s paused due to failure or early termination of task %s%s"
-                .formatted(rollback ? "rollback" : "update", task, error));
+        .withMessage((rollback ? "rollback" : "update") + " paused due to " + failure);
+  }
+
+  /**
+   * Returns a copy for a later revision of the same rollout. A failed update is evaluated again,
+   * because the revision might have a different update policy.
+   */
+  public UpdateStatus continuedBy(Id next) {
+    return awaitsRollback()
+        ? updating(next, startedAt, slots).withFailed(failed)
+        : withRevision(next);
   }
 
   /** Returns a copy that is marked as completed. */

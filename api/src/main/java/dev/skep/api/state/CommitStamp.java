@@ -148,6 +148,6 @@ record CommitStamp(
    */
   private static @Nullable UpdateStatus carryOverUpdate(Service before, ServiceRevision next) {
     @Nullable UpdateStatus update = before.update();
-    return update == null || update.isCompleted() ? null : update.withRevision(next.id());
+    return update == null || update.isCompleted() ? null : update.continuedBy(next.id());
   }
 }

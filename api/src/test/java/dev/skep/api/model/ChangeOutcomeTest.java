@@ -83,7 +83,8 @@ class ChangeOutcomeTest {
   @Test
   void pausedUpdateDoesNotAffectOutcomeOfScaling() {
     UpdateStatus paused =
-        UpdateStatus.updating(REVISION, Instant.EPOCH, 2).paused(Samples.id("task"), "");
+        UpdateStatus.updating(REVISION, Instant.EPOCH, 2)
+            .paused("failure or early termination of task " + Samples.id("task"));
     Service service = after(taskChange(20), scaleChange(30)).withUpdate(paused);
     assertThat(ChangeOutcome.of(service, 20))
         .isEqualTo(new ChangeOutcome(State.PAUSED, paused.message(), true));

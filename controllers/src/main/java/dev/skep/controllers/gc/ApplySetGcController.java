@@ -137,7 +137,8 @@ public final class ApplySetGcController implements Controller<Id, ApplySetGcCont
       mutations.add(new Mutation.Delete(Kind.SET, set.id()));
       mutations.add(
           new Mutation.EmitEvent(
-              Event.of(name(), set, "SetDeleted", "deleted after its last member was removed")));
+              Event.of(
+                  eventSource(), set, "SetDeleted", "deleted after its last member was removed")));
     } else {
       mutations.add(new Mutation.Put(set.withMembers(remaining)));
     }

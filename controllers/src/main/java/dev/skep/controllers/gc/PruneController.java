@@ -142,7 +142,7 @@ public final class PruneController implements Controller<Id, PruneController.Vie
             .collect(Collectors.joining(", "));
     mutations.add(
         new Mutation.EmitEvent(
-            Event.of(name(), stack, "StackPruned", "deleted unused objects: " + names)));
+            Event.of(eventSource(), stack, "StackPruned", "deleted unused objects: " + names)));
     // A concurrent apply might add the objects back to the stack.
     return new Plan(List.of(Precondition.unchanged(stack)), mutations, Optional.empty(), List.of());
   }

@@ -125,7 +125,10 @@ public final class ServiceGcController implements Controller<Id, ServiceGcContro
       mutations.add(
           new Mutation.EmitEvent(
               Event.of(
-                  name(), service, "ServiceDeleted", "deleted after its last task was removed")));
+                  eventSource(),
+                  service,
+                  "ServiceDeleted",
+                  "deleted after its last task was removed")));
     } else {
       view.service().map(Service::revision).ifPresent(inUse::add);
       view.service().map(Service::previousRevision).ifPresent(inUse::add);

@@ -87,7 +87,7 @@ public final class StackGcController implements Controller<Id, StackGcController
     mutations.add(
         new Mutation.EmitEvent(
             Event.of(
-                name(),
+                eventSource(),
                 stack,
                 "StackDeleted",
                 ("deleted after its last service was removed; networks, secrets and configs"

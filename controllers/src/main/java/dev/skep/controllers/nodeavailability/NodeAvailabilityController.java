@@ -34,7 +34,7 @@ public final class NodeAvailabilityController
   /** How often to check whether the quorum has been restored, in checks per lease period. */
   private static final int QUORUM_CHECKS_PER_LEASE = 10;
 
-  static final String NAME = "nodeavailability";
+  static final String EVENT_SOURCE = "nodeavailability";
   private static final String LEADER_CHANGED =
       "Node moved to \"unknown\" state due to leadership change in cluster";
   private static final String LEASE_EXPIRED = "heartbeat failure";
@@ -226,6 +226,6 @@ public final class NodeAvailabilityController
   }
 
   private static Mutation event(Node node, String reason, String message) {
-    return new Mutation.EmitEvent(Event.of(NAME, node, reason, message));
+    return new Mutation.EmitEvent(Event.of(EVENT_SOURCE, node, reason, message));
   }
 }

@@ -107,7 +107,7 @@ public final class OrphanedTaskController implements Controller<Id, OrphanedTask
     mutations.add(
         new Mutation.EmitEvent(
             Event.of(
-                NodeAvailabilityController.NAME,
+                NodeAvailabilityController.EVENT_SOURCE,
                 view.node(),
                 "TasksOrphaned",
                 "orphaned "

@@ -11,7 +11,7 @@ import dev.skep.api.value.SlotKey;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
-import dev.skep.controllers.scheduling.NodeEligibility;
+import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.Dependents;
 import dev.skep.controllers.slots.ServiceSlots;
 import dev.skep.controllers.slots.SlotId;
@@ -23,24 +23,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Updates the slots of a service to its current spec, according to its update policy. */
-public final class RollingUpdateController implements Controller<Id, RollingUpdateController.View> {
-  static final String NAME = "rollingupdate";
-
-  /**
-   * A service that might need a rolling update.
-   *
-   * @param slots the service and its slots
-   * @param previous the spec to roll back to if the update fails; empty if a rollback is not
-   *     possible
-   */
-  public record View(ServiceSlots slots, Optional<RollbackSpec> previous) {
-
-    /** Returns the status of the update to the current revision, or empty if there is none. */
-    Optional<UpdateStatus> update() {
-      return Optional.ofNullable(slots.service().update())
-          .filter(update -> update.revision().equals(slots.service().revision()));
-    }
-  }
+public final class RollingUpdateController implements Controller<Id, ServiceSlots> {
+  static final String EVENT_SOURCE = "rollingupdate";
 
   @Override
   public Stream<Id> allKeys(ClusterState state, Observations observations) {
@@ -90,14 +74,14 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
   }
 
   @Override
-  public Optional<View> observe(ClusterState state, Observations observations, Id key) {
+  public Optional<ServiceSlots> observe(ClusterState state, Observations observations, Id key) {
     return state
         .service(key)
         .filter(service -> !service.isRemoving() && !isRolledOut(state, service))
         .filter(service -> state.spec(key).filter(spec -> !spec.isJob()).isPresent())
-        .flatMap(service ->
-            ServiceSlots.of(state, key)
-                .map(slots -> new View(slots, RollbackSpec.of(state, service))));
+        // A failed update belongs to the rollback controller.
+        .filter(service -> service.update() == null || !service.update().awaitsRollback())
+        .flatMap(service -> ServiceSlots.of(state, key));
   }
 
   /**
@@ -123,18 +107,20 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
   }
 
   @Override
-  public Plan plan(View view, Instant now) {
-    ServiceSlots slots = view.slots();
-    UpdateSteps steps = new UpdateSteps(view, now);
+  public Plan plan(ServiceSlots slots, Instant now) {
+    UpdateSteps steps = new UpdateSteps(slots, now);
+    Optional<UpdateStatus> stored =
+        Optional.ofNullable(slots.service().update())
+            .filter(update -> update.revision().equals(slots.service().revision()));
     UpdateStatus initial = UpdateStatus.updating(slots.service().revision(), now, 0);
-    UpdateStatus current = view.update().orElse(initial);
+    UpdateStatus current = stored.orElse(initial);
     if (current.isPaused()) {
       return steps.stopSuperseded(Rollout.of(slots, current), current.message());
     }
     UpdateStatus status = current.isInProgress() ? current : initial;
     Rollout rollout = Rollout.of(slots, status);
     int outdated = rollout.outdated().size();
-    if (outdated == 0 && (view.update().isEmpty() || !current.isInProgress())) {
+    if (outdated == 0 && (stored.isEmpty() || !current.isInProgress())) {
       return steps.stopSuperseded(rollout, rollout.stalledSlotsMessage());
     }
     if (!slots.gate().isOpen()) {

@@ -6,7 +6,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Task.ContainerStatus;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.value.SlotKey;
-import dev.skep.controllers.scheduling.NodeEligibility;
+import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.RestartRule;
 import dev.skep.controllers.slots.RolloutAttempts;

@@ -2,7 +2,6 @@ package dev.skep.controllers.rollingupdate;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Service;
-import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
@@ -12,6 +11,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.slots.PlacedTask;
+import dev.skep.controllers.slots.ServiceSlots;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotChanges;
 import java.time.Instant;
@@ -25,17 +25,17 @@ final class UpdateSteps {
   /** Maximum number of slots updated in one plan, so that the plan fits in one transaction. */
   static final int MAX_SLOTS_PER_PLAN = 500;
 
-  private final RollingUpdateController.View view;
+  private final ServiceSlots view;
   private final Service service;
   private final Instant now;
   private final SlotChanges changes;
   private Optional<Instant> requeueAt = Optional.empty();
 
-  UpdateSteps(RollingUpdateController.View view, Instant now) {
+  UpdateSteps(ServiceSlots view, Instant now) {
     this.view = view;
-    this.service = view.slots().service();
+    this.service = view.service();
     this.now = now;
-    this.changes = new SlotChanges(RollingUpdateController.NAME, view.slots());
+    this.changes = new SlotChanges(RollingUpdateController.EVENT_SOURCE, view);
   }
 
   /** Plans the next steps of an update that is starting or in progress. */
@@ -49,7 +49,7 @@ final class UpdateSteps {
       status = status.withFailed(failed);
       // Check the limit even without a new failure, because the policy might have become stricter.
       if (!failed.isEmpty() && rollout.exceedsFailureLimit(failed.size())) {
-        return handleFailure(rollout, status, failed.getLast());
+        return handleFailure(rollout, status);
       }
     }
     shutDown(rollout.supersededTasks());
@@ -125,7 +125,7 @@ final class UpdateSteps {
     shutDown(slot.desiredTasks().stream().filter(placed -> !kept.contains(placed)).toList());
     boolean mustWait =
         slot.tasks().stream().anyMatch(placed -> placed.mayBeRunning() && !kept.contains(placed))
-            || view.slots().fenced();
+            || view.fenced();
     Task newest = slot.tasks().getLast().task();
     TaskState desired = mustWait ? TaskState.READY : TaskState.RUNNING;
     Task next = Slot.replacement(newest, service.revision(), desired);
@@ -147,23 +147,16 @@ final class UpdateSteps {
   }
 
   /**
-   * Handles an update that exceeded its failure limit. The update is rolled back if the policy
-   * requires it, a previous spec is available and this is not already a rollback. Otherwise it is
-   * paused.
+   * Records that an update exceeded its failure limit. It is marked as failed if the policy
+   * requires a rollback and it is not already a rollback. Otherwise it is paused.
    */
-  private Plan handleFailure(Rollout rollout, UpdateStatus status, Id lastFailedTask) {
-    boolean rollsBack =
-        rollout.policy().onFailure() == FailureAction.ROLLBACK
-            && !status.isRollback()
-            && view.previous().isPresent();
-    if (rollsBack) {
-      String reason =
-          "update rolled back due to failure or early termination of task " + lastFailedTask;
-      rollBack(reason, reason + errorSuffix(rollout, lastFailedTask));
-      changes.event("UpdateRolledBack", reason);
+  private Plan handleFailure(Rollout rollout, UpdateStatus status) {
+    String failure = status.lastFailure() + errorSuffix(rollout, status.failed().getLast());
+    if (rollout.policy().onFailure() == FailureAction.ROLLBACK && !status.isRollback()) {
+      report(status.awaitingRollback(failure));
       return toPlan("");
     }
-    UpdateStatus paused = status.paused(lastFailedTask, errorSuffix(rollout, lastFailedTask));
+    UpdateStatus paused = status.paused(failure);
     changes.event(paused.isRollback() ? "RollbackPaused" : "UpdatePaused", paused.message());
     report(paused);
     return toPlan(paused.message());
@@ -183,28 +176,6 @@ final class UpdateSteps {
         .findFirst()
         .map(error -> ": " + error)
         .orElse("");
-  }
-
-  /**
-   * Restores the spec that the service had before the update.
-   *
-   * @param status the status message shown during the rollback, which matches Swarm's
-   * @param cause the cause to record in the new revision
-   */
-  private void rollBack(String status, String cause) {
-    RollbackSpec target = view.previous().orElseThrow();
-    target.dependencies().forEach(changes::requireUnchanged);
-    Id id = Id.derive(service.revision(), "rollback");
-    ServiceRevision revision =
-        ServiceRevision.of(id, service.id(), service.number() + 1, target.spec())
-            .withCause(ServiceRevision.Cause.failure(cause));
-    changes.add(new Mutation.Put(revision));
-    changes.add(
-        new Mutation.Put(
-            service
-                .startRollout(revision)
-                .withPreviousRevision(null)
-                .withUpdate(UpdateStatus.rollingBack(id, now, status))));
   }
 
   private void report(UpdateStatus status) {

@@ -1,6 +1,7 @@
 /**
  * The rolling update controller, which replaces outdated tasks in batches, according to the update
- * policy. A failed update is paused, continued or rolled back.
+ * policy. If too many tasks fail, it pauses the update, continues it, or marks it as failed for
+ * {@link dev.skep.controllers.rollback}. It never changes a spec.
  *
  * <p>Invariants:
  *

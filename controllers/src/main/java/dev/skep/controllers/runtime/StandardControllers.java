@@ -1,9 +1,6 @@
 package dev.skep.controllers.runtime;
 
 import dev.skep.controllers.Controller;
-import dev.skep.controllers.allocation.AllocationController;
-import dev.skep.controllers.enforcement.ConstraintEnforcementController;
-import dev.skep.controllers.enforcement.StartDeadlineController;
 import dev.skep.controllers.gc.ApplySetGcController;
 import dev.skep.controllers.gc.BlobGcController;
 import dev.skep.controllers.gc.PayloadVersionGcController;
@@ -11,14 +8,18 @@ import dev.skep.controllers.gc.PruneController;
 import dev.skep.controllers.gc.ServiceGcController;
 import dev.skep.controllers.gc.StackGcController;
 import dev.skep.controllers.gc.TaskGcController;
-import dev.skep.controllers.global.GlobalServiceController;
-import dev.skep.controllers.job.JobController;
+import dev.skep.controllers.network.AllocationController;
 import dev.skep.controllers.nodeavailability.NodeAvailabilityController;
 import dev.skep.controllers.nodeavailability.OrphanedTaskController;
-import dev.skep.controllers.replicated.ReplicatedServiceController;
-import dev.skep.controllers.restart.RestartController;
+import dev.skep.controllers.rollback.RollbackController;
 import dev.skep.controllers.rollingupdate.RollingUpdateController;
-import dev.skep.controllers.scheduling.SchedulerController;
+import dev.skep.controllers.service.GlobalServiceController;
+import dev.skep.controllers.service.JobController;
+import dev.skep.controllers.service.ReplicatedServiceController;
+import dev.skep.controllers.task.ConstraintEnforcementController;
+import dev.skep.controllers.task.RestartController;
+import dev.skep.controllers.task.SchedulerController;
+import dev.skep.controllers.task.StartDeadlineController;
 import java.util.List;
 
 /** Provides the controllers that a manager runs. */
@@ -40,6 +41,7 @@ public final class StandardControllers {
         new GlobalServiceController(),
         new JobController(),
         new RollingUpdateController(),
+        new RollbackController(),
         new AllocationController(),
         new SchedulerController(),
         new ConstraintEnforcementController(),

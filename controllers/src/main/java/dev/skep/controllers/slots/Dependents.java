@@ -8,7 +8,7 @@ import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
-import dev.skep.controllers.scheduling.NodeEligibility;
+import dev.skep.controllers.placement.NodeEligibility;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -21,7 +21,6 @@ import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.NodeNetworks.Service;
 import dev.skep.controllers.ClusterFixture;
-import dev.skep.controllers.allocation.AllocationController;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

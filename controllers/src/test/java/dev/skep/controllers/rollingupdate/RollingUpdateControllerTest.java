@@ -22,8 +22,9 @@ import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
-import dev.skep.controllers.restart.RestartController;
+import dev.skep.controllers.rollback.RollbackController;
 import dev.skep.controllers.slots.SlotId;
+import dev.skep.controllers.task.RestartController;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class RollingUpdateControllerTest {
   private static final RollingUpdateController UPDATE = new RollingUpdateController();
+  private static final RollbackController ROLLBACK = new RollbackController();
   private static final RestartController RESTART = new RestartController();
   private static final Id WEB = Samples.id("web");
   private static final SpecModifier NEW_IMAGE = SpecModifier.image("web:2");
@@ -412,7 +414,8 @@ class RollingUpdateControllerTest {
     fixture.reconcile(UPDATE, WEB).reportTask(fixture.oldestTask("web", 1), TaskState.SHUTDOWN);
     return fixture
         .placeTask(fixture.newestTask("web", 1), "b", TaskState.FAILED)
-        .reconcile(UPDATE, WEB);
+        .reconcile(UPDATE, WEB)
+        .reconcile(ROLLBACK, WEB);
   }
 
   @Test
@@ -477,6 +480,7 @@ class RollingUpdateControllerTest {
     fixture.placeTask(fixture.newestTask("web", 1), "b", TaskState.FAILED).reconcile(RESTART, slot);
     fixture
         .reconcile(UPDATE, WEB)
+        .reconcile(ROLLBACK, WEB)
         .reconcile(UPDATE, WEB)
         .advanceTime(MONITOR_PERIOD)
         .reconcile(UPDATE, WEB);

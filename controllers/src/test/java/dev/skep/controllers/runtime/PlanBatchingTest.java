@@ -9,7 +9,7 @@ import dev.skep.api.state.Samples;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.runtime.ErasedController.WorkItem;
 import dev.skep.controllers.runtime.ScriptedStore.Response;
-import dev.skep.controllers.scheduling.SchedulerController;
+import dev.skep.controllers.task.SchedulerController;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;

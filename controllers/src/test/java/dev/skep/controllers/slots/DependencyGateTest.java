@@ -135,7 +135,7 @@ class DependencyGateTest {
     ClusterFixture fixture = withDb(1).service("web", 1, dependsOnDb(SERVICE_HEALTHY));
     UpdateStatus paused =
         UpdateStatus.updating(fixture.service("db").revision(), fixture.now(), 1)
-            .paused(Samples.id("task"), "");
+            .paused("failure or early termination of task " + Samples.id("task"));
     fixture.apply(new Mutation.ReportUpdate(Samples.id("db"), paused));
     assertThat(gateReason(fixture)).endsWith("healthy); " + paused.message());
   }

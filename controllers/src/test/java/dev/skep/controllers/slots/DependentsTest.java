@@ -12,9 +12,9 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
-import dev.skep.controllers.job.JobController;
-import dev.skep.controllers.restart.RestartController;
 import dev.skep.controllers.rollingupdate.RollingUpdateController;
+import dev.skep.controllers.service.JobController;
+import dev.skep.controllers.task.RestartController;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

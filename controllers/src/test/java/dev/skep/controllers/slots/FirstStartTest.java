@@ -9,9 +9,9 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Controller;
-import dev.skep.controllers.enforcement.ConstraintEnforcementController;
-import dev.skep.controllers.replicated.ReplicatedServiceController;
 import dev.skep.controllers.rollingupdate.RollingUpdateController;
+import dev.skep.controllers.service.ReplicatedServiceController;
+import dev.skep.controllers.task.ConstraintEnforcementController;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 

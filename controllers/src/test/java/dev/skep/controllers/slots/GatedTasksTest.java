@@ -10,10 +10,10 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
-import dev.skep.controllers.replicated.ReplicatedServiceController;
-import dev.skep.controllers.restart.RestartController;
 import dev.skep.controllers.rollingupdate.RollingUpdateController;
-import dev.skep.controllers.scheduling.SchedulerController;
+import dev.skep.controllers.service.ReplicatedServiceController;
+import dev.skep.controllers.task.RestartController;
+import dev.skep.controllers.task.SchedulerController;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

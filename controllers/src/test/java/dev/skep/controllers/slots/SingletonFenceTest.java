@@ -12,7 +12,7 @@ import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.gc.TaskGcController;
-import dev.skep.controllers.restart.RestartController;
+import dev.skep.controllers.task.RestartController;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -60,10 +60,7 @@ public final class ControllerMetrics implements AutoCloseable {
             .build());
   }
 
-  /**
-   * Wraps controllers so that their reconciliation passes are timed. Controllers with the same name
-   * share one series.
-   */
+  /** Wraps controllers so that their reconciliation passes are timed. */
   public List<Controller<?, ?>> instrument(List<Controller<?, ?>> controllers) {
     return controllers.stream().<Controller<?, ?>>map(this::instrument).toList();
   }

@@ -9,10 +9,7 @@ const MAX_VISIBLE_EVENTS = 300;
  * Event sources that are controllers. Controllers only react to user requests and node changes, so the
  * timeline highlights those two as causes.
  */
-const CONTROLLERS = new Set([
-  'allocation', 'enforcement', 'eviction', 'global', 'images', 'job', 'networks', 'nodeavailability', 'gc',
-  'replicated', 'restart', 'rollingupdate', 'scheduling',
-]);
+const CONTROLLERS = new Set(['service', 'task', 'nodeavailability', 'rollingupdate', 'rollback', 'network', 'gc']);
 const isCause = (event) => event.kind === 'node' || !CONTROLLERS.has(event.source);
 
 const eventKey = (event) => `${event.revision} ${event.id} ${event.summary}`;

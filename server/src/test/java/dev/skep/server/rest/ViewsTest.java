@@ -218,7 +218,10 @@ class ViewsTest {
     UpdateStatus updating = UpdateStatus.updating(web.revision(), Instant.EPOCH, 2);
     Revision before = state().revision();
     commit(new Mutation.ReportUpdate(web.id(), updating));
-    commit(new Mutation.ReportUpdate(web.id(), updating.paused(Samples.id("web.1"), "")));
+    commit(
+        new Mutation.ReportUpdate(
+            web.id(),
+            updating.paused("failure or early termination of task " + Samples.id("web.1"))));
     assertThat(watchLines(before))
         .containsExactly(
             "updated service web: update in progress ()",

@@ -22,6 +22,8 @@ import dev.skep.controllers.Observations;
 import dev.skep.controllers.Observations.NodeObservation;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.runtime.StandardControllers;
+import dev.skep.controllers.task.ConstraintEnforcementController;
+import dev.skep.controllers.task.StartDeadlineController;
 import dev.skep.simulation.writers.WriterTable.Row;
 import dev.skep.simulation.writers.WriterTable.WriteCase;
 import java.time.Duration;
@@ -51,9 +53,7 @@ final class RecordingCluster {
   private Instant now = START;
   private int transactions;
 
-  /**
-   * Returns the recorded writes as table rows. The writer is the name of the controller's package.
-   */
+  /** Returns the recorded writes as table rows. */
   Set<Row> recordedWrites() {
     return recordedWrites;
   }
@@ -133,8 +133,11 @@ final class RecordingCluster {
             .map(w -> new Mutation.SetWaitReason(w.kind(), w.object(), w.reason()));
     List<Mutation> mutations =
         new ArrayList<>(Stream.concat(plan.mutations().stream(), waitReasons).toList());
-    String packageName = controller.getClass().getPackageName();
-    String writer = packageName.substring(packageName.lastIndexOf('.') + 1);
+    String writer =
+        switch (controller) {
+          case ConstraintEnforcementController _, StartDeadlineController _ -> "Eviction";
+          default -> controller.eventSource().equals("gc") ? "gc" : controller.name();
+        };
     for (Mutation mutation : mutations) {
       WriteCases.of(mutation, mutations, state)
           .ifPresent(writeCase -> recordWrite(writeCase, writer));

@@ -8,10 +8,11 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
-import dev.skep.controllers.scheduling.NodeEligibility;
+import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotId;
@@ -61,7 +62,8 @@ final class WriteCases {
               mutation);
       case Mutation.ReportNode ignored -> writeCase("Node.status", ALWAYS, mutation);
       case Mutation.DescribeNode ignored -> writeCase("Node.description", ALWAYS, mutation);
-      case Mutation.ReportUpdate ignored -> writeCase("Service.update", ALWAYS, mutation);
+      case Mutation.ReportUpdate report ->
+          writeCase("Service.update", updateCondition(report, state), mutation);
       case Mutation.AllocateNetwork ignored -> writeCase("Network.status", "unallocated", mutation);
       case Mutation.AllocateLoadBalancers ignored ->
           writeCase("Network.status", "node set changed", mutation);
@@ -86,6 +88,16 @@ final class WriteCases {
     return Arrays.stream(kind.displayName().split(" "))
         .map(part -> part.substring(0, 1).toUpperCase(Locale.ROOT) + part.substring(1))
         .collect(Collectors.joining());
+  }
+
+  private static String updateCondition(Mutation.ReportUpdate report, ClusterState state) {
+    return state
+            .service(report.service())
+            .map(Service::update)
+            .filter(UpdateStatus::awaitsRollback)
+            .isPresent()
+        ? UPDATE_FAILED
+        : "the update has not failed";
   }
 
   private static String creationCondition(Task task, ClusterState state) {

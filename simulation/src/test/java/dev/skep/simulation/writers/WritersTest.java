@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.admission.Admission;
 import dev.skep.admission.applyset.ApplyOptions;
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.node.NodeUpdate;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.api.Bytes;
@@ -22,6 +23,7 @@ import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
@@ -32,6 +34,7 @@ import dev.skep.api.model.TaskSpec.Amount;
 import dev.skep.api.model.TaskSpec.Placement;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.model.TaskSpec.RestartPolicy.Condition;
+import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
@@ -42,6 +45,7 @@ import dev.skep.controllers.gc.BlobGcController;
 import dev.skep.simulation.writers.WriterTable.Row;
 import java.lang.reflect.RecordComponent;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -219,6 +223,7 @@ class WritersTest {
       apply(cluster, content, web("web:2", replicas));
     }
     runOtherModes(cluster, content);
+    failUpdateWithoutRollbackTarget(cluster);
     cluster.request((state, request) -> Admission.removeStack(state, request, SHOP));
     cluster.commit(
         List.of(
@@ -337,6 +342,17 @@ class WritersTest {
 
   private static ServiceSpec web(String image, long replicas) {
     return service("shop_web", replicas, image, TaskSpec.Placement.unconstrained());
+  }
+
+  private static void failUpdateWithoutRollbackTarget(RecordingCluster cluster) {
+    cluster.request(
+        (state, request) -> Admission.createService(state, request, Samples.spec("lone", 1)));
+    Service lone = ObjectLookup.service(cluster.state(), "lone");
+    UpdateStatus failed =
+        UpdateStatus.updating(lone.revision(), Instant.EPOCH, 1).awaitingRollback("a failure");
+    cluster.commit(List.of(new Mutation.ReportUpdate(lone.id(), failed)));
+    cluster.settle();
+    cluster.request((state, request) -> Admission.removeService(state, request, "lone"));
   }
 
   private static ServiceSpec withRollbackOnFailure(ServiceSpec spec) {

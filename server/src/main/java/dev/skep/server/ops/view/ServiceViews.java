@@ -21,7 +21,7 @@ import dev.skep.api.wire.docker.ServiceResponse;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.rest.PortView;
 import dev.skep.api.wire.rest.ServiceView;
-import dev.skep.controllers.scheduling.NodeEligibility;
+import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.RolloutAttempts;
 import java.util.Comparator;
 import java.util.HashSet;

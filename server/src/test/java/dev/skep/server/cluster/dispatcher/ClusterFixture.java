@@ -17,7 +17,7 @@ import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.InMemoryStore;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.value.TaskState;
-import dev.skep.controllers.allocation.AllocationController;
+import dev.skep.controllers.network.AllocationController;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;

@@ -1,0 +1,147 @@
+package dev.skep.controllers.network;
+
+import dev.skep.api.model.Network;
+import dev.skep.api.model.Network.LoadBalancer;
+import dev.skep.api.state.index.NetworkUsage;
+import dev.skep.api.value.Cidr;
+import dev.skep.api.value.Ipv4;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Allocates the IP addresses of one network during a reconciliation pass. Individual addresses are
+ * allocated from the start of the subnet, and blocks for standalone containers from the end, which
+ * avoids fragmenting the blocks.
+ */
+final class AddressPool {
+  private final String network;
+  private final Network.Status status;
+  private final Set<Ipv4> reserved;
+  private final NetworkUsage committed;
+  private NetworkUsage usage;
+  private long blocksLeft;
+
+  /**
+   * Creates a pool for one network.
+   *
+   * @param reserved the static virtual IPs of services, which are never allocated automatically
+   */
+  AddressPool(String network, Network.Status status, NetworkUsage committed, Set<Ipv4> reserved) {
+    this.network = network;
+    this.status = status;
+    this.committed = committed;
+    this.reserved = new HashSet<>(reserved);
+    this.usage = committed;
+    reserved.forEach(address -> usage = usage.with(address));
+    this.blocksLeft =
+        LoadBalancer.maxStandaloneBlocks(status.capacity())
+            - status.loadBalancers().stream()
+                .filter(balancer -> balancer.standaloneBlock() != null)
+                .count();
+  }
+
+  /** Returns whether a free address is available. */
+  boolean hasFree() {
+    return lowestFree().isPresent();
+  }
+
+  /** Allocates the lowest free address. The pool must not be exhausted. */
+  Ipv4 allocate() {
+    Ipv4 allocated = lowestFree().orElseThrow();
+    usage = usage.with(allocated);
+    return allocated;
+  }
+
+  /** Returns whether a static virtual IP is available. */
+  boolean isStaticAvailable(Ipv4 address) {
+    return reserved.contains(address)
+        && status.isAllocatable(address)
+        && !committed.isAllocated(address);
+  }
+
+  /** Allocates a static virtual IP, which must be available. */
+  Ipv4 allocateStatic(Ipv4 address) {
+    if (!reserved.remove(address)) {
+      throw new IllegalArgumentException(address + " of network " + network + " is not reserved");
+    }
+    return address;
+  }
+
+  /** Returns the wait reason for a service whose static virtual IP is unavailable. */
+  String staticUnavailableMessage(Ipv4 address) {
+    return status.isAllocatable(address)
+        ? ("address %s in network %s is still used by a task, a node or a service that is being"
+                + " removed; wait until it is released, or choose a different address")
+            .formatted(address, network)
+        : "network "
+            + network
+            + " cannot assign address "
+            + address
+            + "; choose a different address";
+  }
+
+  private Optional<Ipv4> lowestFree() {
+    return status.subnets().stream().flatMap(subnet -> lowestFree(subnet).stream()).findFirst();
+  }
+
+  private Optional<Ipv4> lowestFree(Network.Subnet subnet) {
+    Ipv4 last = subnet.allocationRange().last();
+    Optional<Ipv4> found = usage.firstFree(subnet.allocationRange().first(), last);
+    // A subnet has at most three unassignable addresses, so this loop ends quickly.
+    while (found.isPresent() && !subnet.isAllocatable(found.get())) {
+      Ipv4 skipped = found.get();
+      found = skipped.equals(last) ? Optional.empty() : usage.firstFree(skipped.plus(1), last);
+    }
+    return found;
+  }
+
+  /**
+   * Allocates an address block for standalone containers, or returns empty if none is available.
+   */
+  Optional<Cidr> allocateBlock() {
+    if (blocksLeft <= 0) {
+      return Optional.empty();
+    }
+    Optional<Cidr> free =
+        status.subnets().stream().flatMap(subnet -> highestFree(subnet).stream()).findFirst();
+    free.ifPresent(block -> {
+      usage = usage.with(block);
+      blocksLeft--;
+    });
+    return free;
+  }
+
+  private Optional<Cidr> highestFree(Network.Subnet subnet) {
+    Cidr block =
+        Cidr.containing(subnet.allocationRange().last(), LoadBalancer.STANDALONE_PREFIX_LENGTH);
+    while (subnet.allocationRange().contains(block)) {
+      if (subnet.isAllocatable(block) && !usage.isAllocated(block)) {
+        return Optional.of(block);
+      }
+      block = Cidr.containing(block.first().plus(-1), LoadBalancer.STANDALONE_PREFIX_LENGTH);
+    }
+    return Optional.empty();
+  }
+
+  /** Returns the wait reason for a network that has no free address blocks. */
+  String blocksExhaustedMessage() {
+    return ("network %s cannot reserve %s addresses for standalone containers on every node; use a"
+            + " network with a larger subnet")
+        .formatted(network, LoadBalancer.STANDALONE_BLOCK_SIZE);
+  }
+
+  /** Returns the wait reason for a network that has no free addresses. */
+  String exhaustedMessage() {
+    return "network "
+        + network
+        + " has no free IP addresses ("
+        + usage.allocatedCount()
+        + " of "
+        + status.capacity()
+        + " in use); remove or scale down a service on this network, or "
+        + (network.equals(Network.INGRESS)
+            ? Network.LARGER_INGRESS_HINT
+            : "use a network with a larger subnet");
+  }
+}

@@ -1,0 +1,158 @@
+package dev.skep.controllers.network;
+
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Ipv4;
+import dev.skep.api.value.Kind;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Allocates VNIs, subnets and per-network IP addresses during a reconciliation pass. */
+final class SubnetAllocator {
+  /** The lowest VNI that Swarm assigns. Lower values are left for other software. */
+  static final int FIRST_VNI = 4_096;
+
+  /** The highest VNI. A VNI has 24 bits (RFC 7348). */
+  static final int LAST_VNI = (1 << 24) - 1;
+
+  private final ClusterState state;
+  private final Map<String, Optional<AddressPool>> networks = new HashMap<>();
+  private @Nullable SubnetPool subnetPool;
+  private @Nullable Map<String, Set<Ipv4>> reserved;
+  private int nextVni;
+
+  SubnetAllocator(ClusterState state) {
+    this.state = state;
+    int newest =
+        state
+            .cluster()
+            .map(Cluster::lastAllocation)
+            .map(Cluster.NetworkAllocation::vni)
+            .orElse(LAST_VNI);
+    nextVni = vniAfter(newest);
+  }
+
+  private static int vniAfter(int vni) {
+    return vni >= LAST_VNI ? FIRST_VNI : vni + 1;
+  }
+
+  /**
+   * Returns the subnet pool. It is built once and cached, because it may be queried for every
+   * pending task.
+   */
+  SubnetPool subnetPool() {
+    SubnetPool cached = subnetPool;
+    if (cached == null) {
+      cached = new SubnetPool(state);
+      subnetPool = cached;
+    }
+    return cached;
+  }
+
+  /** Allocates a VNI, or returns empty if none is available. */
+  Optional<Integer> allocateVni() {
+    for (int tried = FIRST_VNI; tried <= LAST_VNI; tried++) {
+      int vni = nextVni;
+      nextVni = vniAfter(vni);
+      if (!state.isVniTaken(vni)) {
+        return Optional.of(vni);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Returns the wait reason for an exhausted VNI range. */
+  static String vnisExhaustedMessage() {
+    return "no free VNI in the range " + FIRST_VNI + "-" + LAST_VNI + "; remove a network";
+  }
+
+  /** Registers a newly allocated network, so that the same plan can allocate its addresses. */
+  void register(String name, Network.Status status) {
+    networks.put(name, Optional.of(addresses(name, status)));
+  }
+
+  /** Returns the address pool of a network, or empty if the network has no subnets yet. */
+  Optional<AddressPool> addresses(String name) {
+    return networks.computeIfAbsent(
+        name,
+        key -> state.networkByName(key).map(Network::status).map(status -> addresses(key, status)));
+  }
+
+  private AddressPool addresses(String name, Network.Status status) {
+    Map<String, Set<Ipv4>> cached = reserved;
+    if (cached == null) {
+      cached = reserved();
+      reserved = cached;
+    }
+    return new AddressPool(
+        name, status, state.networkUsage(name), cached.getOrDefault(name, Set.of()));
+  }
+
+  /** Returns the static virtual IPs of all services that are not being removed, by network name. */
+  private Map<String, Set<Ipv4>> reserved() {
+    Map<String, Set<Ipv4>> byNetwork = new HashMap<>();
+    state
+        .activeSpecs()
+        .flatMap(spec -> spec.task().networks().stream())
+        .forEach(attachment -> {
+          @Nullable Ipv4 address = attachment.address();
+          if (address != null) {
+            byNetwork.computeIfAbsent(attachment.network(), none -> new HashSet<>()).add(address);
+          }
+        });
+    return byNetwork;
+  }
+
+  /** Allocates an IP address on a network. The network must have a free address. */
+  Ipv4 allocateAddress(String name) {
+    return addresses(name).orElseThrow().allocate();
+  }
+
+  /**
+   * Allocates the virtual IP of a service on a network. {@link #checkVirtualIp} must have returned
+   * empty.
+   */
+  Ipv4 allocateAddress(String name, ServiceSpec spec) {
+    AddressPool addresses = addresses(name).orElseThrow();
+    return spec.staticVip(name).map(addresses::allocateStatic).orElseGet(addresses::allocate);
+  }
+
+  /**
+   * Returns the reason why a service cannot get its virtual IP on a network, or empty if it can.
+   */
+  Optional<String> checkVirtualIp(String name, ServiceSpec spec) {
+    Optional<Ipv4> staticVip = spec.staticVip(name);
+    Optional<AddressPool> addresses = addresses(name);
+    return staticVip.isEmpty() || addresses.isEmpty()
+        ? checkFreeAddresses(name)
+        : addresses
+            .filter(pool -> !pool.isStaticAvailable(staticVip.get()))
+            .map(pool -> pool.staticUnavailableMessage(staticVip.get()));
+  }
+
+  /**
+   * Returns an error message if any of the networks cannot provide an IP address, or empty if all
+   * of them can.
+   */
+  Optional<String> checkFreeAddresses(List<String> names) {
+    return names.stream().flatMap(name -> checkFreeAddresses(name).stream()).findFirst();
+  }
+
+  private Optional<String> checkFreeAddresses(String name) {
+    Optional<AddressPool> addresses = addresses(name);
+    if (addresses.isPresent()) {
+      return addresses.filter(pool -> !pool.hasFree()).map(AddressPool::exhaustedMessage);
+    }
+    return Optional.of(
+        state.idByName(Kind.NETWORK, name).isEmpty()
+            ? "network " + name + " does not exist; create it or remove it from the service"
+            : "network " + name + " has no subnet: " + subnetPool().exhaustedMessage());
+  }
+}

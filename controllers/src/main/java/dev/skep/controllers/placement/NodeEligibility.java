@@ -1,0 +1,49 @@
+package dev.skep.controllers.placement;
+
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Node.Availability;
+import dev.skep.api.model.ServiceSpec;
+import java.util.List;
+
+/**
+ * Determines the nodes on which a global service or global job should have a task, following
+ * Swarm's rules. Other requirements, such as free resources, are checked by the scheduler's filters
+ * while the task is pending.
+ *
+ * @param constraints the constraints of the service's current spec
+ */
+public record NodeEligibility(List<Constraint> constraints) {
+  public NodeEligibility {
+    constraints = List.copyOf(constraints);
+  }
+
+  /** Returns the eligibility rules of a spec. */
+  public static NodeEligibility of(ServiceSpec spec) {
+    return new NodeEligibility(
+        spec.task().placement().constraints().stream().map(Constraint::parse).toList());
+  }
+
+  /**
+   * Returns whether an existing task can stay on the node. The node must satisfy the constraints
+   * and be neither down nor drained.
+   */
+  public boolean canKeepTask(Node node) {
+    return !node.evictsTasks() && constraints.stream().allMatch(c -> c.matches(node));
+  }
+
+  /** Returns whether the node can receive a new or updated task. A paused node cannot. */
+  public boolean canAcceptTask(Node node) {
+    return node.availability() == Availability.ACTIVE && canKeepTask(node);
+  }
+
+  /** Returns whether a change to a node can affect its eligibility for any service. */
+  public static boolean isAffectedBy(Node before, Node after) {
+    return before.availability() != after.availability()
+        || before.evictsTasks() != after.evictsTasks()
+        || before.role() != after.role()
+        || !before.meta().name().equals(after.meta().name())
+        || !before.meta().labels().equals(after.meta().labels())
+        || !before.description().equals(after.description())
+        || !before.status().address().equals(after.status().address());
+  }
+}

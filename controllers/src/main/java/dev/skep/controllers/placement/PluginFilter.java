@@ -1,0 +1,86 @@
+package dev.skep.controllers.placement;
+
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.Network;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.TaskSpec.NetworkAttachment;
+import dev.skep.api.state.ClusterState;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks that a node has the engine plugins that a task requires for its volume, network and log
+ * drivers. Plugins are named {@code Type/name}, as nodes report them.
+ */
+final class PluginFilter {
+  private static final String VOLUME = "Volume/";
+  private static final String NETWORK = "Network/";
+  private static final String LOG = "Log/";
+
+  /** The built-in volume driver. Every engine has it, but older engines might not list it. */
+  private static final String LOCAL = "local";
+
+  /** The driver of the networks that skep implements itself. */
+  private static final String OVERLAY = "overlay";
+
+  /** The log driver that disables logging. */
+  private static final String NO_LOG = "none";
+
+  /** The default tag, which an engine can append to a plugin name and Swarm treats as implicit. */
+  private static final String LATEST = ":latest";
+
+  private PluginFilter() {}
+
+  /**
+   * Returns the plugins that the tasks of a spec require, in spec order. The list is usually empty.
+   */
+  static List<String> requiredBy(ServiceSpec spec, ClusterState state) {
+    ContainerSpec container = spec.task().container();
+    Stream<String> volumes =
+        container.mounts().stream()
+            .filter(mount -> mount.type() == ContainerSpec.Mount.Type.VOLUME)
+            .map(ContainerSpec.Mount::volumeDriver)
+            .filter(driver -> !driver.isEmpty() && !driver.equals(LOCAL))
+            .map(VOLUME::concat);
+    Stream<String> networks =
+        spec.task().networks().stream()
+            .map(NetworkAttachment::network)
+            .flatMap(name -> driverOf(name, state).stream())
+            .filter(driver -> !driver.isEmpty() && !driver.equals(OVERLAY))
+            .map(NETWORK::concat);
+    ContainerSpec.@Nullable LogDriver log = container.log();
+    Stream<String> logs =
+        log == null || log.name().isEmpty() || log.name().equals(NO_LOG)
+            ? Stream.empty()
+            : Stream.of(LOG + log.name());
+    return Stream.of(volumes, networks, logs).flatMap(all -> all).distinct().toList();
+  }
+
+  private static Optional<String> driverOf(String network, ClusterState state) {
+    return state.networkByName(network).map(Network::spec).map(Network.Spec::driver);
+  }
+
+  /**
+   * Returns the first required plugin that is missing on a node, or null if none is missing. As in
+   * Swarm, the check is skipped for a node that reports no plugins, and log drivers are not checked
+   * if the engine is too old to report them.
+   */
+  static @Nullable String findMissing(Node node, List<String> required) {
+    List<String> installed = node.description().plugins();
+    if (required.isEmpty() || installed.isEmpty()) {
+      return null;
+    }
+    for (String plugin : required) {
+      boolean isInstalled = installed.contains(plugin) || installed.contains(plugin + LATEST);
+      boolean notReported =
+          plugin.startsWith(LOG) && installed.stream().noneMatch(name -> name.startsWith(LOG));
+      if (!isInstalled && !notReported) {
+        return plugin;
+      }
+    }
+    return null;
+  }
+}

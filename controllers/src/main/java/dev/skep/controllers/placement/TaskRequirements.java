@@ -1,0 +1,48 @@
+package dev.skep.controllers.placement;
+
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
+import dev.skep.api.model.TaskSpec.Amount;
+import dev.skep.api.state.ClusterState;
+import java.util.List;
+
+/**
+ * The scheduling requirements of the tasks of one revision, computed once for all nodes. Most tasks
+ * need neither reservations nor host ports, so those checks can be skipped.
+ *
+ * @param spec the service spec
+ * @param plugins the required engine plugins; see {@link PluginFilter}
+ * @param constraints the parsed placement constraints
+ * @param hasReservations whether the tasks reserve resources
+ * @param usesHostPorts whether the tasks need a specific host port
+ * @param maxPerNode the maximum number of the service's tasks per node, or 0 for no limit
+ */
+record TaskRequirements(
+    ServiceSpec spec,
+    List<String> plugins,
+    List<Constraint> constraints,
+    boolean hasReservations,
+    boolean usesHostPorts,
+    int maxPerNode) {
+
+  static TaskRequirements of(ServiceSpec spec, ClusterState state) {
+    return new TaskRequirements(
+        spec,
+        PluginFilter.requiredBy(spec, state),
+        spec.task().placement().constraints().stream().map(Constraint::parse).toList(),
+        !spec.task().resources().reservations().equals(Amount.zero()),
+        spec.endpoint().ports().stream()
+            .anyMatch(port -> port.mode() == PublishMode.HOST && port.published() != 0),
+        spec.task().placement().maxReplicasPerNode());
+  }
+
+  /** Returns whether a task consumes resources or host ports that other tasks then cannot use. */
+  boolean consumesCapacity() {
+    return hasReservations || usesHostPorts;
+  }
+
+  /** Returns the resources that each task reserves. */
+  Amount reservation() {
+    return spec.task().resources().reservations();
+  }
+}

@@ -1,0 +1,100 @@
+package dev.skep.controllers.rollback;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Event;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Transaction.Precondition;
+import dev.skep.controllers.Controller;
+import dev.skep.controllers.Observations;
+import dev.skep.controllers.Plan;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Restores the previous spec of a service whose update is marked as failed. */
+public final class RollbackController implements Controller<Id, RollbackController.View> {
+  /**
+   * A service whose update failed.
+   *
+   * @param update the status of the failed update
+   * @param target the spec to restore, or empty if a rollback is not possible
+   */
+  public record View(Service service, UpdateStatus update, Optional<RollbackSpec> target) {}
+
+  @Override
+  public Stream<Id> allKeys(ClusterState state, Observations observations) {
+    return state.services().filter(service -> failedUpdate(service).isPresent()).map(Service::id);
+  }
+
+  @Override
+  public Set<Id> affectedKeys(Change change, ClusterState state) {
+    return change instanceof Change.Updated(Service _, Service after)
+            && failedUpdate(after).isPresent()
+        ? Set.of(after.id())
+        : Set.of();
+  }
+
+  @Override
+  public Optional<View> observe(ClusterState state, Observations observations, Id key) {
+    return state
+        .service(key)
+        .flatMap(service ->
+            failedUpdate(service)
+                .map(update -> new View(service, update, RollbackSpec.of(state, service))));
+  }
+
+  private static Optional<UpdateStatus> failedUpdate(Service service) {
+    return Optional.ofNullable(service.update())
+        .filter(update -> update.awaitsRollback() && !service.isRemoving());
+  }
+
+  @Override
+  public Plan plan(View view, Instant now) {
+    List<Precondition> unchanged = new ArrayList<>();
+    unchanged.add(Precondition.unchanged(view.service()));
+    view.target().stream()
+        .flatMap(target -> target.dependencies().stream())
+        .forEach(dependency -> unchanged.add(Precondition.unchanged(dependency)));
+    List<Mutation> mutations =
+        view.target().map(target -> rollBack(view, target, now)).orElseGet(() -> pause(view));
+    return new Plan(unchanged, mutations, Optional.empty(), List.of());
+  }
+
+  private List<Mutation> rollBack(View view, RollbackSpec target, Instant now) {
+    Service service = view.service();
+    // The status has Swarm's wording. The cause also includes the task's error.
+    String prefix = "update rolled back due to ";
+    String message = prefix + view.update().lastFailure();
+    Id id = Id.derive(service.revision(), "rollback");
+    ServiceRevision revision =
+        ServiceRevision.of(id, service.id(), service.number() + 1, target.spec())
+            .withCause(ServiceRevision.Cause.failure(prefix + view.update().message()));
+    return List.of(
+        new Mutation.Put(revision),
+        new Mutation.Put(
+            service
+                .startRollout(revision)
+                .withPreviousRevision(null)
+                .withUpdate(UpdateStatus.rollingBack(id, now, message))),
+        event(service, "UpdateRolledBack", message));
+  }
+
+  private List<Mutation> pause(View view) {
+    UpdateStatus paused = view.update().paused(view.update().message());
+    return List.of(
+        new Mutation.ReportUpdate(view.service().id(), paused),
+        event(view.service(), "UpdatePaused", paused.message()));
+  }
+
+  private Mutation event(Service service, String reason, String message) {
+    return new Mutation.EmitEvent(Event.of(eventSource(), service, reason, message));
+  }
+}

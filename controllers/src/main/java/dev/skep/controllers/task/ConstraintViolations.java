@@ -1,0 +1,115 @@
+package dev.skep.controllers.task;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.Amount;
+import dev.skep.api.state.Capacity;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.index.NodeReservations;
+import dev.skep.controllers.placement.Constraint;
+import dev.skep.controllers.placement.SchedulingSpec;
+import dev.skep.controllers.slots.PlacedTask;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Determines which tasks are on nodes that no longer satisfy their constraints or reservations. An
+ * instance is bound to one cluster state and caches its results per revision and per node.
+ */
+final class ConstraintViolations {
+  private final ClusterState state;
+  private final Map<Id, List<Constraint>> constraints = new HashMap<>();
+  private final Map<Id, Set<Id>> overcommitted = new HashMap<>();
+
+  ConstraintViolations(ClusterState state) {
+    this.state = state;
+  }
+
+  /**
+   * Returns whether a desired task is on an active node that does not meet its requirements.
+   * Constraints are not checked for tasks of global services and global jobs, because their own
+   * controllers decide which nodes get a task.
+   */
+  boolean contains(PlacedTask placed) {
+    Task task = placed.task();
+    @Nullable Node node = placed.node().orElse(null);
+    if (node == null || !task.shouldRun() || task.state().isTerminal() || !isEnforced(node)) {
+      return false;
+    }
+    boolean satisfied =
+        task.slotNode() != null
+            || constraints
+                .computeIfAbsent(
+                    task.revision(), revision -> parseConstraints(task.service(), revision))
+                .stream()
+                .allMatch(constraint -> constraint.matches(node));
+    return !satisfied || (hasReservations(task) && overcommittedOn(node).contains(task.id()));
+  }
+
+  /**
+   * Returns whether placement requirements are enforced on a node. The node must be active and not
+   * down, because the state of a down node is unknown.
+   */
+  static boolean isEnforced(Node node) {
+    return node.availability() == Node.Availability.ACTIVE
+        && node.status().state() != Node.State.DOWN;
+  }
+
+  private List<Constraint> parseConstraints(Id service, Id revision) {
+    return SchedulingSpec.of(state, service, revision)
+        .map(spec -> spec.task().placement().constraints().stream().map(Constraint::parse).toList())
+        .orElse(List.of());
+  }
+
+  private Optional<ServiceSpec> spec(Id revision) {
+    return state.serviceRevision(revision).map(ServiceRevision::spec);
+  }
+
+  private boolean hasReservations(Task task) {
+    return spec(task.revision())
+        .filter(spec -> !spec.task().resources().reservations().equals(Amount.zero()))
+        .isPresent();
+  }
+
+  private Set<Id> overcommittedOn(Node node) {
+    return overcommitted.computeIfAbsent(node.id(), id -> overcommitted(node));
+  }
+
+  /**
+   * Returns the tasks whose reservations exceed the node's capacity. Older tasks take precedence
+   * over newer ones.
+   */
+  private Set<Id> overcommitted(Node node) {
+    Set<Id> surplus = new HashSet<>();
+    if (!state.reservations(node.id()).exceeds(node.description())) {
+      return surplus;
+    }
+    List<Task> oldestFirst =
+        state
+            .tasksOnNode(node.id())
+            .filter(task -> task.occupiesNode() && task.shouldRun())
+            .sorted(
+                Comparator.comparingLong((Task task) -> task.meta().version())
+                    .thenComparing(Task::id))
+            .toList();
+    NodeReservations reservations = NodeReservations.none();
+    for (Task task : oldestFirst) {
+      Optional<ServiceSpec> spec = spec(task.revision());
+      if (spec.isPresent() && Capacity.hasResources(node, reservations, spec.get())) {
+        reservations = reservations.plus(spec.get());
+      } else {
+        surplus.add(task.id());
+      }
+    }
+    return surplus;
+  }
+}

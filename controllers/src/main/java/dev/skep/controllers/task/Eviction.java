@@ -1,0 +1,164 @@
+package dev.skep.controllers.task;
+
+import dev.skep.api.model.Event;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Transaction.Precondition;
+import dev.skep.api.util.Backoff;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
+import dev.skep.controllers.slots.PlacedTask;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The eviction of one task from its node.
+ *
+ * @param controller the name of the evicting controller, used as the event source
+ * @param slot the task's slot
+ * @param evicted the task to evict, which is desired and assigned to a node
+ * @param reason the reason for the eviction
+ */
+public record Eviction(
+    String controller, SlotView slot, PlacedTask evicted, EvictionReason reason) {
+  /**
+   * Maximum time that an evicted task waits for its replacement to run. The same timeout applies
+   * when a replacement waits for its predecessor to stop.
+   */
+  public static final Duration REPLACEMENT_TIMEOUT = RestartController.OLD_TASK_TIMEOUT;
+
+  /** Maximum number of concurrent evictions per service, so that its other tasks keep running. */
+  public static final int MAX_CONCURRENT_PER_SERVICE = 10;
+
+  /**
+   * Delay between evictions from a slot. The maximum ensures that required evictions finish in
+   * bounded time.
+   */
+  private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(5), Duration.ofMinutes(1));
+
+  /**
+   * Returns the earliest time at which this eviction can begin. It is delayed by earlier evictions
+   * in the slot's history and by a failed attempt to replace this task.
+   */
+  public Instant notBefore(ClusterState state) {
+    Task newest = slot.tasks().getLast().task();
+    if (newest.state().isTerminal() && !newest.equals(evicted.task())) {
+      return newest.status().at().plus(BACKOFF.initial());
+    }
+    long previousEvictions =
+        slot.tasks().stream()
+            .filter(placed -> EvictionReason.of(placed.task(), state).isPresent())
+            .count();
+    Instant created = evicted.task().meta().createdAt();
+    if (previousEvictions == 0) {
+      return created;
+    }
+    return created.plus(BACKOFF.delayAfter(previousEvictions));
+  }
+
+  /**
+   * Returns whether the replacement starts before the evicted task stops. This is not the case if
+   * the slot already has two desired tasks, or if the replacement needs resources that the evicted
+   * task holds on the same node.
+   */
+  private boolean startsFirst() {
+    long desiredCount = slot.tasks().stream().filter(placed -> placed.task().shouldRun()).count();
+    return desiredCount == 1
+        && evicted.task().slotNode() == null
+        && slot.spec().policyFor(slot.service().update()).order() == Order.START_FIRST
+        && evicted.task().state() == TaskState.RUNNING
+        && slot.gate().isOpen()
+        && slot.mayBeReplaced();
+  }
+
+  /** Returns the mutations that begin the eviction. */
+  public List<Mutation> begin() {
+    return startsFirst() ? startReplacementFirst() : stopAndReplace();
+  }
+
+  /** Starts the replacement while the evicted task keeps running. */
+  private List<Mutation> startReplacementFirst() {
+    boolean mustWait =
+        slot.tasks().stream().anyMatch(placed -> placed.mayBeRunning() && !placed.equals(evicted));
+    Task next =
+        slot.createReplacement(
+            evicted.task(), mustWait ? TaskState.READY : slot.spec().targetState());
+    return List.of(
+        new Mutation.Put(next),
+        event(reason.message() + "; it will be stopped once its replacement is running"));
+  }
+
+  /** Stops the evicted task and creates a replacement that waits for it. */
+  private List<Mutation> stopAndReplace() {
+    List<Mutation> mutations = new ArrayList<>(stop());
+    if (slot.mayBeReplaced()) {
+      mutations.add(new Mutation.Put(slot.createReplacement(evicted.task(), TaskState.READY)));
+      mutations.add(event(reason.message() + "; its replacement will start after it has stopped"));
+    } else {
+      mutations.add(event(reason.message() + "; the restart policy does not allow a replacement"));
+    }
+    return mutations;
+  }
+
+  /** Returns the mutations that complete a start-first eviction. */
+  public List<Mutation> finish() {
+    List<Mutation> mutations = new ArrayList<>(stop());
+    mutations.add(event(reason.message() + "; stopping it now"));
+    return mutations;
+  }
+
+  private List<Mutation> stop() {
+    Task task = evicted.task();
+    return List.of(
+        new Mutation.SetDesiredState(task.id(), TaskState.SHUTDOWN, reason.cause()),
+        new Mutation.SetWaitReason(Kind.TASK, task.id(), reason.message()));
+  }
+
+  /**
+   * Returns the time at which the evicted task stops waiting for its replacement: as soon as a
+   * replacement runs or fails, or after {@link #REPLACEMENT_TIMEOUT}. Returns empty if there is no
+   * replacement.
+   */
+  public Optional<Instant> replacementDeadline() {
+    List<Task> next =
+        slot.tasks().stream()
+            .skip(slot.tasks().indexOf(evicted) + 1L)
+            .map(PlacedTask::task)
+            .toList();
+    if (next.isEmpty()) {
+      return Optional.empty();
+    }
+    Instant createdAt = next.getFirst().meta().createdAt();
+    boolean decided = next.stream().anyMatch(task -> !TaskState.RUNNING.isAfter(task.state()));
+    return Optional.of(decided ? createdAt : createdAt.plus(REPLACEMENT_TIMEOUT));
+  }
+
+  /**
+   * Returns the commit preconditions for the eviction. They ensure that a concurrently deleted task
+   * is not replaced and that a concurrently modified node is re-evaluated.
+   */
+  public List<Precondition> preconditions() {
+    List<Precondition> conditions = new ArrayList<>();
+    conditions.add(Precondition.unchanged(evicted.task()));
+    evicted.node().map(Precondition::unchanged).ifPresent(conditions::add);
+    return conditions;
+  }
+
+  private Mutation event(String message) {
+    Task task = evicted.task();
+    String name = task.shortName(slot.service().meta().name());
+    return new Mutation.EmitEvent(
+        Event.of(
+            controller,
+            Kind.TASK,
+            task.id(),
+            name,
+            "TaskEvicted",
+            "evicting " + name + ": " + message));
+  }
+}

@@ -1,0 +1,71 @@
+package dev.skep.controllers.task;
+
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import dev.skep.controllers.slots.DependencyGate;
+import dev.skep.controllers.slots.PlacedTask;
+import dev.skep.controllers.slots.Slot;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The service revision to use for the next task in a slot.
+ *
+ * @param revision normally the service's current revision. While its dependency gate is closed,
+ *     this is the revision that the slot last ran, so that a blocked update does not reduce
+ *     availability. For an eviction, it is the revision of the evicted task
+ * @param gate the dependency gate of that revision
+ */
+public record ReplacementSpec(ServiceRevision revision, DependencyGate gate) {
+
+  /** Selects the revision for the replacement of a task that terminated or lost its node. */
+  static ReplacementSpec forRestart(ClusterState state, Service service, Slot slot) {
+    ServiceRevision current = state.serviceRevision(service.revision()).orElseThrow();
+    DependencyGate gate = DependencyGate.of(state, service, current);
+    if (gate.isOpen() || slot.retainedTasks().isEmpty()) {
+      return new ReplacementSpec(current, gate);
+    }
+    List<Task> tasks = slot.retainedTasks().stream().map(PlacedTask::task).toList();
+    Optional<ServiceRevision> newest = state.serviceRevision(tasks.getLast().revision());
+    Optional<ReplacementSpec> fallback =
+        current.spec().isJob()
+            ? newest.map(run -> new ReplacementSpec(run, DependencyGate.of(state, service, run)))
+            : newest
+                .filter(revision -> hasRun(tasks, revision))
+                .map(lastRun -> new ReplacementSpec(lastRun, DependencyGate.OPEN));
+    return fallback.orElseGet(() -> new ReplacementSpec(current, gate));
+  }
+
+  private static boolean hasRun(List<Task> tasks, ServiceRevision revision) {
+    return tasks.stream()
+        .filter(task -> task.revision().equals(revision.id()))
+        .anyMatch(task -> task.status().runningSince() != null);
+  }
+
+  /**
+   * Selects the revision for the replacement of an evicted task. The replacement keeps the same
+   * spec: only a rolling update may change a slot's spec, because it controls the update order and
+   * handles failures.
+   */
+  static ReplacementSpec forEviction(ClusterState state, Service service, Slot slot) {
+    ServiceRevision current = state.serviceRevision(service.revision()).orElseThrow();
+    return slot.newestDesired()
+        .flatMap(placed -> state.serviceRevision(placed.task().revision()))
+        .filter(slotRevision ->
+            !current.spec().isJob() && !slotRevision.spec().hasSameTaskConfig(current.spec()))
+        .map(slotRevision ->
+            new ReplacementSpec(slotRevision, DependencyGate.of(state, service, slotRevision)))
+        .orElseGet(() -> forRestart(state, service, slot));
+  }
+
+  /** Returns the dependency gate of a task that has been created but not yet allowed to start. */
+  DependencyGate gateOf(Task waiting, ClusterState state, Service service) {
+    boolean gateApplies = gate.isOpen() && revision.id().equals(service.revision());
+    Optional<ServiceRevision> taskRevision = state.serviceRevision(waiting.revision());
+    return gateApplies || taskRevision.isEmpty()
+        ? gate
+        : DependencyGate.of(state, service, taskRevision.get());
+  }
+}

@@ -1,0 +1,387 @@
+package dev.skep.controllers.task;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Event;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Transaction.Precondition;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
+import dev.skep.controllers.Controller;
+import dev.skep.controllers.Observations;
+import dev.skep.controllers.Plan;
+import dev.skep.controllers.WaitReason;
+import dev.skep.controllers.placement.NodeEligibility;
+import dev.skep.controllers.slots.Dependents;
+import dev.skep.controllers.slots.PlacedTask;
+import dev.skep.controllers.slots.SingletonFence;
+import dev.skep.controllers.slots.SlotId;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Replaces tasks that have terminated or lost their node, and allows the replacements to start when
+ * they are due.
+ */
+public final class RestartController implements Controller<SlotId, SlotView> {
+  /**
+   * Maximum time that a replacement waits for the previous task to stop. The value is the same as
+   * in Swarm.
+   */
+  public static final Duration OLD_TASK_TIMEOUT = Duration.ofMinutes(1);
+
+  static final String EVENT_SOURCE = "task";
+
+  @Override
+  public Stream<SlotId> allKeys(ClusterState state, Observations observations) {
+    return state
+        .tasks()
+        .map(task -> PlacedTask.of(task, state))
+        .filter(candidate ->
+            candidate.needsReplacement() || candidate.task().desired() == TaskState.READY)
+        .map(candidate -> SlotId.of(candidate.task()))
+        .distinct();
+  }
+
+  @Override
+  public Set<SlotId> affectedKeys(Change change, ClusterState state) {
+    Set<SlotId> affected = new HashSet<>();
+    switch (change) {
+      case Change.Updated(Node before, Node after)
+          when before.evictsTasks() != after.evictsTasks() ->
+          state.tasksOnNode(after.id()).forEach(task -> affected.add(SlotId.of(task)));
+      case Change.Deleted(Node removed) ->
+          state.tasksOnNode(removed.id()).forEach(task -> affected.add(SlotId.of(task)));
+      // Once a waiting task is assigned to a node, this controller provides its wait reason.
+      case Change.Updated(Task before, Task after) when wasAssignedWhileWaiting(after, before) ->
+          affected.add(SlotId.of(after));
+      default ->
+          SlotId.affectedBy(change).ifPresent(slot -> addWithSingletonPeers(slot, state, affected));
+    }
+    for (Service service : Dependents.affectedBy(change, state)) {
+      state
+          .tasksOfService(service.id())
+          .filter(task -> task.desired() == TaskState.READY)
+          .forEach(task -> affected.add(SlotId.of(task)));
+    }
+    return affected;
+  }
+
+  /**
+   * Adds a slot to the set. For a singleton service, also adds the service's other slots, because a
+   * singleton task waits for the tasks in all of them.
+   */
+  private static void addWithSingletonPeers(SlotId slot, ClusterState state, Set<SlotId> affected) {
+    affected.add(slot);
+    boolean singleton =
+        state
+            .revisionsOf(slot.service())
+            .anyMatch(revision -> revision.spec().task().isolation().lease() != null);
+    if (singleton) {
+      state.tasksOfService(slot.service()).forEach(task -> affected.add(SlotId.of(task)));
+    }
+  }
+
+  private static boolean wasAssignedWhileWaiting(Task placed, Task before) {
+    return placed.desired() == TaskState.READY && placed.node() != null && before.node() == null;
+  }
+
+  @Override
+  public Optional<SlotView> observe(ClusterState state, Observations observations, SlotId slot) {
+    return needsNoAction(state, slot)
+        ? Optional.empty()
+        : SlotView.forRestart(state, observations, slot)
+            .filter(view -> view.newestDesired().isPresent())
+            .filter(view -> isNodeEligible(state, slot));
+  }
+
+  /** Returns whether a slot needs no action. This is a cheap check for the common case. */
+  private static boolean needsNoAction(ClusterState state, SlotId slot) {
+    return state
+        .tasksInSlot(slot.service(), slot.key())
+        .filter(Task::shouldRun)
+        .noneMatch(task ->
+            task.desired() == TaskState.READY || PlacedTask.of(task, state).needsReplacement());
+  }
+
+  /**
+   * Returns whether the slot's node, if it has one, is still eligible. Otherwise the global service
+   * or job controller stops the task. Both controllers use the current spec, regardless of the
+   * revision in the slot, so that exactly one of them is responsible.
+   */
+  private static boolean isNodeEligible(ClusterState state, SlotId slot) {
+    @Nullable Id node = slot.key().node();
+    return node == null
+        || state
+            .spec(slot.service())
+            .filter(
+                spec -> state.node(node).filter(NodeEligibility.of(spec)::canKeepTask).isPresent())
+            .isPresent();
+  }
+
+  @Override
+  public Plan plan(SlotView view, Instant now) {
+    Optional<PlacedTask> desiredTask = view.newestDesired();
+    if (desiredTask.isEmpty() || view.isOfEarlierRun(desiredTask.get().task())) {
+      return Plan.empty();
+    }
+    if (desiredTask.get().needsReplacement()) {
+      return planReplacement(view, desiredTask.get(), now);
+    }
+    return desiredTask.get().task().desired() == TaskState.READY
+        ? planStart(view, desiredTask.get(), now)
+        : Plan.empty();
+  }
+
+  private static Plan planReplacement(SlotView view, PlacedTask old, Instant now) {
+    Task task = old.task();
+    Instant delayEnd = delayEnd(view, old);
+    boolean failedWhileWaiting = task.desired() == TaskState.READY && task.state().isTerminal();
+    if (failedWhileWaiting && now.isBefore(delayEnd)) {
+      // Without this delay, a task that fails during preparation would be replaced in a tight loop.
+      return withWaitReason(
+          view, task, RestartBackoff.waitReason(task, delayEnd), Plan.requeueAt(delayEnd));
+    }
+    List<Mutation> mutations = new ArrayList<>();
+    // This includes an older task that an update kept running and that has also failed.
+    view.tasks().stream()
+        .filter(PlacedTask::needsReplacement)
+        .forEach(candidate ->
+            mutations.add(new Mutation.SetDesiredState(candidate.task().id(), TaskState.SHUTDOWN)));
+    if (view.hasHealthyAlternative(old)) {
+      mutations.add(
+          event(
+              view,
+              task,
+              "AttemptFailed",
+              describeCause(view, old) + "; keeping the previous task"));
+    } else if (view.mayBeReplaced()) {
+      Duration delay = view.delayAfter(old, now);
+      TaskState desired =
+          startsImmediately(view, old, delay) ? view.spec().targetState() : TaskState.READY;
+      Task next = view.createReplacement(task, desired);
+      mutations.add(new Mutation.Put(next));
+      String startNote = describeStart(view, old, desired, delay);
+      mutations.add(event(view, next, "TaskReplaced", describeCause(view, old) + startNote));
+    } else {
+      String message =
+          describeCause(view, old)
+              + "; not restarting because the restart policy allows no further attempts";
+      mutations.add(event(view, task, "RestartSkipped", message));
+    }
+    // Do not replace a task that was concurrently deleted along with its node, because the slot
+    // might no longer be needed.
+    Plan plan =
+        new Plan(List.of(Precondition.unchanged(task)), mutations, Optional.empty(), List.of());
+    // Clear the backoff wait reason of the old task.
+    return task.status().misconfigured() ? withWaitReason(view, task, "", plan) : plan;
+  }
+
+  /**
+   * Returns whether the replacement can start immediately. The slot can also contain an even older
+   * task on a node that has reconnected.
+   */
+  private static boolean startsImmediately(SlotView view, PlacedTask old, Duration delay) {
+    boolean slotIsFree =
+        view.tasks().stream()
+            .noneMatch(candidate ->
+                candidate.equals(old) ? candidate.mayBeRunning() : occupiesSlot(view, candidate));
+    return slotIsFree
+        && view.fence().holders().isEmpty()
+        && view.next().gate().isOpen()
+        && (!delayApplies(view, old) || delay.isZero());
+  }
+
+  /**
+   * Returns whether a task occupies the slot. During a start-first update, the old task is expected
+   * to keep running and does not count.
+   */
+  private static boolean occupiesSlot(SlotView view, PlacedTask placed) {
+    boolean expected =
+        view.startsFirst() && placed.task().shouldRun() && !placed.needsReplacement();
+    return placed.mayBeRunning() && !expected;
+  }
+
+  /**
+   * Returns whether the restart delay applies, which is only the case if the old task terminated on
+   * its own and has the same task template as its replacement.
+   */
+  private static boolean delayApplies(SlotView view, PlacedTask old) {
+    return old.task().state().isTerminal()
+        && !old.isOnLostNode()
+        && !old.isOnDrainedNode()
+        && view.matchesNextSpec(old.task());
+  }
+
+  /**
+   * Allows a task to start once its dependency gate is open, its delay has elapsed and the slot is
+   * free.
+   */
+  private static Plan planStart(SlotView view, PlacedTask waiting, Instant now) {
+    Task task = waiting.task();
+    if (!view.gate().isOpen()) {
+      return withWaitReason(view, task, Plan.empty());
+    }
+    Optional<SingletonFence.Holder> holder = view.fence().longestOtherHolder(task, now);
+    if (holder.isPresent()) {
+      return waitForLease(view, task, holder.get());
+    }
+    Instant delayEnd = delayEnd(view, waiting);
+    boolean slotIsFree =
+        predecessors(view, waiting).stream().noneMatch(candidate -> blocks(view, candidate));
+    Instant earliest =
+        slotIsFree ? delayEnd : latest(delayEnd, task.meta().createdAt().plus(OLD_TASK_TIMEOUT));
+    if (now.isBefore(earliest)) {
+      // A delay applies only if the previous task has the same task template.
+      String reason =
+          now.isBefore(delayEnd)
+              ? RestartBackoff.waitReason(predecessors(view, waiting).getLast().task(), earliest)
+              : "";
+      return withWaitReason(view, task, reason, Plan.requeueAt(earliest));
+    }
+    String message = startMessage(slotIsFree, delayEnd.isAfter(task.meta().createdAt()));
+    Plan startPlan =
+        Plan.of(
+            List.of(
+                new Mutation.SetDesiredState(task.id(), view.spec().targetState()),
+                event(view, task, "TaskStarting", message)));
+    return withWaitReason(view, task, startPlan);
+  }
+
+  private static String startMessage(boolean slotIsFree, boolean wasDelayed) {
+    if (!slotIsFree) {
+      return "starting because the previous task did not stop within "
+          + OLD_TASK_TIMEOUT.toSeconds()
+          + " s";
+    }
+    return wasDelayed
+        ? "starting because the restart delay has elapsed"
+        : "starting because no other task is running in the slot";
+  }
+
+  /**
+   * Adds the wait reason of the dependency gate to the plan. The scheduler provides the wait reason
+   * of unassigned tasks.
+   */
+  private static Plan withWaitReason(SlotView view, Task task, Plan plan) {
+    return withWaitReason(view, task, view.gate().reason(), plan);
+  }
+
+  private static Plan withWaitReason(SlotView view, Task task, String reason, Plan plan) {
+    return task.node() == null || reason.equals(view.waitReason())
+        ? plan
+        : plan.withWaitReason(new WaitReason(Kind.TASK, task.id(), reason));
+  }
+
+  /**
+   * Returns whether a task blocks the start of its replacement. Lease holders are excluded, because
+   * the singleton fence handles them.
+   */
+  private static boolean blocks(SlotView view, PlacedTask placed) {
+    boolean fenced = view.fence().holders().stream().anyMatch(h -> h.placed().equals(placed));
+    return !fenced && occupiesSlot(view, placed);
+  }
+
+  private static Plan waitForLease(SlotView view, Task task, SingletonFence.Holder holder) {
+    Instant leaseExpiry = view.fence().safeAfter(holder);
+    if (leaseExpiry.equals(Instant.MAX)) {
+      // The lease holder is still a desired task. A change to its desired state will trigger
+      // another reconciliation.
+      return withWaitReason(
+          view,
+          task,
+          "singleton: waiting for another task of this service to be stopped",
+          Plan.empty());
+    }
+    String host =
+        holder
+            .placed()
+            .node()
+            .map(node -> "node " + node.meta().name())
+            .orElse("a node that left the cluster");
+    String reason =
+        ("singleton: the previous task may still be running on %s; waiting until it is reported"
+                + " stopped or its lease expires at %s")
+            .formatted(host, leaseExpiry.truncatedTo(ChronoUnit.SECONDS));
+    return withWaitReason(view, task, reason, Plan.requeueAt(leaseExpiry));
+  }
+
+  /** Returns the time at which the restart delay of a waiting task elapses. */
+  private static Instant delayEnd(SlotView view, PlacedTask waiting) {
+    Instant created = waiting.task().meta().createdAt();
+    List<PlacedTask> predecessors = predecessors(view, waiting);
+    boolean delayed =
+        !predecessors.isEmpty()
+            && delayApplies(view, predecessors.getLast())
+            && !predecessors.getLast().task().status().at().isAfter(created);
+    return delayed ? created.plus(view.delayAfter(predecessors.getLast(), created)) : created;
+  }
+
+  private static List<PlacedTask> predecessors(SlotView view, PlacedTask placed) {
+    return view.tasks().subList(0, view.tasks().indexOf(placed));
+  }
+
+  private static Instant latest(Instant first, Instant second) {
+    return first.isAfter(second) ? first : second;
+  }
+
+  private static String describeCause(SlotView view, PlacedTask old) {
+    String name = view.nameOf(old.task());
+    Optional<String> host = old.node().map(node -> node.meta().name());
+    if (old.task().state().isTerminal()) {
+      String error = old.task().status().error();
+      return "task "
+          + name
+          + " terminated in state "
+          + old.task().state().wireName()
+          + (error.isEmpty() ? "" : ": " + error);
+    }
+    return host.isEmpty()
+        ? "task " + name + " was on a node that left the cluster"
+        : "task "
+            + name
+            + " was on node "
+            + host.get()
+            + (old.isOnLostNode() ? ", which is down" : ", which is drained");
+  }
+
+  private static String describeStart(
+      SlotView view, PlacedTask old, TaskState desired, Duration delay) {
+    if (desired != TaskState.READY) {
+      return "; the replacement starts immediately";
+    }
+    if (!view.next().gate().isOpen()) {
+      return "; the replacement is " + view.next().gate().reason();
+    }
+    if (!view.fence().holders().isEmpty()) {
+      return "; the replacement starts when the previous task is reported stopped or its lease"
+          + " expires";
+    }
+    return delayApplies(view, old)
+        ? "; the replacement starts in " + formatDuration(delay)
+        : "; the replacement starts when the previous task has stopped";
+  }
+
+  private static String formatDuration(Duration duration) {
+    return duration.toMillis() % 1000 == 0
+        ? duration.toSeconds() + " s"
+        : duration.toMillis() + " ms";
+  }
+
+  private static Mutation event(SlotView view, Task task, String reason, String message) {
+    return new Mutation.EmitEvent(
+        Event.of(EVENT_SOURCE, Kind.TASK, task.id(), view.nameOf(task), reason, message));
+  }
+}

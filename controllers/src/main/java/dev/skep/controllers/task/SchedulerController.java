@@ -1,0 +1,193 @@
+package dev.skep.controllers.task;
+
+import dev.skep.api.model.Event;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Transaction.Precondition;
+import dev.skep.api.value.Kind;
+import dev.skep.controllers.Controller;
+import dev.skep.controllers.Observations;
+import dev.skep.controllers.Plan;
+import dev.skep.controllers.WaitReason;
+import dev.skep.controllers.placement.Placement;
+import dev.skep.controllers.placement.Placement.Assignment;
+import dev.skep.controllers.placement.Placement.Unschedulable;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Assigns each unassigned task to a node, or records why no node is suitable. */
+public final class SchedulerController
+    implements Controller<SchedulerController.Scope, ClusterState> {
+  /**
+   * Maximum number of assignments in one plan, which is about three quarters of the transaction
+   * size limit.
+   */
+  public static final int MAX_ASSIGNMENTS = 5_000;
+
+  /** Maximum number of wait reasons in one plan. */
+  static final int MAX_WAIT_REASONS = 1_000;
+
+  /**
+   * Maximum number of assignment events per plan. The limit prevents them from pushing other events
+   * out of the history.
+   */
+  static final int MAX_EVENTS = 50;
+
+  static final String EVENT_SOURCE = "task";
+  private static final String ASSIGNED = "scheduler assigned task to node";
+  private static final String CONFIRMED = "scheduler confirmed task can run on preassigned node";
+
+  /**
+   * The single reconciliation key of this controller, which covers all nodes and all unassigned
+   * tasks.
+   */
+  public enum Scope {
+    CLUSTER
+  }
+
+  @Override
+  public Stream<Scope> allKeys(ClusterState state, Observations observations) {
+    return Stream.of(Scope.CLUSTER);
+  }
+
+  @Override
+  public Set<Scope> affectedKeys(Change change, ClusterState state) {
+    boolean relevant =
+        switch (change) {
+          case Change.Created(Task task) -> !task.isNew();
+          case Change.Created(Node ignored) -> true;
+          case Change.Updated(Node before, Node after) -> !before.equals(after);
+          // Reduced capacity cannot make a task schedulable, but it can change the wait reasons.
+          case Change.Updated(Task before, Task after) ->
+              before.occupiesNode() != after.occupiesNode() || before.isNew() != after.isNew();
+          case Change.Updated(Service before, Service after) ->
+              !before.revision().equals(after.revision());
+          case Change.Deleted(Task task) -> task.node() != null;
+          // Removing a node changes the wait reasons of pending tasks.
+          case Change.Deleted(Node ignored) -> true;
+          default -> false;
+        };
+    return relevant ? Set.of(Scope.CLUSTER) : Set.of();
+  }
+
+  @Override
+  public Optional<ClusterState> observe(ClusterState state, Observations observations, Scope key) {
+    return state.servicesWithUnassignedTasks().findAny().map(any -> state);
+  }
+
+  @Override
+  public Plan plan(ClusterState state, Instant now) {
+    Placement placement = Placement.of(state, now, MAX_ASSIGNMENTS);
+    List<Mutation> mutations = new ArrayList<>();
+    for (Assignment assignment : placement.assignments()) {
+      mutations.add(
+          new Mutation.AssignTask(
+              assignment.task().id(),
+              assignment.node().id(),
+              assignment.task().slotNode() == null ? ASSIGNED : CONFIRMED));
+    }
+    mutations.addAll(events(state, placement.assignments()));
+    List<WaitReason> waitReasons = new ArrayList<>();
+    boolean allReasonsAdded =
+        addWaitReasons(state, placement.unschedulable(), waitReasons, mutations);
+    boolean complete = placement.complete() && allReasonsAdded;
+    return new Plan(
+        unchangedNodes(placement.assignments()),
+        mutations,
+        complete ? Optional.empty() : Optional.of(now),
+        waitReasons);
+  }
+
+  /**
+   * Returns preconditions that the selected nodes are unchanged, because the assignments depend on
+   * their labels and availability. Resources and ports are validated by the state machine.
+   */
+  private static List<Precondition> unchangedNodes(List<Assignment> assignments) {
+    return assignments.stream()
+        .map(Assignment::node)
+        .distinct()
+        .map(Precondition::unchanged)
+        .toList();
+  }
+
+  private static List<Mutation> events(ClusterState state, List<Assignment> assignments) {
+    List<Mutation> events = new ArrayList<>();
+    for (Assignment assignment : assignments.stream().limit(MAX_EVENTS).toList()) {
+      Task task = assignment.task();
+      String name = task.shortName(serviceName(state, task));
+      String message = "assigned to node " + assignment.node().meta().name();
+      events.add(
+          new Mutation.EmitEvent(
+              Event.of(EVENT_SOURCE, Kind.TASK, task.id(), name, "TaskAssigned", message)));
+    }
+    int more = assignments.size() - MAX_EVENTS;
+    if (more > 0) {
+      Task last = assignments.getLast().task();
+      String message =
+          "assigned " + more + (more == 1 ? " more task" : " more tasks") + " in the same batch";
+      events.add(
+          new Mutation.EmitEvent(
+              Event.of(
+                  EVENT_SOURCE,
+                  Kind.SERVICE,
+                  last.service(),
+                  serviceName(state, last),
+                  "TasksAssigned",
+                  message)));
+    }
+    return events;
+  }
+
+  /** Adds the wait reasons that changed. Returns false if they do not all fit in one plan. */
+  private static boolean addWaitReasons(
+      ClusterState state,
+      List<Unschedulable> unschedulable,
+      List<WaitReason> waitReasons,
+      List<Mutation> mutations) {
+    for (Unschedulable group : unschedulable) {
+      int capacity = MAX_WAIT_REASONS - waitReasons.size();
+      List<Task> changed =
+          group.tasks().stream()
+              .filter(task -> !state.waitReason(task.id()).orElse("").equals(group.reason()))
+              .limit(capacity + 1L)
+              .toList();
+      changed.stream()
+          .limit(capacity)
+          .forEach(task -> waitReasons.add(new WaitReason(Kind.TASK, task.id(), group.reason())));
+      if (changed.size() > capacity) {
+        return false;
+      }
+      if (!changed.isEmpty()) {
+        mutations.add(noSuitableNode(state, group));
+      }
+    }
+    return true;
+  }
+
+  private static Mutation noSuitableNode(ClusterState state, Unschedulable group) {
+    Task first = group.tasks().getFirst();
+    int number = group.tasks().size();
+    String message =
+        number + (number == 1 ? " task is pending: " : " tasks are pending: ") + group.reason();
+    return new Mutation.EmitEvent(
+        Event.of(
+            EVENT_SOURCE,
+            Kind.SERVICE,
+            first.service(),
+            serviceName(state, first),
+            "NoSuitableNode",
+            message));
+  }
+
+  private static String serviceName(ClusterState state, Task task) {
+    return state.service(task.service()).map(Service::meta).map(m -> m.name()).orElse("");
+  }
+}

@@ -1,0 +1,206 @@
+package dev.skep.controllers.task;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.TaskState;
+import dev.skep.controllers.Observations;
+import dev.skep.controllers.slots.DependencyGate;
+import dev.skep.controllers.slots.PlacedTask;
+import dev.skep.controllers.slots.RestartRule;
+import dev.skep.controllers.slots.RolloutAttempts;
+import dev.skep.controllers.slots.SingletonFence;
+import dev.skep.controllers.slots.Slot;
+import dev.skep.controllers.slots.SlotId;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+
+/**
+ * A slot in which a task is being replaced, together with the relevant state of its service.
+ *
+ * @param service the service, which is not being removed
+ * @param slot the slot and its tasks
+ * @param next the revision and dependency gate of the next task
+ * @param gate the dependency gate of the newest desired task
+ * @param attempts identifies the tasks that count as attempts to run the next task's spec
+ * @param fence the singleton fence, if the waiting task or the next task is a singleton
+ * @param startsFirst whether the current update order lets the next task run alongside the one that
+ *     it replaces
+ * @param waitReason the stored wait reason of the newest desired task; empty if there is none
+ */
+public record SlotView(
+    Service service,
+    Slot slot,
+    ReplacementSpec next,
+    DependencyGate gate,
+    RolloutAttempts attempts,
+    SingletonFence fence,
+    boolean startsFirst,
+    String waitReason) {
+
+  /**
+   * Returns the view for restarting a task, or empty if the service does not exist or is being
+   * removed.
+   */
+  public static Optional<SlotView> forRestart(
+      ClusterState state, Observations observations, SlotId id) {
+    return of(
+        state,
+        observations,
+        id,
+        (service, slot) -> ReplacementSpec.forRestart(state, service, slot));
+  }
+
+  /**
+   * Returns the view for evicting a task, or empty if the service does not exist or is being
+   * removed.
+   */
+  public static Optional<SlotView> forEviction(
+      ClusterState state, Observations observations, SlotId id) {
+    return of(
+        state,
+        observations,
+        id,
+        (service, slot) -> ReplacementSpec.forEviction(state, service, slot));
+  }
+
+  private static Optional<SlotView> of(
+      ClusterState state,
+      Observations observations,
+      SlotId id,
+      BiFunction<Service, Slot, ReplacementSpec> selectNext) {
+    return state
+        .service(id.service())
+        .filter(service -> !service.isRemoving())
+        .map(service -> {
+          Slot slot = Slot.of(state, id);
+          return of(state, observations, service, slot, selectNext.apply(service, slot));
+        });
+  }
+
+  private static SlotView of(
+      ClusterState state,
+      Observations observations,
+      Service service,
+      Slot slot,
+      ReplacementSpec next) {
+    Optional<PlacedTask> newestDesired = slot.newestDesired();
+    Id revisionId =
+        newestDesired
+            .filter(
+                placed -> placed.task().desired() == TaskState.READY && !placed.needsReplacement())
+            .map(placed -> placed.task().revision())
+            .orElse(next.revision().id());
+    boolean singleton =
+        spec(state, revisionId).filter(s -> s.task().isolation().lease() != null).isPresent();
+    // While the dependency gate is closed, the slot keeps running its previous revision, for which
+    // all attempts count.
+    long since = next.revision().id().equals(service.revision()) ? service.rollout() : 0;
+    return new SlotView(
+        service,
+        slot,
+        next,
+        newestDesired
+            .map(placed -> next.gateOf(placed.task(), state, service))
+            .orElse(DependencyGate.OPEN),
+        new RolloutAttempts(
+            RolloutAttempts.equivalentRevisions(state, service.id(), next.revision().spec()),
+            since),
+        singleton
+            ? SingletonFence.forService(service.id(), state, observations)
+            : SingletonFence.none(),
+        spec(state, service.revision())
+            .filter(spec -> spec.policyFor(service.update()).order() == Order.START_FIRST)
+            .isPresent(),
+        newestDesired.flatMap(placed -> state.waitReason(placed.task().id())).orElse(""));
+  }
+
+  private static Optional<ServiceSpec> spec(ClusterState state, Id revision) {
+    return state.serviceRevision(revision).map(ServiceRevision::spec);
+  }
+
+  /** Returns the spec that the next task runs. */
+  public ServiceSpec spec() {
+    return next.revision().spec();
+  }
+
+  /** Returns the slot's tasks, oldest first. */
+  public List<PlacedTask> tasks() {
+    return slot.tasks();
+  }
+
+  /** Returns the newest desired task. */
+  public Optional<PlacedTask> newestDesired() {
+    return slot.newestDesired();
+  }
+
+  /** Returns whether a task has the same task template as the next task. */
+  boolean matchesNextSpec(Task task) {
+    return attempts.equivalentRevisions().contains(task.revision());
+  }
+
+  /** Returns whether the restart policy allows another replacement. */
+  public boolean mayBeReplaced() {
+    return RestartRule.allows(spec().restart(), attemptsIn(slot.retainedTasks()));
+  }
+
+  /**
+   * Returns whether a task belongs to a previous job run, relative to the slot's next task. The job
+   * controller removes such tasks.
+   */
+  public boolean isOfEarlierRun(Task task) {
+    return spec().isJob() && !matchesNextSpec(task);
+  }
+
+  /**
+   * Returns whether the slot has a healthy task that makes replacing the failed one unnecessary.
+   * This happens if a start-first update created the failed task for a revision that is now
+   * obsolete, and the previous task is still healthy. It does not apply to evictions.
+   */
+  boolean hasHealthyAlternative(PlacedTask failed) {
+    Id revision = failed.task().revision();
+    return !matchesNextSpec(failed.task())
+        && slot.desiredTasks().stream()
+            .anyMatch(
+                placed -> !placed.needsReplacement() && !placed.task().revision().equals(revision));
+  }
+
+  /**
+   * Creates the replacement for a task in this slot.
+   *
+   * @param previous the task to replace
+   * @param desired the initial desired state; {@code ready} if the replacement must wait
+   */
+  public Task createReplacement(Task previous, TaskState desired) {
+    Task task = Slot.replacement(tasks().getLast().task(), next.revision().id(), desired);
+    boolean rollsOut =
+        !matchesNextSpec(previous) || (previous.partOfRollout() && !previous.wasAttempted());
+    return rollsOut ? task.withPartOfRollout(true) : task;
+  }
+
+  /**
+   * Returns the restart delay for the replacement of a task.
+   *
+   * @param previous the last task to include in the history
+   * @param created the creation time of the replacement
+   */
+  Duration delayAfter(PlacedTask previous, Instant created) {
+    List<PlacedTask> history = tasks().subList(0, tasks().indexOf(previous) + 1);
+    return RestartBackoff.delay(spec().task().restart(), attemptsIn(history), created);
+  }
+
+  private List<Task> attemptsIn(List<PlacedTask> tasks) {
+    return tasks.stream().map(PlacedTask::task).filter(attempts::includes).toList();
+  }
+
+  String nameOf(Task task) {
+    return task.shortName(service.meta().name());
+  }
+}

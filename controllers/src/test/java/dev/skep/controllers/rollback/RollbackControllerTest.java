@@ -1,0 +1,125 @@
+package dev.skep.controllers.rollback;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.ChangeOutcome;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
+import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.model.UpdateStatus.State;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
+import dev.skep.api.state.TransactionOutcome;
+import dev.skep.api.value.TaskState;
+import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.Plan;
+import dev.skep.controllers.rollingupdate.RollingUpdateController;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+
+class RollbackControllerTest {
+  private static final RollbackController ROLLBACK = new RollbackController();
+  private static final RollingUpdateController UPDATE = new RollingUpdateController();
+  private static final Id WEB = Samples.id("web");
+
+  private final ClusterFixture fixture =
+      ClusterFixture.nodes("a", "b")
+          .service(
+              "web",
+              2,
+              SpecModifier.image("web:1"),
+              SpecModifier.onFailure(FailureAction.ROLLBACK, 0))
+          .tasks("web", "1 running@a", "2 running@a")
+          .updateService("web", SpecModifier.image("web:2"));
+  private final long updatedAt = fixture.state().revision().value();
+
+  private ClusterFixture failUpdate() {
+    fixture.reconcile(UPDATE, WEB).reportTask(fixture.oldestTask("web", 1), TaskState.SHUTDOWN);
+    return fixture
+        .placeTask(fixture.newestTask("web", 1), "b", TaskState.FAILED)
+        .reconcile(UPDATE, WEB);
+  }
+
+  private UpdateStatus status() {
+    return Objects.requireNonNull(fixture.service("web").update());
+  }
+
+  private ServiceSpec spec() {
+    return fixture.state().spec(WEB).orElseThrow();
+  }
+
+  private String image() {
+    return spec().task().container().image();
+  }
+
+  private ChangeOutcome outcome() {
+    return ChangeOutcome.of(fixture.service("web"), updatedAt);
+  }
+
+  @Test
+  void ignoresUpdateThatHasNotFailed() {
+    fixture.reconcile(UPDATE, WEB).assertSettled(ROLLBACK, WEB);
+  }
+
+  @Test
+  void failedUpdateAppearsInProgressUntilRollbackStarts() {
+    failUpdate().assertSettled(UPDATE, WEB);
+    assertThat(status().state()).isEqualTo(State.FAILED);
+    assertThat(status().state().wireName()).isEqualTo("updating");
+    assertThat(outcome().state()).isEqualTo(ChangeOutcome.State.CURRENT);
+    assertThat(image()).isEqualTo("web:2");
+  }
+
+  @Test
+  void newLeaderRestoresPreviousSpecWithoutPausing() {
+    failUpdate().newLeader().reconcile(ROLLBACK, WEB).assertSettled(ROLLBACK, WEB);
+    assertThat(image()).isEqualTo("web:1");
+    assertThat(status().state()).isEqualTo(State.ROLLBACK_STARTED);
+    assertThat(outcome().state()).isEqualTo(ChangeOutcome.State.FAILED);
+    assertThat(outcome().message())
+        .startsWith("update rolled back due to failure or early termination of task ");
+    assertThat(fixture.events())
+        .anyMatch(event -> event.startsWith("UpdateRolledBack web"))
+        .noneMatch(event -> event.contains("Paused"));
+  }
+
+  @Test
+  void concurrentUpdateByUserTakesPrecedence() {
+    Plan stale = failUpdate().plan(ROLLBACK, WEB);
+    fixture.updateService("web", SpecModifier.image("web:3"));
+    assertThat(fixture.tryCommit(stale)).isInstanceOf(TransactionOutcome.Conflicted.class);
+    fixture.assertSettled(ROLLBACK, WEB);
+    assertThat(image()).isEqualTo("web:3");
+  }
+
+  @Test
+  void policyChangeBeforeRollbackAppliesToFailure() {
+    failUpdate().updateService("web", SpecModifier.onFailure(FailureAction.PAUSE, 0));
+    fixture.assertSettled(ROLLBACK, WEB);
+    fixture.reconcile(UPDATE, WEB);
+    assertThat(status().state()).isEqualTo(State.PAUSED);
+  }
+
+  @Test
+  void scalingBeforeRollbackDoesNotClearFailure() {
+    failUpdate().updateService("web", SpecModifier.replicas(3)).reconcile(UPDATE, WEB);
+    assertThat(status().state()).isEqualTo(State.FAILED);
+  }
+
+  @Test
+  void pausesUpdateIfThereIsNoPreviousSpec() {
+    failUpdate().put(fixture.service("web").withPreviousRevision(null)).reconcile(ROLLBACK, WEB);
+    assertThat(status().state()).isEqualTo(State.PAUSED);
+    assertThat(status().message())
+        .isEqualTo(
+            "update paused due to failure or early termination of task "
+                + fixture.newestTask("web", 1).id());
+    assertThat(image()).isEqualTo("web:2");
+  }
+
+  @Test
+  void ignoresServiceThatIsBeingRemoved() {
+    failUpdate().removeService("web").assertSettled(ROLLBACK, WEB);
+  }
+}
