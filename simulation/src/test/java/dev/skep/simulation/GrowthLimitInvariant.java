@@ -9,8 +9,8 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.placement.EvictionReason;
 import dev.skep.controllers.slots.RestartRule;
-import dev.skep.controllers.task.EvictionReason;
 import java.util.Optional;
 
 /**

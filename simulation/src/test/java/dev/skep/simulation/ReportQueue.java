@@ -21,23 +21,16 @@ final class ReportQueue {
   private final SimWorld world;
   private final FaultyStore store;
   private final SimProcess process;
-  private final Runnable closeSessions;
   private List<Entry> pending = new ArrayList<>();
   private boolean busy;
   private long generation;
 
   private record Entry(DispatcherSession session, Reports reports) {}
 
-  /**
-   * Creates a queue.
-   *
-   * @param closeSessions closes all sessions, which causes the agents to resend their reports
-   */
-  ReportQueue(SimWorld world, FaultyStore store, SimProcess process, Runnable closeSessions) {
+  ReportQueue(SimWorld world, FaultyStore store, SimProcess process) {
     this.world = world;
     this.store = store;
     this.process = process;
-    this.closeSessions = closeSessions;
   }
 
   void add(DispatcherSession session, Reports reports) {
@@ -101,16 +94,16 @@ final class ReportQueue {
         });
   }
 
+  /** Retries the commit. As in the real dispatcher, the sessions stay open. */
   private void onFailure(Throwable failure, Transaction transaction, List<Entry> batch) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    switch (cause) {
-      case StoreException.OutcomeUnknown unknown -> retry(() -> commit(transaction, batch));
-      case StoreException.NoQuorum noQuorum -> retry(() -> commit(transaction, batch));
-      case null, default -> {
-        closeSessions.run();
-        retry(this::commitNextBatch);
-      }
-    }
+    // Reports have no preconditions, so only an injected conflict has a final outcome. The store
+    // remembers that outcome, so the retry needs a new transaction ID.
+    Transaction next =
+        cause instanceof StoreException.Conflict
+            ? Transaction.of(world.random().id(), transaction.mutations())
+            : transaction;
+    retry(() -> commit(next, batch));
   }
 
   private void retry(Runnable step) {

@@ -52,7 +52,7 @@ final class SimDispatcher {
     this.manager = manager;
     this.process = process;
     this.onObservationsChanged = onObservationsChanged;
-    reports = new ReportQueue(world, manager.store(), process, this::closeAllSessions);
+    reports = new ReportQueue(world, manager.store(), process);
   }
 
   /**

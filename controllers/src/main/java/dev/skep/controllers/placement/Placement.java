@@ -7,7 +7,6 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
-import dev.skep.controllers.task.EvictionReason;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -9,6 +9,7 @@ import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.util.Backoff;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.placement.EvictionReason;
 import dev.skep.controllers.slots.PlacedTask;
 import java.time.Duration;
 import java.time.Instant;

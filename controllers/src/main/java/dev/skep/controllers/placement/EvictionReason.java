@@ -1,4 +1,4 @@
-package dev.skep.controllers.task;
+package dev.skep.controllers.placement;
 
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Task.EvictionCause;
