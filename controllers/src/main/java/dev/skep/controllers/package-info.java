@@ -27,8 +27,8 @@
  *
  * <p>Allocating addresses also moves a task to {@code pending}, and assigning a node moves it to
  * {@code assigned}. Admission writes the members of an apply set; controllers only remove members
- * that no longer exist. Any controller can record events. The writer {@code Eviction} stands for
- * the controllers that use that class, and {@code gc} for the controllers in that package.
+ * that no longer exist. Any controller can record events. The writer {@code Eviction} means the
+ * controllers that use that class, and {@code gc} means the controllers in that package.
  *
  * <table>
  * <caption>Writers of system-managed state</caption>

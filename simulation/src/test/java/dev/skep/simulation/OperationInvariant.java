@@ -14,8 +14,10 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.value.Kind;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -37,11 +39,8 @@ final class OperationInvariant implements Invariant {
    */
   private final Map<Id, String> descriptions = new HashMap<>();
 
-  /**
-   * The number of the last revision that scaled each service without changing its task
-   * configuration.
-   */
-  private final Map<Id, Long> lastScaledRevision = new HashMap<>();
+  /** The revisions of each service that changed its replica count without starting a rollout. */
+  private final Map<Id, Set<Long>> scaledRevisions = new HashMap<>();
 
   /** Registers the expected effect of a transaction that is about to be committed. */
   void expect(Id transaction, Consumer<Map<String, String>> effect) {
@@ -114,8 +113,8 @@ final class OperationInvariant implements Invariant {
       throw new InvariantViolation(
           NAME, updated.meta().name() + " changed without an operation: " + update);
     }
-    if (before.hasSameTaskConfig(spec) && !before.mode().equals(spec.mode())) {
-      lastScaledRevision.put(updated.id(), updated.number());
+    if (old.rollout() == updated.rollout() && !before.mode().equals(spec.mode())) {
+      scaledRevisions.computeIfAbsent(updated.id(), id -> new HashSet<>()).add(updated.number());
     }
     return spec;
   }
@@ -145,11 +144,10 @@ final class OperationInvariant implements Invariant {
         .flatMap(commit.before()::serviceRevision)
         .stream()
         .flatMap(previous ->
-            Stream.of(
-                withRequestedReplicas(service, current, previous),
-                Optional.of(withForceUpdateOf(previous.spec(), current))
-                    .filter(spec -> spec.hasSameTaskConfig(current))
-                    .orElse(previous.spec())));
+            Stream.concat(
+                Stream.of(withRequestedReplicas(service, current, previous)),
+                Stream.of(withForceUpdateOf(previous.spec(), current))
+                    .filter(spec -> spec.hasSameTaskConfig(current))));
   }
 
   private static ServiceSpec withForceUpdateOf(ServiceSpec spec, ServiceSpec source) {
@@ -158,7 +156,11 @@ final class OperationInvariant implements Invariant {
 
   private ServiceSpec withRequestedReplicas(
       Service service, ServiceSpec current, ServiceRevision previous) {
-    return lastScaledRevision.getOrDefault(service.id(), 0L) > previous.number()
+    // The change history is bounded, and a rollback cannot keep a change that was dropped from it.
+    Set<Long> scaled = scaledRevisions.getOrDefault(service.id(), Set.of());
+    return service.changes().stream()
+                .anyMatch(change ->
+                    change.revision() > previous.number() && scaled.contains(change.revision()))
             && !previous.spec().hasSameTaskConfig(current)
             && previous.spec().task().isolation().lease() == null
         ? previous.spec().withMode(current.mode())

@@ -32,7 +32,7 @@ public final class StackAdmission {
    */
   public static AdmittedRequest rollback(
       ClusterState state, Request request, Stack stack, OptionalLong targetRevision) {
-    TransactionBuilder tx = new TransactionBuilder(request, "rollback");
+    TransactionBuilder tx = new TransactionBuilder(request, "stack rollback");
     StackRollback.rollBack(state, tx, stack, RollbackTarget.of(stack, targetRevision));
     PortTransfers.checkAndReorder(state, tx);
     IpCapacityCheck.check(state, tx);
