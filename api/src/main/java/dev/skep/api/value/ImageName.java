@@ -45,7 +45,7 @@ public record ImageName(String tagged, String digest) {
    * Validates a reference from a user and returns it in the form that the Docker CLI sends and a
    * service stores: {@linkplain #familiar familiar} and {@linkplain #withDefaultTag with a tag}.
    *
-   * @throws IllegalArgumentException if the reference is invalid; the message is meant for users
+   * @throws IllegalArgumentException if the reference is invalid; the message is suitable for users
    */
   public static String parse(String text) {
     ImageName name = of(text);
