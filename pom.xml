@@ -45,6 +45,7 @@
     <docker-java.version>3.7.1</docker-java.version>
     <errorprone.version>2.50.0</errorprone.version>
     <htm.version>3.1.1</htm.version>
+    <immutables.version>2.10.1</immutables.version>
     <jackson2.version>2.21.0</jackson2.version>
     <jackson3.version>3.1.4</jackson3.version>
     <jacoco.version>0.8.16</jacoco.version>
@@ -151,6 +152,7 @@
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
       <dependency><groupId>com.github.docker-java</groupId><artifactId>docker-java-core</artifactId><version>${docker-java.version}</version></dependency>
       <dependency><groupId>com.github.docker-java</groupId><artifactId>docker-java-transport-zerodep</artifactId><version>${docker-java.version}</version></dependency>
+      <dependency><groupId>org.immutables</groupId><artifactId>value-annotations</artifactId><version>${immutables.version}</version></dependency>
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcprov-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcutil-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
@@ -238,13 +240,41 @@
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <compilerArgs>
+              <arg>-Werror</arg>
               <arg>-Xlint:all,-processing,-serial,-requires-automatic,-exports,-classfile,-this-escape</arg>
               <!-- Without this option, the JVM generates classes the first time each string concatenation runs. -->
               <arg>-XDstringConcat=inline</arg>
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-              <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -XepDisableAllChecks -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.skep -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:TreatGeneratedAsUnannotated=true -XepOpt:NullAway:CustomGeneratedCodeAnnotations=io.soabase.recordbuilder.core.RecordBuilderGenerated -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepOpt:NullAway:ExcludedFieldAnnotations=org.junit.jupiter.api.io.TempDir,picocli.CommandLine.ParentCommand</arg>
+              <!--
+                Error Prone runs its default checks, except for these:
+                ArrayRecordComponent: records carry message bytes without copying them.
+                BadImport: nested types such as Mapping.Entry are imported by design.
+                FutureReturnValueIgnored: Netty writes and closes, and scheduled tasks, are not awaited.
+                InlineFormatString: long templates are easier to read as constants.
+                OperatorPrecedence: style only; it requires parentheses around && within ||.
+                StringConcatToTextBlock: style only; short YAML and HTTP fragments stay inline.
+                StringSplitter: it recommends Guava instead of String.split.
+                UnnecessaryLambda: style only; named function constants are used as values.
+              -->
+              <arg>-Xplugin:ErrorProne
+                -XepExcludedPaths:.*/generated-(test-)?sources/.*
+                -Xep:ArrayRecordComponent:OFF
+                -Xep:BadImport:OFF
+                -Xep:FutureReturnValueIgnored:OFF
+                -Xep:InlineFormatString:OFF
+                -Xep:OperatorPrecedence:OFF
+                -Xep:StringConcatToTextBlock:OFF
+                -Xep:StringSplitter:OFF
+                -Xep:UnnecessaryLambda:OFF
+                -Xep:NullAway:ERROR
+                -XepOpt:NullAway:AnnotatedPackages=dev.skep
+                -XepOpt:NullAway:JSpecifyMode=false
+                -XepOpt:NullAway:TreatGeneratedAsUnannotated=true
+                -XepOpt:NullAway:CustomGeneratedCodeAnnotations=io.soabase.recordbuilder.core.RecordBuilderGenerated
+                -XepOpt:NullAway:HandleTestAssertionLibraries=true
+                -XepOpt:NullAway:ExcludedFieldAnnotations=org.junit.jupiter.api.io.TempDir,picocli.CommandLine.ParentCommand</arg>
             </compilerArgs>
             <annotationProcessorPaths>
               <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>

@@ -31,6 +31,12 @@
         <exclusion><groupId>net.java.dev.jna</groupId><artifactId>jna</artifactId></exclusion>
       </exclusions>
     </dependency>
+    <!-- javac warns if the annotations on docker-java's transport classes are missing. -->
+    <dependency>
+      <groupId>org.immutables</groupId>
+      <artifactId>value-annotations</artifactId>
+      <scope>provided</scope>
+    </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
