@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.model.Event;
+import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.value.ImageName;
 import java.io.IOException;
@@ -14,6 +15,7 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
@@ -56,6 +58,14 @@ class DockerEngineTest {
     assertThatThrownBy(this::info)
         .isInstanceOf(RuntimeFailure.Rejected.class)
         .hasMessage("bad \"thing\"\nand <more>");
+  }
+
+  @Test
+  void removesImageOfRegistryWithIpv6Address() {
+    fake.stub("/images/%5Bfd00::1%5D:5000/app:1", 409, "{\"message\":\"in use\"}");
+    var image = new ImageStore.StoredImage("id", List.of("[fd00::1]:5000/app:1"), 1, false);
+
+    assertThatThrownBy(() -> new DockerImageStore(engine, null).remove(image)).hasMessage("in use");
   }
 
   @Test

@@ -88,7 +88,7 @@ final class FakeEngine implements AutoCloseable {
               .filter(entry ->
                   request.contains(entry.getKey())
                       || headers.stream().anyMatch(line -> line.startsWith(entry.getKey())))
-              .sorted(Comparator.comparing(entry -> -entry.getKey().length()))
+              .sorted(Comparator.comparingInt(entry -> -entry.getKey().length()))
               .map(Map.Entry::getValue)
               .findFirst()
               .orElse("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nOK");

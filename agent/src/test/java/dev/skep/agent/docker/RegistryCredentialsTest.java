@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.value.ImageName;
+import dev.skep.api.wire.docker.DockerConfigFile;
 import dev.skep.api.wire.json.JsonReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -82,6 +83,26 @@ class RegistryCredentialsTest {
       })
   void returnsNoCredentialsForMalformedConfigOrOtherRegistry(String config) throws IOException {
     assertThat(hostAuthHeader(config, "reg:1/app")).isEmpty();
+  }
+
+  @Test
+  void authFieldTakesPrecedenceOverStalePassword() throws IOException {
+    String config = "{'auths':{'reg:1':{'auth':'YW5uOnA=','username':'bob','password':'old'}}}";
+
+    assertThat(fields(hostAuthHeader(config, "reg:1/app")))
+        .containsEntry("username", "ann")
+        .containsEntry("password", "p");
+  }
+
+  @Test
+  void reportsMalformedAuthField() throws IOException {
+    Path file =
+        Files.writeString(
+            directory.resolve("config.json"), "{\"auths\":{\"reg:1\":{\"auth\":\"YW5u\"}}}");
+
+    assertThatThrownBy(
+            () -> DockerConfigFile.read(file).credentials(ImageName.of("reg:1/app").registry()))
+        .hasMessage("the stored credentials for reg:1 are malformed: run docker login again");
   }
 
   @Test

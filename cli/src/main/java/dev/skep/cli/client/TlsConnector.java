@@ -18,11 +18,6 @@ import javax.net.ssl.TrustManager;
  * @param timeout the read timeout
  */
 record TlsConnector(RemoteManager manager, Duration timeout) implements Connector {
-  /**
-   * Connect timeout. It is ample within a cluster, yet short enough not to keep the user waiting
-   * for an unreachable host.
-   */
-  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(4);
 
   /**
    * Returns connectors for all managers except the local one.
@@ -59,7 +54,7 @@ record TlsConnector(RemoteManager manager, Duration timeout) implements Connecto
     try {
       SSLContext tls = SSLContext.getInstance("TLSv1.3");
       tls.init(manager.keys().getKeyManagers(), new TrustManager[] {manager.trust()}, null);
-      return TlsChannel.connect(tls, manager.address(), CONNECT_TIMEOUT, timeout);
+      return TlsChannel.connect(tls, manager.address(), RemoteManager.CONNECT_TIMEOUT, timeout);
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
       throw DaemonException.unreachable(
           "cannot connect to " + describeTarget() + ": " + e.getMessage());

@@ -49,13 +49,22 @@ public final class DockerConfigFile {
     }
   }
 
-  /** Returns the credentials in the file itself, or empty if they are missing or malformed. */
-  public Optional<RegistryAuth> credentials(RegistryName registry) {
+  /**
+   * Returns the credentials in the file itself, or empty if there are none. As in the Docker CLI,
+   * the {@code auth} field takes precedence over a username and password.
+   *
+   * @throws IOException if the registry's entry is malformed; the message does not quote it
+   */
+  public Optional<RegistryAuth> credentials(RegistryName registry) throws IOException {
     try {
-      return Optional.of(RegistryAuth.fromJson(content.at("auths").at(serverAddress(registry))))
+      return Optional.of(
+              RegistryAuth.fromJson(content.at("auths").at(serverAddress(registry)), true))
           .filter(RegistryAuth::hasSecret);
     } catch (IllegalArgumentException e) {
-      return Optional.empty();
+      throw new IOException(
+          "the stored credentials for "
+              + registry.host()
+              + " are malformed: run docker login again");
     }
   }
 

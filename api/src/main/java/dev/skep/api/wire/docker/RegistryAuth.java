@@ -38,7 +38,7 @@ public record RegistryAuth(
     try {
       byte[] json = Base64.getUrlDecoder().decode(header);
       if (JsonReader.read(new String(json, UTF_8)) instanceof Mapping fields) {
-        return fromJson(fields);
+        return fromJson(fields, fields.at("password").text().isEmpty());
       }
     } catch (IllegalArgumentException ignored) {
       // The exception is replaced, because its message may quote the credentials.
@@ -46,11 +46,19 @@ public record RegistryAuth(
     throw new IllegalArgumentException("the registry credentials are malformed");
   }
 
-  /** Reads a JSON object. The engine ignores the {@code auth} field, so that field is split. */
-  static RegistryAuth fromJson(Tree fields) {
+  /**
+   * Reads a JSON object. The engine ignores the {@code auth} field, so that field is split.
+   *
+   * @param preferAuth whether {@code auth} takes precedence over the username and password
+   * @throws IllegalArgumentException if {@code auth} is malformed
+   */
+  static RegistryAuth fromJson(Tree fields, boolean preferAuth) {
     String[] auth =
         new String(Base64.getMimeDecoder().decode(fields.at("auth").text()), UTF_8).split(":", 2);
-    boolean useAuth = auth.length == 2 && fields.at("password").text().isEmpty();
+    boolean useAuth = preferAuth && !fields.at("auth").text().isEmpty();
+    if (useAuth && auth.length != 2) {
+      throw new IllegalArgumentException("the auth field has no password");
+    }
     return new RegistryAuth(
         useAuth ? auth[0] : fields.at("username").text(),
         useAuth ? auth[1] : fields.at("password").text(),

@@ -28,6 +28,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -163,6 +164,9 @@ final class DashboardProxy implements AutoCloseable {
         // The trust manager identifies managers by their certificate's role, not by hostname.
         options
             .setSsl(true)
+            .setEnabledSecureTransportProtocols(Set.of("TLSv1.3"))
+            .setConnectTimeout((int) RemoteManager.CONNECT_TIMEOUT.toMillis())
+            .setTcpKeepAlive(true)
             .setVerifyHost(false)
             .setKeyCertOptions(KeyCertOptions.wrap(remote.get().keys()))
             .setTrustOptions(TrustOptions.wrap(remote.get().trust()));

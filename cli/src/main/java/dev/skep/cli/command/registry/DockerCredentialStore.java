@@ -66,8 +66,16 @@ public final class DockerCredentialStore {
     return config
         .credentialHelper(registry)
         .map(helper -> queryHelper(helper, config.serverAddress(registry)))
-        .orElseGet(() -> config.credentials(registry))
+        .orElseGet(() -> storedCredentials(registry))
         .map(auth -> new Login(registry.host(), auth.toHeader(registry)));
+  }
+
+  private Optional<RegistryAuth> storedCredentials(RegistryName registry) {
+    try {
+      return config.credentials(registry);
+    } catch (IOException e) {
+      throw CliException.failed(file + ": " + e.getMessage());
+    }
   }
 
   /**
