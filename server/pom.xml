@@ -176,8 +176,10 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- This module is built last, when no other module uses the CPUs. -->
-          <forkCount>2</forkCount>
+          <!-- This module is built last, when no other module uses the CPUs. Alphabetical order
+               starts the slowest test, SimulatedDemoTest, early. -->
+          <forkCount>3</forkCount>
+          <runOrder>alphabetical</runOrder>
         </configuration>
       </plugin>
       <plugin>

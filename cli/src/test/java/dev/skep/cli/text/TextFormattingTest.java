@@ -106,7 +106,7 @@ class TextFormattingTest {
     assertThat(WatchFormatter.format(entry, ZoneOffset.UTC))
         .isEqualTo(
             "12:00:00.250  event    task web.3: TaskAssigned (node-2 has the fewest tasks)"
-                + " [scheduling]");
+                + " [task]");
   }
 
   @Test

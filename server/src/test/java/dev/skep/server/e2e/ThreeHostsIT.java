@@ -130,10 +130,12 @@ class ThreeHostsIT {
     cluster().startDaemon(host);
     cluster().await("all nodes to be ready", () -> countNodes(cluster().host(1), "Ready") == 3);
 
+    // A lower limit applies from a node's next heartbeat, so restore it before waiting for the
+    // service. Otherwise, the next test could kill a node that still has a long lease.
+    cluster().setMissedHeartbeats(RealCluster.DEFAULT_MISSED_HEARTBEATS);
     assertThat(skep(host, "service", "scale", "app_web=6").orThrow().exitCode()).isZero();
     assertThat(containers(host, "app_web")).isEqualTo(before);
     assertThat(startTimes(host, before)).isEqualTo(startedAt);
-    cluster().setMissedHeartbeats(RealCluster.DEFAULT_MISSED_HEARTBEATS);
   }
 
   private static String startTimes(Host host, List<String> containers) {

@@ -1,9 +1,7 @@
-package dev.skep.server.daemon;
+package dev.skep.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.server.SkepLauncher;
-import dev.skep.server.SkepdCommand;
 import dev.skep.testbed.demo.DemoProcesses;
 import dev.skep.testbed.demo.SimulatedDemo;
 import dev.skep.testbed.process.Command;
