@@ -1,17 +1,18 @@
 package dev.skep.bench;
 
-import dev.skep.manifests.Inputs;
 import dev.skep.manifests.ManifestReader;
 import dev.skep.manifests.NormalizeResult;
 import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
-import dev.skep.manifests.Source;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.input.Inputs;
+import dev.skep.manifests.input.Source;
+import dev.skep.manifests.support.FeatureCheck;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.testbed.measurement.MeasurementLog;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
@@ -65,7 +66,8 @@ public final class ManifestBenchmark {
     Duration parsing = MedianTimer.median(WARM_UPS, RUNS, () -> parse(text));
     report(text, "YAML parsing", parsing, parsing);
     for (Dialect mode : Dialect.values()) {
-      ReadOptions options = new ReadOptions("shop", "/srv/shop", Feature.ALL, mode);
+      ReadOptions options =
+          new ReadOptions("shop", "/srv/shop", FeatureCheck.SKIPPED, mode, Set.of());
       Supplier<Object> read = () -> ManifestReader.read(sources, inputs, inputs, options);
       Supplier<Object> send = () -> ManifestReader.requests(sources, inputs, inputs, options);
       require(read.get() instanceof ReadResult.Accepted, "the stack file was rejected");

@@ -10,12 +10,17 @@ import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.composespec.ComposeLoader;
-import dev.skep.manifests.composespec.ComposeLoader.InputFile;
 import dev.skep.manifests.composespec.Profiles;
 import dev.skep.manifests.composespec.StackName;
 import dev.skep.manifests.convert.StackConverter;
 import dev.skep.manifests.docker.Namespace;
 import dev.skep.manifests.docker.StackRequests;
+import dev.skep.manifests.input.Environment;
+import dev.skep.manifests.input.FileContext;
+import dev.skep.manifests.input.InputFile;
+import dev.skep.manifests.input.InputRecorder;
+import dev.skep.manifests.input.ReferencedFiles;
+import dev.skep.manifests.input.Source;
 import dev.skep.manifests.interpolate.Interpolation;
 import dev.skep.manifests.normalize.CanonicalForm;
 import dev.skep.manifests.normalize.InlineFiles;
@@ -29,7 +34,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Reads Compose files by running the pipeline stages in order: YAML parsing, variable
@@ -52,23 +56,15 @@ public final class ManifestReader {
   private final Dialect dialect;
   private final Problems problems = new Problems();
 
-  ManifestReader(
-      List<Source> sources, Environment environment, ReferencedFiles files, ReadOptions options) {
-    this(
-        environment,
-        files,
-        options,
-        sources.stream()
-            .<InputFile>map(source -> new InputFile.Unparsed(source.name(), source.text()))
-            .toList());
-  }
-
   private ManifestReader(
-      Environment environment, ReferencedFiles files, ReadOptions options, List<InputFile> parts) {
-    this.parts = parts;
+      List<? extends InputFile> parts,
+      Environment environment,
+      ReferencedFiles files,
+      ReadOptions options) {
+    this.parts = List.copyOf(parts);
     this.options = options;
     recorder = new InputRecorder(environment, files);
-    this.files = new InlineFiles(recorder::read);
+    this.files = new InlineFiles(recorder);
     dialect = options.dialect();
   }
 
@@ -78,26 +74,15 @@ public final class ManifestReader {
    * @param sources at least one file; later files override earlier ones
    * @param environment the variables to interpolate
    * @param files provides the files that the manifests reference
-   * @param options the stack name and the features that the cluster supports
+   * @param options the stack name, the base directory for relative paths, and the rules to apply
    * @return the stack, or all problems that were found
    */
   public static ReadResult read(
-      List<Source> sources, Environment environment, ReferencedFiles files, ReadOptions options) {
-    return new ManifestReader(List.copyOf(sources), environment, files, options).read();
-  }
-
-  /**
-   * Reads a stack from files that have already been parsed. Otherwise behaves like {@link #read}.
-   *
-   * @param documents at least one document; later documents override earlier ones
-   */
-  public static ReadResult readDocuments(
-      List<Mapping> documents,
+      List<? extends InputFile> sources,
       Environment environment,
       ReferencedFiles files,
       ReadOptions options) {
-    List<InputFile> parts = documents.stream().<InputFile>map(InputFile.Parsed::new).toList();
-    return new ManifestReader(environment, files, options, parts).read();
+    return new ManifestReader(sources, environment, files, options).read();
   }
 
   /**
@@ -114,7 +99,7 @@ public final class ManifestReader {
    */
   public static NormalizeResult normalize(
       List<Source> sources, Environment environment, ReferencedFiles files, ReadOptions options) {
-    return new ManifestReader(List.copyOf(sources), environment, files, options).normalize();
+    return new ManifestReader(sources, environment, files, options).normalize();
   }
 
   private NormalizeResult normalize() {
@@ -144,7 +129,7 @@ public final class ManifestReader {
    */
   public static NormalizeResult requests(
       List<Source> sources, Environment environment, ReferencedFiles files, ReadOptions options) {
-    return new ManifestReader(List.copyOf(sources), environment, files, options).requests();
+    return new ManifestReader(sources, environment, files, options).requests();
   }
 
   private NormalizeResult requests() {
@@ -195,15 +180,6 @@ public final class ManifestReader {
   }
 
   /**
-   * Converts the files without checking for unsupported features. Used for comparisons with the
-   * Docker CLI, which does not check cluster support or apply server-side validation.
-   */
-  Optional<DesiredStack> convertOnly() {
-    Optional<DesiredStack> stack = merged().map(this::convert);
-    return problems.hasErrors() ? Optional.empty() : stack;
-  }
-
-  /**
    * Returns the stack name that the files declare, if any. If several files declare a name, the
    * last one wins.
    *
@@ -211,8 +187,7 @@ public final class ManifestReader {
    */
   public static Optional<String> findStackName(List<Source> sources, Environment environment) {
     return sources.reversed().stream()
-        .flatMap(
-            source -> StackName.find(source.name(), source.text(), environment::lookup).stream())
+        .flatMap(source -> StackName.find(source, environment).stream())
         .findFirst();
   }
 
@@ -221,15 +196,10 @@ public final class ManifestReader {
   }
 
   private List<Source> sources() {
-    return parts.stream()
-        .flatMap(part ->
-            part instanceof InputFile.Unparsed(String name, String text)
-                ? Stream.of(new Source(name, text))
-                : Stream.empty())
-        .toList();
+    return parts.stream().filter(Source.class::isInstance).map(Source.class::cast).toList();
   }
 
-  List<Problem> sortedProblems() {
+  private List<Problem> sortedProblems() {
     return problems.inSourceOrder(parts.stream().map(InputFile::name).toList());
   }
 
@@ -248,9 +218,8 @@ public final class ManifestReader {
     if (problems.hasErrors()) {
       return Optional.empty();
     }
-    return new ComposeLoader(
-            files, content -> Source.decode("", content.toArray()).text(), dialect, problems)
-        .merge(parts, options.directory(), recorder::lookup)
+    return new ComposeLoader(files, dialect, problems)
+        .merge(parts, new FileContext(options.directory(), recorder, files))
         .map(file -> dialect.isVersioned() ? file : selectServices(file))
         .filter(_ -> !problems.hasErrors());
   }

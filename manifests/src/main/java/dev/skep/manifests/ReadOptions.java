@@ -1,6 +1,6 @@
 package dev.skep.manifests;
 
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.support.FeatureCheck;
 import dev.skep.manifests.tree.Dialect;
 import java.util.Set;
 
@@ -12,8 +12,7 @@ import java.util.Set;
  *     the first file's directory is used.
  * @param directory the absolute base directory for relative paths in the files of a stack. In an
  *     apply set, paths are relative to each file's own directory.
- * @param features the features that the cluster supports; a manifest that requires others is
- *     rejected
+ * @param features whether to reject features that the cluster does not support
  * @param dialect the parsing rules to apply
  * @param profiles the active profiles, whose services run in addition to services without a
  *     profile; {@code *} activates all profiles
@@ -23,12 +22,11 @@ import java.util.Set;
 public record ReadOptions(
     String stack,
     String directory,
-    Set<Feature> features,
+    FeatureCheck features,
     Dialect dialect,
     Set<String> profiles,
     boolean includesManifest) {
   public ReadOptions {
-    features = Set.copyOf(features);
     profiles = Set.copyOf(profiles);
   }
 
@@ -36,20 +34,15 @@ public record ReadOptions(
   public ReadOptions(
       String stack,
       String directory,
-      Set<Feature> features,
+      FeatureCheck features,
       Dialect dialect,
       Set<String> profiles) {
     this(stack, directory, features, dialect, profiles, true);
   }
 
-  /** Creates options with no active profiles. */
-  public ReadOptions(String stack, String directory, Set<Feature> features, Dialect dialect) {
-    this(stack, directory, features, dialect, Set.of());
-  }
-
-  /** Creates options that use the default dialect. */
-  public ReadOptions(String stack, String directory, Set<Feature> features) {
-    this(stack, directory, features, Dialect.COMPOSE_SPEC);
+  /** Creates options that use the default dialect and no profiles. */
+  public ReadOptions(String stack, String directory, FeatureCheck features) {
+    this(stack, directory, features, Dialect.COMPOSE_SPEC, Set.of());
   }
 
   /**
@@ -65,11 +58,8 @@ public record ReadOptions(
     return new ReadOptions(stack, directory, features, dialect, profiles, false);
   }
 
-  /**
-   * Returns options that use the default dialect and enable all features that this version of skep
-   * supports.
-   */
+  /** Returns options that use the default dialect and reject unsupported features. */
   public static ReadOptions of(String stack, String directory) {
-    return new ReadOptions(stack, directory, Feature.AVAILABLE);
+    return new ReadOptions(stack, directory, FeatureCheck.ENABLED);
   }
 }

@@ -7,6 +7,8 @@ import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.PositionIndex;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.input.Inputs;
+import dev.skep.manifests.input.Source;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

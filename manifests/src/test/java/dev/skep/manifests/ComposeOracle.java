@@ -3,8 +3,10 @@ package dev.skep.manifests;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Bytes;
-import dev.skep.manifests.normalize.FileContext;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.input.FileContext;
+import dev.skep.manifests.input.Inputs;
+import dev.skep.manifests.input.Source;
+import dev.skep.manifests.support.FeatureCheck;
 import dev.skep.manifests.tree.Dialect;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -16,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
@@ -66,7 +69,8 @@ public record ComposeOracle(Path directory, int size) {
       Optional<String> normalized,
       Optional<Map<String, Object>> specs) {
     ReadOptions strictOptions() {
-      return new ReadOptions(STACK, directory, Feature.ALL, Dialect.DOCKER_STACK);
+      return new ReadOptions(
+          STACK, directory, FeatureCheck.SKIPPED, Dialect.DOCKER_STACK, Set.of());
     }
 
     /**
@@ -75,10 +79,6 @@ public record ComposeOracle(Path directory, int size) {
      */
     Inputs emptyEnvInputs() {
       return new Inputs(Map.of("HOME", "/root"), Map.of());
-    }
-
-    ManifestReader reader() {
-      return new ManifestReader(List.of(source), inputs, inputs, strictOptions());
     }
   }
 

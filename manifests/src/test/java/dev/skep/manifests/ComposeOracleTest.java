@@ -2,14 +2,14 @@ package dev.skep.manifests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.Problem;
 import dev.skep.manifests.ComposeOracle.Case;
+import dev.skep.manifests.input.Inputs;
+import dev.skep.manifests.input.Source;
 import dev.skep.manifests.normalize.PrintedForm;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.support.FeatureCheck;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
@@ -73,15 +73,14 @@ class ComposeOracleTest {
         if (UNSUPPORTED_BY_MODEL.contains(item.name())) {
           continue;
         }
-        ManifestReader reader = item.reader();
-        Optional<DesiredStack> stack = reader.convertOnly();
+        ReadResult result = read(item, item.inputs(), item.strictOptions());
         verdicts.compare(
             item.name(),
-            stack.isPresent() == item.accepted(),
-            () -> item.error() + " / skep reports " + reader.sortedProblems());
-        if (stack.isPresent() && item.specs().isPresent()) {
+            result instanceof ReadResult.Accepted == item.accepted(),
+            () -> item.error() + " / skep reports " + result.problems());
+        if (result instanceof ReadResult.Accepted accepted && item.specs().isPresent()) {
           PlainTree expected = PlainTree.ofJson(SwarmJson.expected(item.specs().get()));
-          PlainTree actual = PlainTree.ofJson(SwarmJson.of(stack.get()));
+          PlainTree actual = PlainTree.ofJson(SwarmJson.of(accepted.stack()));
           stacks.compare(item.name(), expected.equals(actual), () -> expected.difference(actual));
         }
       }
@@ -168,7 +167,7 @@ class ComposeOracleTest {
     @Test
     void recordedInputsAndStoredManifestReproduceClientResult() {
       for (Case item : oracle.cases()) {
-        ReadOptions options = new ReadOptions("s", item.directory(), Feature.ALL);
+        ReadOptions options = new ReadOptions("s", item.directory(), FeatureCheck.SKIPPED);
         ReadResult client = read(item, item.inputs(), options);
         assertThat(read(item, client.inputs(), options)).as(item.name()).isEqualTo(client);
         // Inline content is not stored with the manifest, so such a manifest cannot be read again.

@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.model.ServiceSpec;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.input.Inputs;
+import dev.skep.manifests.input.Source;
+import dev.skep.manifests.support.FeatureCheck;
 import dev.skep.manifests.tree.Dialect;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -47,7 +50,8 @@ class DockerComposeCompatibilityTest {
       """;
 
   private static ReadResult read(String text, Map<String, String> variables, String envFile) {
-    return TestManifests.readWith(text, variables, Map.of("/w/app.env", envFile), Feature.ALL);
+    return TestManifests.readWith(
+        text, variables, Map.of("/w/app.env", envFile), FeatureCheck.SKIPPED);
   }
 
   private static List<String> environment(ReadResult result) {
@@ -74,7 +78,7 @@ class DockerComposeCompatibilityTest {
             List.of(new Source("f.yml", service("command: null"))),
             Inputs.none(),
             Inputs.none(),
-            new ReadOptions("s", "/w", Feature.ALL, Dialect.DOCKER_STACK));
+            new ReadOptions("s", "/w", FeatureCheck.SKIPPED, Dialect.DOCKER_STACK, Set.of()));
     assertThat(result).isInstanceOf(ReadResult.Rejected.class);
   }
 

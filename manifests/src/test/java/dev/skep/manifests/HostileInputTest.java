@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.intent.Problem;
+import dev.skep.manifests.input.Environment;
+import dev.skep.manifests.input.Inputs;
+import dev.skep.manifests.input.Source;
 import dev.skep.manifests.kinds.ApplySetReader;
 import dev.skep.manifests.kinds.ManifestFile;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.support.FeatureCheck;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
@@ -163,7 +166,7 @@ class HostileInputTest {
         List.of(new Source("f.yml", text)),
         Environment.of(Map.of("B", "b", "HOME", "/h")),
         (path, _) -> Bytes.utf8(path.endsWith(".yml") ? "services: {}\n" : "K=v\n"),
-        new ReadOptions("s", "/w", Feature.ALL));
+        new ReadOptions("s", "/w", FeatureCheck.SKIPPED));
   }
 
   /** Returns the CPU time of the current thread, which excludes other load on the machine. */
@@ -399,7 +402,7 @@ class HostileInputTest {
             List.of(new ManifestFile("f.yml", text, "/w/f.yml", true)),
             Inputs.none(),
             Inputs.none(),
-            new ReadOptions("", "", Feature.ALL));
+            new ReadOptions("", "", FeatureCheck.SKIPPED));
     assertThat(Duration.ofNanos(cpuNanos() - start)).isLessThan(MAX_CPU_TIME);
     assertThat(result).isInstanceOf(ReadResult.Rejected.class);
     assertThat(result.problems())
@@ -437,7 +440,10 @@ class HostileInputTest {
     long start = cpuNanos();
     ReadResult result =
         ManifestReader.read(
-            sources, Inputs.none(), Inputs.none(), new ReadOptions("s", "/w", Feature.ALL));
+            sources,
+            Inputs.none(),
+            Inputs.none(),
+            new ReadOptions("s", "/w", FeatureCheck.SKIPPED));
     assertThat(TestManifests.stack(result).services()).hasSize(ManifestReader.MAX_SOURCES + 1);
     assertThat(Duration.ofNanos(cpuNanos() - start)).isLessThan(MAX_CPU_TIME);
   }

@@ -7,7 +7,11 @@ import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.Problem;
 import dev.skep.api.model.ServiceSpec;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.input.Environment;
+import dev.skep.manifests.input.Inputs;
+import dev.skep.manifests.input.ReferencedFiles;
+import dev.skep.manifests.input.Source;
+import dev.skep.manifests.support.FeatureCheck;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -190,7 +194,7 @@ class ManifestReaderTest {
             """,
             Map.of("IMAGE", "img:1"),
             Map.of(),
-            Feature.ALL);
+            FeatureCheck.SKIPPED);
     DesiredStack stack = TestManifests.stack(accepted);
     assertThat(TestManifests.stack(TestManifests.read(stack.manifest()))).isEqualTo(stack);
   }

@@ -10,7 +10,11 @@ import dev.skep.api.wire.json.Scalar.Type;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.ComposeOracle.Case;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.input.Environment;
+import dev.skep.manifests.input.Inputs;
+import dev.skep.manifests.input.ReferencedFiles;
+import dev.skep.manifests.input.Source;
+import dev.skep.manifests.support.FeatureCheck;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.yaml.YamlReader;
 import dev.skep.manifests.yaml.YamlWriter;
@@ -85,7 +89,7 @@ class RoundTripTest {
   }
 
   private static ReadOptions options(String directory) {
-    return new ReadOptions("s", directory, Feature.ALL);
+    return new ReadOptions("s", directory, FeatureCheck.SKIPPED);
   }
 
   private static Optional<DesiredStack> stack(

@@ -2,12 +2,15 @@ package dev.skep.manifests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.input.Inputs;
+import dev.skep.manifests.input.Source;
+import dev.skep.manifests.support.FeatureCheck;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.yaml.YamlWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -24,7 +27,10 @@ class StrictModeTest {
       sources.add(new Source("f" + sources.size() + ".yml", file));
     }
     return ManifestReader.normalize(
-        sources, INPUTS, INPUTS, new ReadOptions("s", "/w", Feature.ALL, Dialect.DOCKER_STACK));
+        sources,
+        INPUTS,
+        INPUTS,
+        new ReadOptions("s", "/w", FeatureCheck.SKIPPED, Dialect.DOCKER_STACK, Set.of()));
   }
 
   private static PlainTree accepted(String... files) {

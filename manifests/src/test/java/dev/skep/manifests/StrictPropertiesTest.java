@@ -6,11 +6,12 @@ import dev.skep.api.intent.Problem;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.manifests.ComposeOracle.Case;
+import dev.skep.manifests.input.FileContext;
+import dev.skep.manifests.input.Source;
 import dev.skep.manifests.normalize.CanonicalForm;
-import dev.skep.manifests.normalize.FileContext;
 import dev.skep.manifests.normalize.InlineFiles;
 import dev.skep.manifests.normalize.Normalizer;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.support.FeatureCheck;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.ComposeVersion;
@@ -137,7 +138,7 @@ class StrictPropertiesTest {
    */
   private static boolean readAndCheck(Case file, String text) {
     List<Source> sources = List.of(new Source("f.yml", text));
-    ReadOptions lenient = new ReadOptions("s", file.directory(), Feature.ALL);
+    ReadOptions lenient = new ReadOptions("s", file.directory(), FeatureCheck.SKIPPED);
     try {
       assertHavePositions(
           ManifestReader.read(sources, file.inputs(), file.inputs(), lenient).problems());

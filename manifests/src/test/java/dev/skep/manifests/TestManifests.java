@@ -3,10 +3,11 @@ package dev.skep.manifests;
 import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.Problem;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.input.Inputs;
+import dev.skep.manifests.input.Source;
+import dev.skep.manifests.support.FeatureCheck;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * Test helpers that read a manifest as the file {@code f.yml}, for the stack {@code s}, in the
@@ -17,12 +18,12 @@ public final class TestManifests {
 
   /** Reads a manifest with all features enabled. */
   public static ReadResult read(String text) {
-    return readWith(text, Map.of(), Map.of(), Feature.ALL);
+    return readWith(text, Map.of(), Map.of(), FeatureCheck.SKIPPED);
   }
 
   /** Reads a manifest with the features that this version supports. */
   public static ReadResult readWithAvailableFeatures(String text) {
-    return readWith(text, Map.of(), Map.of(), Feature.AVAILABLE);
+    return readWith(text, Map.of(), Map.of(), FeatureCheck.ENABLED);
   }
 
   /** Reads a manifest with the given variables, files and features. */
@@ -30,7 +31,7 @@ public final class TestManifests {
       String text,
       Map<String, String> variables,
       Map<String, String> files,
-      Set<Feature> features) {
+      FeatureCheck features) {
     Map<String, Bytes> contents = new java.util.HashMap<>();
     files.forEach((path, content) -> contents.put(path, Bytes.utf8(content)));
     Inputs inputs = new Inputs(variables, contents);

@@ -1,15 +1,17 @@
 package dev.skep.manifests.composespec;
 
-import dev.skep.api.Bytes;
 import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
-import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.input.Environment;
+import dev.skep.manifests.input.FileContext;
+import dev.skep.manifests.input.InputFile;
+import dev.skep.manifests.input.Source;
+import dev.skep.manifests.input.UnixPath;
 import dev.skep.manifests.interpolate.Interpolation;
 import dev.skep.manifests.merge.Merge;
 import dev.skep.manifests.normalize.CanonicalForm;
-import dev.skep.manifests.normalize.FileContext;
 import dev.skep.manifests.normalize.InlineFiles;
 import dev.skep.manifests.normalize.Normalizer;
 import dev.skep.manifests.tree.Dialect;
@@ -29,7 +31,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
@@ -47,11 +48,10 @@ public final class ComposeLoader {
   private static final int MAX_BYTES = 4 * Limits.MAX_CHARACTERS;
 
   private final InlineFiles files;
-  private final Function<Bytes, String> decode;
   private final Dialect dialect;
   private final Problems problems;
   private final YamlReader yaml;
-  private final Interpolation interpolations;
+  private final Interpolation interpolation;
   private final Map<String, Optional<Mapping>> extendedFiles = new HashMap<>();
   private final Set<String> inProgress = new LinkedHashSet<>();
   private int loadedCount = 0;
@@ -60,68 +60,29 @@ public final class ComposeLoader {
    * Creates a loader for the files of one stack.
    *
    * @param files reads referenced files
-   * @param decode decodes the bytes of a file to text
    * @param problems collects errors and warnings
    */
-  public ComposeLoader(
-      InlineFiles files, Function<Bytes, String> decode, Dialect dialect, Problems problems) {
+  public ComposeLoader(InlineFiles files, Dialect dialect, Problems problems) {
     this.dialect = dialect;
     this.files = files;
-    this.decode = decode;
     this.problems = problems;
     yaml = new YamlReader(problems);
-    interpolations = new Interpolation(_ -> Optional.empty(), dialect, problems);
-  }
-
-  /** One of the files that make up a stack. */
-  public sealed interface InputFile {
-    /** Returns the file name that source positions use. */
-    String name();
-
-    /** A file that is provided as text. */
-    record Unparsed(String name, String text) implements InputFile {}
-
-    /** A file that has already been parsed as part of a larger document. */
-    record Parsed(Mapping tree) implements InputFile {
-      @Override
-      public String name() {
-        return tree.position().file();
-      }
-    }
-  }
-
-  /**
-   * The context in which a file is read.
-   *
-   * @param directory the absolute base directory for relative paths
-   * @param variables the variables that the file can reference
-   */
-  record FileScope(String directory, Function<String, Optional<String>> variables) {
-    /** Returns a copy whose base directory is the directory of the given file. */
-    FileScope forFile(String path) {
-      int slash = path.lastIndexOf('/');
-      return new FileScope(slash <= 0 ? "/" : path.substring(0, slash), variables);
-    }
+    interpolation = new Interpolation(dialect, problems);
   }
 
   /**
    * Merges the files into one tree in long syntax.
    *
    * @param parts the files; later files override earlier ones
-   * @param directory the absolute base directory for relative paths
-   * @param variables returns the value of a variable, or empty if it is not set
+   * @param context the base directory and the variables of the files
    * @return the merged file, or empty if there are errors
    */
-  public Optional<Mapping> merge(
-      List<InputFile> parts, String directory, Function<String, Optional<String>> variables) {
-    return merge(parts, new FileScope(directory, variables));
-  }
-
-  private Optional<Mapping> merge(List<InputFile> parts, FileScope scope) {
-    Interpolation interpolation = interpolations.withVariables(scope.variables());
+  public Optional<Mapping> merge(List<? extends InputFile> parts, FileContext context) {
     List<Document> validated = new ArrayList<>();
     for (InputFile part : parts) {
-      parse(part).flatMap(document -> validated(document, interpolation)).ifPresent(validated::add);
+      parse(part)
+          .flatMap(document -> validated(document, context.variables()))
+          .ifPresent(validated::add);
     }
     if (problems.hasErrors()) {
       return Optional.empty();
@@ -137,7 +98,7 @@ public final class ComposeLoader {
       for (Document later : validated.subList(i + 1, validated.size())) {
         file = later.overrides().removeOverridden(file);
       }
-      resolved.add(resolved(file, scope));
+      resolved.add(resolved(file, context));
     }
     if (problems.hasErrors()) {
       return Optional.empty();
@@ -155,71 +116,68 @@ public final class ComposeLoader {
   private Optional<Document> parse(InputFile file) {
     return switch (file) {
       case InputFile.Parsed(Mapping tree) -> Optional.of(new Document(tree, Overrides.none()));
-      case InputFile.Unparsed(String name, String text) ->
+      case Source(String name, String text) ->
           dialect.isVersioned()
               ? yaml.read(name, text).map(tree -> new Document(tree, Overrides.none()))
               : yaml.readWithOverrides(name, text);
     };
   }
 
-  private Optional<Document> validated(Document document, Interpolation interpolation) {
+  private Optional<Document> validated(Document document, Environment variables) {
     Mapping file = document.mapping();
     return ComposeVersion.of(file, dialect, problems)
         .map(version -> {
           Mapping interpolated =
               dialect.isVersioned()
-                  ? interpolation.apply(file)
-                  : EmptyKeys.drop(interpolation.apply(file.without("version")));
+                  ? interpolation.apply(file, variables)
+                  : EmptyKeys.drop(interpolation.apply(file.without("version"), variables));
           Validator.validate(interpolated, version, problems);
           return new Document(interpolated, document.overrides());
         });
   }
 
-  private Mapping resolved(Mapping file, FileScope scope) {
-    IncludeResolver inclusion = new IncludeResolver(this::load, files, problems);
-    Optional<Mapping> included = inclusion.of(file, scope);
-    Mapping longForm = longForm(file.without("include"), scope);
+  private Mapping resolved(Mapping file, FileContext context) {
+    IncludeResolver inclusion = new IncludeResolver(this::load, problems);
+    Optional<Mapping> included = inclusion.of(file, context);
+    Mapping longForm = longForm(file.without("include"), context);
     return included.map(base -> inclusion.combine(base, longForm)).orElse(longForm);
   }
 
-  private Mapping longForm(Mapping file, FileScope scope) {
-    FileContext context = new FileContext(scope.directory(), scope.variables(), files);
+  private Mapping longForm(Mapping file, FileContext context) {
     Mapping normal = new Normalizer(context, files, dialect, problems).normalize(file);
     if (dialect.mergesLikeDockerCli()) {
       return new CanonicalForm(dialect, problems).of(normal, ComposeVersion.text(file));
     }
     return ExtendsResolver.apply(
-        normal,
-        (path, service) -> serviceOf(path, context.absolute(path.text()), service, scope),
-        problems);
+        normal, (path, service) -> serviceOf(path, service, context), problems);
   }
 
   /** Loads and merges the files that a manifest includes. */
-  private Optional<Mapping> load(Position at, List<String> paths, FileScope scope) {
+  private Optional<Mapping> load(Position at, List<String> paths, FileContext context) {
     List<InputFile> parts = new ArrayList<>();
     for (String path : paths) {
       if (!inProgress.add(path)) {
         problems.error(at, "circular 'include': " + String.join(", ", inProgress));
         return Optional.empty();
       }
-      text(at, path).ifPresent(text -> parts.add(new InputFile.Unparsed(path, text)));
+      read(at, path).ifPresent(parts::add);
     }
     try {
-      return parts.size() == paths.size() ? merge(parts, scope) : Optional.empty();
+      return parts.size() == paths.size() ? merge(parts, context) : Optional.empty();
     } finally {
       paths.forEach(inProgress::remove);
     }
   }
 
-  private Optional<Mapping> serviceOf(Scalar file, String path, String service, FileScope scope) {
+  private Optional<Mapping> serviceOf(Scalar file, String service, FileContext context) {
+    String path = context.absolute(file.text());
     Optional<Mapping> other = extendedFiles.get(path);
     if (other == null) {
-      other = load(file.position(), List.of(path), scope.forFile(path));
+      other = load(file.position(), List.of(path), context.withDirectory(UnixPath.parent(path)));
       extendedFiles.put(path, other);
     }
-    Optional<Mapping> services =
-        other.flatMap(mapping -> mapping.get("services")).map(Mapping.class::cast);
-    Optional<Tree> found = services.flatMap(all -> all.get(service));
+    Optional<Mapping> services = other.flatMap(mapping -> mapping.findMapping("services"));
+    Optional<Mapping> found = services.flatMap(all -> all.findMapping(service));
     if (services.isPresent() && found.isEmpty()) {
       problems.error(
           file.position(),
@@ -229,16 +187,16 @@ public final class ComposeLoader {
                   path,
                   SpellingSuggester.suggestion(service, services.get().entries().keySet())));
     }
-    return found.map(Mapping.class::cast);
+    return found;
   }
 
-  private Optional<String> text(Position at, String path) {
+  private Optional<Source> read(Position at, String path) {
     if (++loadedCount > MAX_FILES) {
       problems.error(at, "a stack can include or extend at most " + MAX_FILES + " files");
       return Optional.empty();
     }
     try {
-      return Optional.of(decode.apply(files.read("the file", path, MAX_BYTES)));
+      return Optional.of(Source.decode(path, files.read("the file", path, MAX_BYTES).toArray()));
     } catch (InvalidValueException e) {
       problems.error(at, e.problem());
       return Optional.empty();

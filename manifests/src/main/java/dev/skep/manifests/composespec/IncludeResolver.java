@@ -5,31 +5,28 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
-import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
-import dev.skep.manifests.composespec.ComposeLoader.FileScope;
+import dev.skep.manifests.input.Environment;
+import dev.skep.manifests.input.FileContext;
+import dev.skep.manifests.input.UnixPath;
 import dev.skep.manifests.interpolate.DotEnv;
-import dev.skep.manifests.normalize.FileContext;
-import dev.skep.manifests.normalize.InlineFiles;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.Fingerprint;
 import dev.skep.manifests.values.EnvFile;
 import dev.skep.manifests.values.InvalidValueException;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
 
 /**
  * Resolves the {@code include} section of a file. Each included file has its own base directory and
  * variables. Its declarations are added to those of the including file, and conflicting
  * declarations are an error.
  */
-record IncludeResolver(Loader loader, InlineFiles files, Problems problems) {
+record IncludeResolver(Loader loader, Problems problems) {
   /**
    * Maximum size of an env file. Env files are small, so a larger file was probably specified by
    * mistake.
@@ -44,69 +41,44 @@ record IncludeResolver(Loader loader, InlineFiles files, Problems problems) {
      * Returns the merged files in long syntax. Reports an error and returns empty if they cannot be
      * read.
      */
-    Optional<Mapping> load(Position at, List<String> paths, FileScope scope);
+    Optional<Mapping> load(Position at, List<String> paths, FileContext context);
   }
 
   /** Loads and combines everything that a file includes. */
-  Optional<Mapping> of(Mapping file, FileScope scope) {
-    Optional<Mapping> result = Optional.empty();
-    if (file.at("include") instanceof Sequence list) {
-      for (Tree item : list.items()) {
-        Optional<Mapping> next = included(item, scope);
-        result =
-            result.isPresent() && next.isPresent()
-                ? Optional.of(combine(result.get(), next.get()))
-                : result.or(() -> next);
-      }
-    }
-    return result;
+  Optional<Mapping> of(Mapping file, FileContext context) {
+    return file.at("include").items().stream()
+        .flatMap(item -> included(item, context).stream())
+        .reduce(this::combine);
   }
 
-  private Optional<Mapping> included(Tree item, FileScope scope) {
-    FileContext context = new FileContext(scope.directory(), scope.variables(), files);
-    Mapping entry =
-        item instanceof Mapping mapping
-            ? mapping
-            : Mapping.empty(item.position()).with("path", item);
+  private Optional<Mapping> included(Tree item, FileContext context) {
     List<String> paths =
-        scalars(entry, "path").stream().map(path -> context.absolute(path.text())).toList();
-    FileScope includeScope = scope.forFile(paths.isEmpty() ? "/" : paths.getFirst());
-    if (entry.get("project_directory").orElse(null) instanceof Scalar directory) {
-      includeScope = new FileScope(context.absolute(directory.text()), includeScope.variables());
-    }
+        oneOrMany(item instanceof Mapping ? item.at("path") : item).stream()
+            .map(path -> context.absolute(path.text()))
+            .toList();
+    String directory =
+        item.at("project_directory").isNull()
+            ? UnixPath.parent(paths.isEmpty() ? "/" : paths.getFirst())
+            : context.absolute(item.at("project_directory").text());
     Map<String, String> defaults = new HashMap<>();
-    for (Scalar envFile : scalars(entry, "env_file")) {
-      defaults.putAll(
-          variables(
-              envFile,
-              context.absolute(envFile.text()),
-              name ->
-                  scope.variables().apply(name).or(() -> Optional.ofNullable(defaults.get(name)))));
-    }
     // Variables from the including environment take precedence over those from the include's env
     // files.
-    FileScope effectiveScope =
-        new FileScope(
-            includeScope.directory(),
-            name ->
-                scope.variables().apply(name).or(() -> Optional.ofNullable(defaults.get(name))));
-    return loader.load(item.position(), paths, effectiveScope);
-  }
-
-  private static List<Scalar> scalars(Mapping entry, String key) {
-    List<Scalar> scalars = new ArrayList<>();
-    switch (entry.get(key).orElse(Mapping.empty(entry.position()))) {
-      case Scalar scalar -> scalars.add(scalar);
-      case Sequence sequence -> sequence.items().forEach(item -> scalars.add((Scalar) item));
-      case Mapping _ -> {}
+    Environment variables = context.variables().or(name -> Optional.ofNullable(defaults.get(name)));
+    for (Tree envFile : oneOrMany(item.at("env_file"))) {
+      defaults.putAll(readEnvFile(envFile, context, variables));
     }
-    return scalars;
+    return loader.load(
+        item.position(), paths, new FileContext(directory, variables, context.files()));
   }
 
-  private Map<String, String> variables(
-      Scalar file, String path, Function<String, Optional<String>> environment) {
+  private static List<Tree> oneOrMany(Tree value) {
+    return value instanceof Scalar && !value.isNull() ? List.of(value) : value.items();
+  }
+
+  private Map<String, String> readEnvFile(Tree file, FileContext context, Environment environment) {
+    String path = context.absolute(file.text());
     try {
-      Bytes content = files.read(path, MAX_ENV_BYTES);
+      Bytes content = context.files().read(path, MAX_ENV_BYTES);
       return DotEnv.parse(
           EnvFile.text(content),
           environment,
@@ -121,23 +93,15 @@ record IncludeResolver(Loader loader, InlineFiles files, Problems problems) {
 
   /** Combines the declarations of two files, and reports conflicting declarations as errors. */
   Mapping combine(Mapping first, Mapping second) {
+    Mapping combined =
+        second.mapValues((name, value) ->
+            !name.startsWith("x-")
+                    && first.at(name) instanceof Mapping earlier
+                    && value instanceof Mapping later
+                ? combineSection(earlier, later)
+                : value);
     LinkedHashMap<String, Entry> sections = new LinkedHashMap<>(first.entries());
-    second
-        .entries()
-        .forEach((name, entry) -> {
-          Entry previous = sections.get(name);
-          boolean bothMappings =
-              previous != null
-                  && previous.value() instanceof Mapping
-                  && entry.value() instanceof Mapping;
-          sections.put(
-              name,
-              bothMappings && previous != null && !name.startsWith("x-")
-                  ? new Entry(
-                      entry.key(),
-                      combineSection((Mapping) previous.value(), (Mapping) entry.value()))
-                  : entry);
-        });
+    sections.putAll(combined.entries());
     return new Mapping(second.position(), sections);
   }
 

@@ -3,12 +3,14 @@ package dev.skep.manifests.composespec;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.input.Environment;
+import dev.skep.manifests.input.Source;
 import dev.skep.manifests.interpolate.Interpolation;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.yaml.YamlReader;
+import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /** Handles the top-level {@code name} key, with which a Compose file declares its stack name. */
@@ -24,26 +26,19 @@ public final class StackName {
   /**
    * Returns the stack name that a file declares, or empty if it declares none or cannot be parsed.
    *
-   * @param variables returns the value of a variable, or empty if it is not set
+   * @param variables the variables to interpolate
    */
-  public static Optional<String> find(
-      String file, String text, Function<String, Optional<String>> variables) {
-    if (!text.contains(KEY) || !CANDIDATE.matcher(text).find()) {
+  public static Optional<String> find(Source file, Environment variables) {
+    if (!file.text().contains(KEY) || !CANDIDATE.matcher(file.text()).find()) {
       return Optional.empty();
     }
     Problems ignored = new Problems();
+    Interpolation interpolation = new Interpolation(Dialect.COMPOSE_SPEC, ignored);
     return new YamlReader(ignored)
-        .readWithOverrides(file, text)
+        .readWithOverrides(file.name(), file.text())
         .flatMap(document -> document.mapping().get(KEY))
         .filter(name -> name instanceof Scalar)
-        .map(name -> {
-          Mapping nameOnly = Mapping.empty(name.position()).with(KEY, name);
-          return new Interpolation(variables, Dialect.COMPOSE_SPEC, ignored)
-              .apply(nameOnly)
-              .get(KEY)
-              .orElse(name);
-        })
-        .map(name -> ((Scalar) name).text());
+        .map(name -> interpolation.apply(Tree.of(Map.of(KEY, name)), variables).text(KEY));
   }
 
   /**
@@ -51,12 +46,11 @@ public final class StackName {
    * two differ.
    */
   public static Mapping withStackName(Mapping file, String stack, Problems problems) {
-    Optional<Tree> name = file.get(KEY);
-    if (name.orElse(null) instanceof Scalar declared && !declared.text().equals(stack)) {
+    if (file.get(KEY).orElse(null) instanceof Scalar declared && !declared.text().equals(stack)) {
       problems.warning(
           declared.position(),
           "'name' is ignored because the stack name " + stack + " was specified");
     }
-    return name.isPresent() ? file.with(KEY, Scalar.text(name.get().position(), stack)) : file;
+    return file.mapValue(KEY, name -> Scalar.text(name.position(), stack));
   }
 }

@@ -19,7 +19,7 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.manifests.docker.DeclaredResource;
 import dev.skep.manifests.docker.Namespace;
 import dev.skep.manifests.docker.StackRequests;
-import dev.skep.manifests.normalize.FileContext.FileAccess;
+import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.tree.Problems;
@@ -63,7 +63,7 @@ public final class StackConverter {
       String stack,
       Mapping file,
       String manifest,
-      FileAccess files,
+      ReferencedFiles files,
       Dialect dialect,
       Problems problems) {
     Namespace namespace = new Namespace(stack);

@@ -3,7 +3,7 @@ package dev.skep.manifests.docker;
 import dev.skep.api.Bytes;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
-import dev.skep.manifests.normalize.FileContext.FileAccess;
+import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.values.InvalidValueException;
 import java.util.ArrayList;
@@ -28,7 +28,7 @@ record PayloadBodies(
     String title,
     String idPrefix,
     Fields declared,
-    FileAccess files,
+    ReferencedFiles files,
     Set<String> used) {
   /** Swarm's default file mode, 0444 (world-readable). */
   private static final long DEFAULT_MODE = 292;
@@ -41,12 +41,12 @@ record PayloadBodies(
    */
   private static final int MAX_BYTES = 1_024_001;
 
-  static PayloadBodies secrets(Namespace namespace, Fields declared, FileAccess files) {
+  static PayloadBodies secrets(Namespace namespace, Fields declared, ReferencedFiles files) {
     return new PayloadBodies(
         namespace, "secret", "Secret", "SEC-", declared, files, new HashSet<>());
   }
 
-  static PayloadBodies configs(Namespace namespace, Fields declared, FileAccess files) {
+  static PayloadBodies configs(Namespace namespace, Fields declared, ReferencedFiles files) {
     return new PayloadBodies(
         namespace, "config", "Config", "CFG-", declared, files, new HashSet<>());
   }

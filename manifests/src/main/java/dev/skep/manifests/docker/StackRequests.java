@@ -3,7 +3,7 @@ package dev.skep.manifests.docker;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Sequence;
-import dev.skep.manifests.normalize.FileContext.FileAccess;
+import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.tree.Problems;
@@ -43,7 +43,11 @@ public record StackRequests(
    * @param problems collects errors; the result must not be used if there are any
    */
   public static StackRequests of(
-      Namespace namespace, Mapping file, FileAccess files, Dialect dialect, Problems problems) {
+      Namespace namespace,
+      Mapping file,
+      ReferencedFiles files,
+      Dialect dialect,
+      Problems problems) {
     Fields all = new Fields(file, problems);
     NetworkBodies networks = new NetworkBodies(namespace, all.within("networks"), dialect);
     PayloadBodies secrets = PayloadBodies.secrets(namespace, all.within("secrets"), files);

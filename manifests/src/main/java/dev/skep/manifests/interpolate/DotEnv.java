@@ -1,12 +1,12 @@
 package dev.skep.manifests.interpolate;
 
+import dev.skep.manifests.input.Environment;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.values.InvalidValueException;
 import java.util.LinkedHashMap;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -40,15 +40,14 @@ public final class DotEnv {
   private static final Pattern AFTER_QUOTE = Pattern.compile("[ \\t]*(?:#[^\\n]*)?(?:\\n|$)");
 
   private final String text;
-  private final Function<String, Optional<String>> environment;
+  private final Environment environment;
   private final Consumer<String> warnings;
   private final SequencedMap<String, String> variables = new LinkedHashMap<>();
   private long characters = 0;
   private int offset = 0;
   private int line = 1;
 
-  private DotEnv(
-      String text, Function<String, Optional<String>> environment, Consumer<String> warnings) {
+  private DotEnv(String text, Environment environment, Consumer<String> warnings) {
     this.text = text;
     this.environment = environment;
     this.warnings = warnings;
@@ -64,7 +63,7 @@ public final class DotEnv {
    *     never a value
    */
   public static SequencedMap<String, String> parse(
-      String text, Function<String, Optional<String>> environment, Consumer<String> warnings)
+      String text, Environment environment, Consumer<String> warnings)
       throws InvalidValueException {
     String lines = text.startsWith("\uFEFF") ? text.substring(1) : text;
     DotEnv file = new DotEnv(lines.replace("\r\n", "\n"), environment, warnings);
@@ -106,7 +105,7 @@ public final class DotEnv {
     }
     offset = name.end();
     if (name.group(2) == null) {
-      environment.apply(name.group(1)).ifPresent(value -> variables.put(name.group(1), value));
+      environment.lookup(name.group(1)).ifPresent(value -> variables.put(name.group(1), value));
     } else {
       String value = value();
       characters += value.length();
@@ -192,7 +191,7 @@ public final class DotEnv {
     try {
       return Template.substitute(
           value,
-          name -> Optional.ofNullable(variables.get(name)).or(() -> environment.apply(name)),
+          name -> Optional.ofNullable(variables.get(name)).or(() -> environment.lookup(name)),
           Dialect.COMPOSE_SPEC,
           MAX_CHARACTERS - characters,
           name ->

@@ -1,18 +1,17 @@
 package dev.skep.manifests.interpolate;
 
 import dev.skep.api.wire.json.Mapping;
-import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Scalar.Type;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.input.Environment;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 
 /** Interpolates variables into the values of a Compose file. */
 public final class Interpolation {
@@ -29,57 +28,31 @@ public final class Interpolation {
   private static final Set<String> SECTIONS =
       Set.of("services", "networks", "volumes", "secrets", "configs", "name", "include");
 
-  private final Function<String, Optional<String>> variables;
   private final Dialect dialect;
   private final Problems problems;
-  private final CharacterCounter counter;
 
-  /**
-   * Tracks the total length of the interpolated values. The counter is shared across files, even if
-   * they use different variables.
-   */
-  private static final class CharacterCounter {
-    private long characters = 0;
-  }
+  /** The total length of the values interpolated so far, in all files. */
+  private long characters = 0;
 
   /**
    * Creates an interpolator for the files of one stack.
    *
-   * @param variables returns the value of a variable, or empty if it is not set
    * @param dialect the dialect; strict mode also interpolates extension fields
    * @param problems collects errors, and warnings about unset variables
    */
-  public Interpolation(
-      Function<String, Optional<String>> variables, Dialect dialect, Problems problems) {
-    this(variables, dialect, problems, new CharacterCounter());
-  }
-
-  private Interpolation(
-      Function<String, Optional<String>> variables,
-      Dialect dialect,
-      Problems problems,
-      CharacterCounter counter) {
-    this.variables = variables;
+  public Interpolation(Dialect dialect, Problems problems) {
     this.dialect = dialect;
     this.problems = problems;
-    this.counter = counter;
-  }
-
-  /** Returns a copy that uses different variables but shares the size limit. */
-  public Interpolation withVariables(Function<String, Optional<String>> newVariables) {
-    return new Interpolation(newVariables, dialect, problems, counter);
   }
 
   /**
    * Returns the file with its variables interpolated. A value that cannot be interpolated is left
    * unchanged.
    */
-  public Mapping apply(Mapping file) {
-    if (!dialect.hasSpecInterpolation()) {
-      return transformSections(file, true, (text, path) -> apply(text, path, Set.of()));
-    }
-    Set<Position> builds = buildPositions(file);
-    return transformSections(file, false, (text, path) -> apply(text, path, builds));
+  public Mapping apply(Mapping file, Environment variables) {
+    boolean strict = !dialect.hasSpecInterpolation();
+    Set<Position> builds = strict ? Set.of() : buildPositions(file);
+    return transformSections(file, strict, (text, path) -> apply(text, path, variables, builds));
   }
 
   /**
@@ -88,12 +61,8 @@ public final class Interpolation {
    */
   private static Set<Position> buildPositions(Mapping file) {
     Set<Position> found = new HashSet<>();
-    if (file.at("services") instanceof Mapping services) {
-      for (Entry service : services.entries().values()) {
-        if (service.value() instanceof Mapping keys) {
-          keys.get("build").ifPresent(build -> addScalarPositions(build, found));
-        }
-      }
+    for (Tree service : file.at("services").fields().values()) {
+      addScalarPositions(service.at("build"), found);
     }
     return found;
   }
@@ -128,16 +97,10 @@ public final class Interpolation {
 
   private static Mapping transformSections(
       Mapping file, boolean all, ScalarTransformer transformer) {
-    Mapping result = file;
-    for (String section : file.entries().keySet()) {
-      if (all || SECTIONS.contains(section)) {
-        Tree value = file.get(section).orElseThrow();
-        result =
-            result.with(
-                section, transformTree(value, CastPaths.root().descend(section), transformer));
-      }
-    }
-    return result;
+    return file.mapValues((section, value) ->
+        all || SECTIONS.contains(section)
+            ? transformTree(value, CastPaths.root().descend(section), transformer)
+            : value);
   }
 
   private static Tree transformTree(
@@ -155,7 +118,8 @@ public final class Interpolation {
     };
   }
 
-  private Scalar apply(Scalar scalar, Optional<CastPaths> path, Set<Position> builds) {
+  private Scalar apply(
+      Scalar scalar, Optional<CastPaths> path, Environment variables, Set<Position> builds) {
     String before = scalar.text();
     String after;
     try {
@@ -164,7 +128,7 @@ public final class Interpolation {
               before,
               variables,
               dialect,
-              MAX_CHARACTERS - counter.characters,
+              MAX_CHARACTERS - characters,
               name -> warnUnset(scalar, name));
     } catch (Template.InterpolationException e) {
       if (builds.contains(scalar.position())) {
@@ -177,7 +141,7 @@ public final class Interpolation {
     if (after.equals(before)) {
       return scalar;
     }
-    counter.characters += after.length();
+    characters += after.length();
     return path.flatMap(CastPaths::cast)
         .filter(cast -> !dialect.hasSpecInterpolation() || cast != Cast.FILE_MODE)
         .map(cast -> cast(scalar, after, cast))

@@ -1,9 +1,9 @@
 package dev.skep.manifests.interpolate;
 
+import dev.skep.manifests.input.Environment;
 import dev.skep.manifests.tree.Dialect;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Interpolates the variables in a single string. */
@@ -12,7 +12,7 @@ public final class Template {
   private static final int MAX_DEPTH = 10;
 
   private final String text;
-  private final Function<String, Optional<String>> variables;
+  private final Environment variables;
   private final Dialect dialect;
   private final long maxLength;
   private final Consumer<String> onUnset;
@@ -23,7 +23,7 @@ public final class Template {
 
   private Template(
       String text,
-      Function<String, Optional<String>> variables,
+      Environment variables,
       Dialect dialect,
       long maxLength,
       Consumer<String> onUnset,
@@ -48,11 +48,7 @@ public final class Template {
    *     variable
    */
   static String substitute(
-      String text,
-      Function<String, Optional<String>> variables,
-      Dialect dialect,
-      long maxLength,
-      Consumer<String> onUnset)
+      String text, Environment variables, Dialect dialect, long maxLength, Consumer<String> onUnset)
       throws InterpolationException {
     return text.indexOf('$') < 0
         ? text
@@ -123,7 +119,7 @@ public final class Template {
    * variables.
    */
   private String value(NestedExpression nested) throws InterpolationException {
-    Optional<String> value = variables.apply(nested.name());
+    Optional<String> value = variables.lookup(nested.name());
     boolean isSet =
         nested.operator().startsWith(":")
             ? value.isPresent() && !value.get().isEmpty()
@@ -199,7 +195,7 @@ public final class Template {
     if (offset >= 0) {
       return required(lookup(expression, offset), expression, offset, offset + 1);
     }
-    Optional<String> value = variables.apply(expression);
+    Optional<String> value = variables.lookup(expression);
     if (value.isEmpty()) {
       onUnset.accept(expression);
     }
@@ -207,7 +203,7 @@ public final class Template {
   }
 
   private Optional<String> lookup(String expression, int endOfName) {
-    return variables.apply(expression.substring(0, endOfName));
+    return variables.lookup(expression.substring(0, endOfName));
   }
 
   private static String required(

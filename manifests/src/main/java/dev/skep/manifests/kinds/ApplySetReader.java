@@ -12,13 +12,13 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
-import dev.skep.manifests.Environment;
-import dev.skep.manifests.InputRecorder;
 import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
-import dev.skep.manifests.ReferencedFiles;
-import dev.skep.manifests.Source;
-import dev.skep.manifests.normalize.FileContext;
+import dev.skep.manifests.input.Environment;
+import dev.skep.manifests.input.FileContext;
+import dev.skep.manifests.input.InputRecorder;
+import dev.skep.manifests.input.ReferencedFiles;
+import dev.skep.manifests.input.Source;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.KindValidator;
@@ -225,7 +225,7 @@ public final class ApplySetReader {
         schemaProblems);
     problems.addAll(schemaProblems.inSourceOrder(List.of(file.name())));
     if (!schemaProblems.hasErrors()) {
-      FileContext context = new FileContext(file.directory(), recorder::lookup, recorder::read);
+      FileContext context = new FileContext(file.directory(), recorder, recorder);
       Document document = new Document(kind, file, new Fields(tree, problems), context);
       register(kind, document.name(), document.namePosition());
       conversion.accept(document);

@@ -2,7 +2,7 @@ package dev.skep.manifests.kinds;
 
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
-import dev.skep.manifests.normalize.FileContext;
+import dev.skep.manifests.input.FileContext;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.tree.Problems;
 import java.util.Map;

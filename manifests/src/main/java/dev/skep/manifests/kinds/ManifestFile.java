@@ -1,6 +1,7 @@
 package dev.skep.manifests.kinds;
 
-import dev.skep.manifests.Source;
+import dev.skep.manifests.input.Source;
+import dev.skep.manifests.input.UnixPath;
 
 /**
  * A file in an apply set.
@@ -17,8 +18,7 @@ import dev.skep.manifests.Source;
 public record ManifestFile(String name, String text, String path, boolean explicit) {
   /** Returns the directory that contains the file. */
   String directory() {
-    int end = path.lastIndexOf('/');
-    return end <= 0 ? "/" : path.substring(0, end);
+    return UnixPath.parent(path);
   }
 
   /** Returns the name and content of the file as a {@link Source}. */

@@ -98,7 +98,7 @@ record ObjectDocuments(ReadScope scope) {
     return switch (contentKey) {
       case "file" -> file(document, text);
       case "environment" -> {
-        Optional<String> value = document.context().variables().apply(text);
+        Optional<String> value = document.context().variables().lookup(text);
         if (value.isEmpty()) {
           spec.reject(contentKey, "environment variable " + text + " is not set");
         }

@@ -6,15 +6,16 @@ import dev.skep.api.value.NameRules;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
-import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
-import dev.skep.manifests.InputRecorder;
 import dev.skep.manifests.ManifestReader;
 import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
-import dev.skep.manifests.Source;
-import dev.skep.manifests.normalize.FileContext.FileAccess;
+import dev.skep.manifests.input.InputFile;
+import dev.skep.manifests.input.InputRecorder;
+import dev.skep.manifests.input.ReferencedFiles;
+import dev.skep.manifests.input.Source;
+import dev.skep.manifests.input.UnixPath;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.values.InvalidValueException;
 import java.util.ArrayList;
@@ -65,6 +66,13 @@ final class StackCollector {
   private record ComposeDocument(ManifestFile file, Mapping document, boolean onlyDocument) {
     Source source() {
       return file.source();
+    }
+
+    /**
+     * Returns the parsed document if the file has others, which prevents parsing its text again.
+     */
+    InputFile input() {
+      return onlyDocument ? source() : new InputFile.Parsed(document);
     }
   }
 
@@ -143,12 +151,10 @@ final class StackCollector {
     } else if (files.isPresent()) {
       readFiles(document, files.get());
     } else {
-      accept(
-          ManifestReader.readDocuments(
-              List.of(document.spec().mapping()),
-              recorder::lookup,
-              recorder::read,
-              options.forStack(document.name(), document.file().directory())));
+      readStack(
+          document.name(),
+          document.file().directory(),
+          List.of(new InputFile.Parsed(document.spec().mapping())));
     }
   }
 
@@ -161,7 +167,7 @@ final class StackCollector {
    * as a separate stack.
    */
   private String include(Document document, Tree name) {
-    String path = document.context().absolute(((Scalar) name).text());
+    String path = document.context().absolute(name.text());
     includedPaths.add(path);
     return path;
   }
@@ -176,22 +182,17 @@ final class StackCollector {
     List<Source> sources = new ArrayList<>();
     String directory = file.directory();
     for (Tree name : names) {
-      String text = ((Scalar) name).text();
+      String text = name.text();
       String path = include(document, name);
       if (sources.isEmpty()) {
-        directory = path.substring(0, Math.max(1, path.lastIndexOf('/')));
+        directory = UnixPath.parent(path);
       }
       load(document.context().files(), path, displayName(file.name(), text, path), name.position())
           .ifPresent(sources::add);
     }
     if (sources.size() == names.size()) {
       included.addAll(sources);
-      accept(
-          ManifestReader.read(
-              sources,
-              recorder::lookup,
-              recorder::read,
-              options.forStack(document.name(), directory)));
+      readStack(document.name(), directory, sources);
     }
   }
 
@@ -205,7 +206,7 @@ final class StackCollector {
     return relative ? referrer.substring(0, slash + 1) + declared : path;
   }
 
-  private Optional<Source> load(FileAccess files, String path, String name, Position at) {
+  private Optional<Source> load(ReferencedFiles files, String path, String name, Position at) {
     try {
       Bytes content = files.read("the file", path, MAX_BYTES);
       return Optional.of(Source.decode(name, content.toArray()));
@@ -215,7 +216,9 @@ final class StackCollector {
     }
   }
 
-  private void accept(ReadResult reading) {
+  private void readStack(String name, String directory, List<? extends InputFile> files) {
+    ReadResult reading =
+        ManifestReader.read(files, recorder, recorder, options.forStack(name, directory));
     problems.addAll(reading.problems());
     if (reading instanceof ReadResult.Accepted accepted) {
       stacks.add(accepted.stack());
@@ -241,7 +244,7 @@ final class StackCollector {
    */
   private String nameOf(List<ComposeDocument> files) {
     return ManifestReader.findStackName(
-            files.stream().map(ComposeDocument::source).toList(), recorder::lookup)
+            files.stream().map(ComposeDocument::source).toList(), recorder)
         .orElseGet(() -> DefaultStackName.of(files.getFirst().file().directory()));
   }
 
@@ -292,21 +295,9 @@ final class StackCollector {
       stacks.add(emptyStack(name));
       return;
     }
-    ReadOptions stackOptions = options.forStack(name, files.getFirst().file().directory());
-    boolean onlyDocument = files.stream().allMatch(ComposeDocument::onlyDocument);
-    accept(
-        onlyDocument
-            ? ManifestReader.read(
-                files.stream().map(ComposeDocument::source).toList(),
-                recorder::lookup,
-                recorder::read,
-                stackOptions)
-            // The file also contains other documents, so its text cannot be parsed again as a
-            // whole.
-            : ManifestReader.readDocuments(
-                files.stream().map(ComposeDocument::document).toList(),
-                recorder::lookup,
-                recorder::read,
-                stackOptions));
+    readStack(
+        name,
+        files.getFirst().file().directory(),
+        files.stream().map(ComposeDocument::input).toList());
   }
 }

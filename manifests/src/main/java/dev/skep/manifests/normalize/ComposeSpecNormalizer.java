@@ -5,6 +5,7 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
+import dev.skep.manifests.input.FileContext;
 import dev.skep.manifests.tree.Problems;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -68,7 +69,7 @@ final class ComposeSpecNormalizer {
     if (source.equals("content")) {
       return Optional.of(Bytes.utf8(value.text()));
     }
-    return context.variables().apply(value.text()).map(Bytes::utf8);
+    return context.variables().lookup(value.text()).map(Bytes::utf8);
   }
 
   /**

@@ -7,6 +7,7 @@ import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Scalar.Type;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.input.FileContext;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.values.ByteSize;
 import dev.skep.manifests.values.FileMode;

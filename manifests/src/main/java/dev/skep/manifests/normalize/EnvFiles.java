@@ -6,6 +6,7 @@ import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.input.FileContext;
 import dev.skep.manifests.interpolate.DotEnv;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
@@ -129,7 +130,7 @@ record EnvFiles(FileContext context, Dialect dialect, Problems problems) {
           name ->
               Optional.ofNullable(earlier.get(name))
                   .map(entry -> ((Scalar) entry.value()).text())
-                  .or(() -> context.variables().apply(name)),
+                  .or(() -> context.variables().lookup(name)),
           warnings);
     }
     EnvFile file = dialect.decodesLikeDockerCli() ? EnvFile.parse(text) : parseLeniently(text);
@@ -142,7 +143,7 @@ record EnvFiles(FileContext context, Dialect dialect, Problems problems) {
     for (EnvFile.Line line : file.lines()) {
       line.value()
           .filter(value -> !dialect.decodesLikeDockerCli() || !value.isEmpty())
-          .or(() -> context.variables().apply(line.name()))
+          .or(() -> context.variables().lookup(line.name()))
           .or(line::value)
           .ifPresent(value -> values.put(line.name(), value));
     }

@@ -3,7 +3,7 @@ package dev.skep.manifests.normalize;
 import dev.skep.api.Bytes;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Scalar;
-import dev.skep.manifests.normalize.FileContext.FileAccess;
+import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.values.InvalidValueException;
 import java.io.IOException;
 import java.util.Arrays;
@@ -16,14 +16,14 @@ import java.util.Optional;
  * content is assigned a synthetic path, so later stages deal only with files, and the stored
  * manifest can reference the content without including it.
  */
-public final class InlineFiles implements FileAccess {
+public final class InlineFiles implements ReferencedFiles {
   /**
    * Maximum total number of bytes to read from files for one stack. Repeated reads count each time,
    * because many services can reference the same large file.
    */
   private static final long MAX_BYTES = 128L * 1024 * 1024;
 
-  private final FileAccess files;
+  private final ReferencedFiles files;
   private long bytesRead = 0;
   private final Map<String, Bytes> inline = new HashMap<>();
   private final Map<String, String> missing = new HashMap<>();
@@ -35,7 +35,7 @@ public final class InlineFiles implements FileAccess {
   /**
    * Creates an instance that falls back to the given files for paths that have no inline content.
    */
-  public InlineFiles(FileAccess files) {
+  public InlineFiles(ReferencedFiles files) {
     this.files = files;
   }
 

@@ -5,6 +5,7 @@ import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.input.FileContext;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import java.util.ArrayList;
@@ -72,7 +73,7 @@ final class ServiceEnvironment {
     return inherits
         ? context
             .variables()
-            .apply(name)
+            .lookup(name)
             .map(text -> Scalar.text(value.position(), text))
             .orElse(value)
         : value;

@@ -5,6 +5,7 @@ import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.input.FileContext;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.values.CommandLine;

@@ -7,16 +7,18 @@ import dev.skep.api.validation.rules.ServiceRules;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Set;
 
 /** Checks a stack against the features and rules of the cluster. */
 public final class SupportCheck {
+  /** The only template driver that Swarm supports. */
+  private static final String TEMPLATE_DRIVER = "golang";
+
   private final Mapping file;
-  private final UnsupportedFeatures unsupported;
   private final Dialect dialect;
   private final Problems problems;
   private final PortClaims<PortOwner> ports = new PortClaims<>();
@@ -24,10 +26,9 @@ public final class SupportCheck {
   /** The service that publishes a port, used to report port conflicts. */
   private record PortOwner(String name, SourceLocator locator) {}
 
-  private SupportCheck(Mapping file, Set<Feature> available, Dialect dialect, Problems problems) {
+  private SupportCheck(Mapping file, Dialect dialect, Problems problems) {
     this.dialect = dialect;
     this.file = file;
-    unsupported = new UnsupportedFeatures(available, problems);
     this.problems = problems;
   }
 
@@ -37,18 +38,17 @@ public final class SupportCheck {
    *
    * @param file the file in long syntax
    * @param stack the stack that the file was converted to
-   * @param available the features that the cluster supports
+   * @param features whether to reject features that the cluster does not support
    * @param dialect determines whether the file is read according to the Compose Specification and
    *     checked against the manager's validation rules. If not, only the Docker CLI's warnings
    *     apply.
    */
   public static void check(
-      Mapping file,
-      DesiredStack stack,
-      Set<Feature> available,
-      Dialect dialect,
-      Problems problems) {
-    new SupportCheck(file, available, dialect, problems).check(stack);
+      Mapping file, DesiredStack stack, FeatureCheck features, Dialect dialect, Problems problems) {
+    if (features == FeatureCheck.ENABLED) {
+      new UnsupportedFeatures(problems).check(file);
+    }
+    new SupportCheck(file, dialect, problems).check(stack);
   }
 
   private void check(DesiredStack stack) {
@@ -58,18 +58,18 @@ public final class SupportCheck {
                 entry.key(),
                 "'x-skep' is not supported at the top level of a file in this version; set it on"
                     + " each service that it applies to"));
-    unsupported.checkDeclarations(file);
+    file.at("secrets").fields().values().forEach(this::checkTemplateDriver);
+    file.at("configs").fields().values().forEach(this::checkTemplateDriver);
     ComposeSpecKeys.check(file, dialect, problems);
     if (dialect.appliesAllKeys()) {
       StackRules.check(stack, file, problems);
     }
     Map<String, ServiceSpec> converted = new HashMap<>();
     stack.services().forEach(spec -> converted.put(spec.name(), spec));
-    services()
+    file.mappingOrEmpty("services")
         .entries()
         .forEach((name, entry) -> {
           Mapping service = (Mapping) entry.value();
-          unsupported.checkService(service);
           if (dialect.appliesAllKeys()) {
             IgnoredKeys.warnAboutRestart(service, problems);
             SyntaxChecks.check(service, problems);
@@ -118,7 +118,12 @@ public final class SupportCheck {
     return port.service().locator().positionOf("endpoint.ports[" + port.index() + "].published");
   }
 
-  private Mapping services() {
-    return file.mappingOrEmpty("services");
+  private void checkTemplateDriver(Tree payload) {
+    Tree driver = payload.at("template_driver");
+    if (driver.isPresent() && !driver.text().equals(TEMPLATE_DRIVER)) {
+      problems.error(
+          driver.position(),
+          "unknown template driver '" + driver.text() + "'; use " + TEMPLATE_DRIVER);
+    }
   }
 }

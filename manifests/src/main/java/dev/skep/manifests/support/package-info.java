@@ -3,8 +3,8 @@
  *
  * <p>No setting is dropped silently. A feature that the cluster does not support yet is rejected
  * with its position and a workaround. A key that cannot apply to any stack produces a warning, as
- * in the Docker CLI. To enable a new feature, add it to {@link
- * dev.skep.manifests.support.Feature#AVAILABLE}; no other stage has to change.
+ * in the Docker CLI. To enable a new feature, remove its check from {@link
+ * dev.skep.manifests.support.UnsupportedFeatures}; no other stage has to change.
  */
 @NullMarked
 package dev.skep.manifests.support;

@@ -12,15 +12,15 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.Dependency.Condition;
 import dev.skep.api.model.TaskSpec;
-import dev.skep.manifests.Environment;
-import dev.skep.manifests.Inputs;
 import dev.skep.manifests.ManifestReader;
 import dev.skep.manifests.NormalizeResult;
 import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
-import dev.skep.manifests.Source;
 import dev.skep.manifests.TestManifests;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.input.Environment;
+import dev.skep.manifests.input.Inputs;
+import dev.skep.manifests.input.Source;
+import dev.skep.manifests.support.FeatureCheck;
 import dev.skep.manifests.tree.Dialect;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -46,7 +46,7 @@ class ComposeSpecTest {
       sources.add(new Source(i == 0 ? "f.yml" : "g.yml", texts[i]));
     }
     return ManifestReader.read(
-        sources, inputs, inputs, new ReadOptions("s", "/w", Feature.ALL, mode, profiles));
+        sources, inputs, inputs, new ReadOptions("s", "/w", FeatureCheck.SKIPPED, mode, profiles));
   }
 
   private static DesiredStack stack(String... texts) {
@@ -621,7 +621,7 @@ class ComposeSpecTest {
             """,
             Map.of("PASSWORD", "hunter2-variable", "PART", "hunter2-part"),
             Map.of("/w/key", "hunter2-file"),
-            Feature.ALL);
+            FeatureCheck.SKIPPED);
     assertThat(TestManifests.stack(result).manifest())
         .doesNotContain("hunter2")
         .contains("(content of the config c)")

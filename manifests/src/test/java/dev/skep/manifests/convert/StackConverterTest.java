@@ -21,7 +21,7 @@ import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
 import dev.skep.manifests.TestManifests;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.support.FeatureCheck;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -308,7 +308,7 @@ class StackConverterTest {
                 """,
                 Map.of(),
                 Map.of("/w/own.txt", "pass", "/etc/c", "conf"),
-                Feature.ALL));
+                FeatureCheck.SKIPPED));
     assertThat(stack.secrets())
         .containsExactly(
             new DesiredPayload(
@@ -393,7 +393,7 @@ class StackConverterTest {
     assertThat(
             TestManifests.errors(
                 TestManifests.readWith(
-                    text, Map.of(), Map.of("/big", "x".repeat(512_000)), Feature.ALL)))
+                    text, Map.of(), Map.of("/big", "x".repeat(512_000)), FeatureCheck.SKIPPED)))
         .containsExactly(
             "3:15 the content is too large; a secret must be smaller than 512000 bytes",
             "4:16 the file /gone does not exist",
@@ -411,7 +411,7 @@ class StackConverterTest {
         """;
     assertThat(
             TestManifests.errors(
-                TestManifests.readWith(text, Map.of(), Map.of("/empty", ""), Feature.ALL)))
+                TestManifests.readWith(text, Map.of(), Map.of("/empty", ""), FeatureCheck.SKIPPED)))
         .isEmpty();
   }
 
@@ -425,14 +425,14 @@ class StackConverterTest {
     DesiredStack stack =
         TestManifests.stack(
             TestManifests.readWith(
-                text.formatted("golang"), Map.of(), Map.of("/w/c", "x"), Feature.AVAILABLE));
+                text.formatted("golang"), Map.of(), Map.of("/w/c", "x"), FeatureCheck.ENABLED));
     assertThat(stack.services().getFirst().task().container().configs())
         .extracting(FileReference::isTemplate)
         .containsExactly(true, false);
     assertThat(
             TestManifests.errors(
                 TestManifests.readWith(
-                    text.formatted("jinja"), Map.of(), Map.of("/w/c", "x"), Feature.AVAILABLE)))
+                    text.formatted("jinja"), Map.of(), Map.of("/w/c", "x"), FeatureCheck.ENABLED)))
         .containsExactly("2:44 unknown template driver 'jinja'; use golang");
   }
 }

@@ -3,13 +3,13 @@ package dev.skep.manifests.interpolate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.wire.json.Mapping;
+import dev.skep.manifests.input.Environment;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.yaml.YamlReader;
 import dev.skep.manifests.yaml.YamlWriter;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,9 +23,7 @@ class InterpolationTest {
   private String interpolate(String text) {
     Mapping file = new YamlReader(problems).read("f.yml", text).orElseThrow();
     Mapping result =
-        new Interpolation(
-                name -> Optional.ofNullable(VARIABLES.get(name)), Dialect.COMPOSE_SPEC, problems)
-            .apply(file);
+        new Interpolation(Dialect.COMPOSE_SPEC, problems).apply(file, Environment.of(VARIABLES));
     return YamlWriter.write(result);
   }
 

@@ -3,10 +3,10 @@ package dev.skep.manifests.kinds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import dev.skep.manifests.Inputs;
 import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.input.Inputs;
+import dev.skep.manifests.support.FeatureCheck;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -89,7 +89,7 @@ class ApplySetFuzzTest {
 
   private static ReadResult read(ManifestFile file) {
     return ApplySetReader.read(
-        List.of(file), Inputs.none(), Inputs.none(), new ReadOptions("", "", Feature.ALL));
+        List.of(file), Inputs.none(), Inputs.none(), new ReadOptions("", "", FeatureCheck.SKIPPED));
   }
 
   private static String mutate(Random random) {

@@ -13,10 +13,10 @@ import dev.skep.api.intent.Problem;
 import dev.skep.api.model.Node;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.Tree;
-import dev.skep.manifests.Inputs;
 import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.input.Inputs;
+import dev.skep.manifests.support.FeatureCheck;
 import dev.skep.schemas.Schemas;
 import java.time.Duration;
 import java.util.HashMap;
@@ -37,7 +37,7 @@ class ApplySetReaderTest {
     files.forEach((path, text) -> contents.put(path, Bytes.utf8(text)));
     Inputs inputs = new Inputs(Map.of("TOKEN", "t0ken", "IMAGE", "web:2"), contents);
     return ApplySetReader.read(
-        List.of(manifests), inputs, inputs, new ReadOptions("", "", Feature.ALL));
+        List.of(manifests), inputs, inputs, new ReadOptions("", "", FeatureCheck.SKIPPED));
   }
 
   private static DesiredObjects state(ReadResult result) {
@@ -251,7 +251,7 @@ class ApplySetReaderTest {
                 new ManifestFile("b.yml", "services: {b: {image: y}}", "/w/app/b.yml", true)),
             Inputs.none(),
             Inputs.none(),
-            new ReadOptions("", "", Feature.ALL));
+            new ReadOptions("", "", FeatureCheck.SKIPPED));
     assertThat(state(result).stacks())
         .singleElement()
         .satisfies(stack -> {
@@ -289,7 +289,7 @@ class ApplySetReaderTest {
                     "b.yml", "services: {a: {user: !reset null}}", "/w/app/b.yml", true)),
             Inputs.none(),
             Inputs.none(),
-            new ReadOptions("", "", Feature.ALL));
+            new ReadOptions("", "", FeatureCheck.SKIPPED));
     assertThat(state(result).stacks().getFirst().services().getFirst().task().container().user())
         .isEmpty();
   }
@@ -307,7 +307,10 @@ class ApplySetReaderTest {
     ReadResult first = read(Map.of("/git/s.yml", "services: {a: {image: '${IMAGE}'}}"), file);
     ReadResult second =
         ApplySetReader.read(
-            List.of(file), first.inputs(), first.inputs(), new ReadOptions("", "", Feature.ALL));
+            List.of(file),
+            first.inputs(),
+            first.inputs(),
+            new ReadOptions("", "", FeatureCheck.SKIPPED));
     assertThat(second).isEqualTo(first);
   }
 
@@ -483,7 +486,7 @@ class ApplySetReaderTest {
                 file("blog/stack.yml", "services: {blog: {image: blog, env_file: gone.env}}"),
                 file("blog/prometheus.yml", "global: {}")),
             none,
-            new ReadOptions("", "", Feature.ALL));
+            new ReadOptions("", "", FeatureCheck.SKIPPED));
     assertThat(problems(result)).isEmpty();
     DesiredObjects names = state(result);
     assertThat(names.secrets())
@@ -499,7 +502,7 @@ class ApplySetReaderTest {
         ApplySetReader.readNames(
             List.of(file("all.yml", HEADER + "Sekret\nmetadata: {name: key}\n")),
             new Inputs(Map.of(), Map.of()),
-            new ReadOptions("", "", Feature.ALL));
+            new ReadOptions("", "", FeatureCheck.SKIPPED));
     assertThat(problems(result)).hasSize(1);
   }
 }

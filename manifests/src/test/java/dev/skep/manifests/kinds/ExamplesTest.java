@@ -3,18 +3,17 @@ package dev.skep.manifests.kinds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.intent.Problem;
-import dev.skep.manifests.Environment;
 import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
-import dev.skep.manifests.ReferencedFiles;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.input.Environment;
+import dev.skep.manifests.input.ReferencedFiles;
+import dev.skep.manifests.support.FeatureCheck;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,7 +32,7 @@ class ExamplesTest {
     }
   }
 
-  private static ReadResult read(Path directory, Set<Feature> features) throws IOException {
+  private static ReadResult read(Path directory, FeatureCheck features) throws IOException {
     try (Stream<Path> files = Files.walk(directory)) {
       List<ManifestFile> manifests =
           files
@@ -61,14 +60,14 @@ class ExamplesTest {
   @ParameterizedTest
   @MethodSource("exampleDirectories")
   void exampleIsValidManifest(Path directory) throws IOException {
-    assertThat(read(directory, Feature.ALL)).isInstanceOf(ReadResult.Accepted.class);
+    assertThat(read(directory, FeatureCheck.SKIPPED)).isInstanceOf(ReadResult.Accepted.class);
   }
 
   @ParameterizedTest
   @MethodSource("exampleDirectories")
   void readmeMentionsUnsupportedFeatures(Path directory) throws IOException {
     String text = Files.readString(directory.resolve("README.md"));
-    ReadResult result = read(directory, Feature.AVAILABLE);
+    ReadResult result = read(directory, FeatureCheck.ENABLED);
     boolean rejected = result instanceof ReadResult.Rejected;
     assertThat(text.contains("It needs "))
         .as(
@@ -80,7 +79,7 @@ class ExamplesTest {
 
   @Test
   void allExamplesFormValidApplySet() throws IOException {
-    assertThat(read(EXAMPLES, Feature.ALL)).isInstanceOf(ReadResult.Accepted.class);
+    assertThat(read(EXAMPLES, FeatureCheck.SKIPPED)).isInstanceOf(ReadResult.Accepted.class);
   }
 
   @Test

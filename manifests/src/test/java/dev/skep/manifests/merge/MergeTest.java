@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
-import dev.skep.manifests.normalize.FileContext;
+import dev.skep.manifests.input.FileContext;
 import dev.skep.manifests.normalize.InlineFiles;
 import dev.skep.manifests.normalize.Normalizer;
 import dev.skep.manifests.tree.Dialect;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.wire.json.Mapping;
+import dev.skep.manifests.input.FileContext;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.yaml.YamlReader;

@@ -4,9 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.TestManifests;
-import java.util.EnumSet;
-import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,25 +19,19 @@ class SupportCheckTest {
     return "services:\n  a:\n    image: x\n    " + line + "\n  b: {image: x}\n" + DECLARATIONS;
   }
 
-  private static ReadResult readWithoutFeature(String text, Feature missing) {
-    Set<Feature> features = EnumSet.allOf(Feature.class);
-    features.remove(missing);
-    return TestManifests.readWith(text, Map.of(), Map.of("/w/t", "x"), features);
-  }
-
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "CLUSTER_VOLUMES | volumes: [{type: cluster, source: vv, target: /a}] | 4:22 volumes of type cluster",
-        "WINDOWS | credential_spec: {file: x} | 4:5 'credential_spec' applies only to Windows",
-        "WINDOWS | isolation: hyperv | 4:5 'isolation' applies only to Windows",
-        "ATTACHMENT_OPTIONS | networks: {n: {driver_opts: {a: b}}} | 4:20 driver options",
+        "volumes: [{type: cluster, source: vv, target: /a}] | 4:22 volumes of type cluster",
+        "credential_spec: {file: x} | 4:5 'credential_spec' applies only to Windows",
+        "isolation: hyperv | 4:5 'isolation' applies only to Windows",
+        "networks: {n: {driver_opts: {a: b}}} | 4:20 driver options",
       })
-  void rejectsServiceSettingThatRequiresMissingFeature(
-      Feature missing, String line, String problem) {
-    assertThat(TestManifests.errors(readWithoutFeature(service(line), missing)).getFirst())
+  void rejectsServiceSettingThatRequiresUnsupportedFeature(String line, String problem) {
+    assertThat(
+            TestManifests.errors(TestManifests.readWithAvailableFeatures(service(line))).getFirst())
         .contains(problem);
     assertThat(TestManifests.errors(TestManifests.read(service(line)))).isEmpty();
   }
@@ -50,17 +41,16 @@ class SupportCheckTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "SECRET_DRIVERS | secrets: {t: {driver: vault}} | secret drivers are not supported yet",
-        "IPAM_DRIVERS | networks: {t: {ipam: {driver: x}}} | IPAM drivers are not supported yet",
-        "CLUSTER_VOLUMES | volumes: {t: {x-cluster-spec: {}}} | cluster volumes are not supported"
-            + " yet",
+        "secrets: {t: {driver: vault}} | secret drivers are not supported yet",
+        "networks: {t: {ipam: {driver: x}}} | IPAM drivers are not supported yet",
+        "volumes: {t: {x-cluster-spec: {}}} | cluster volumes are not supported" + " yet",
       })
-  void rejectsDeclarationThatRequiresMissingFeature(Feature missing, String text, String problem) {
-    assertThat(TestManifests.errors(readWithoutFeature(text, missing)))
+  void rejectsDeclarationThatRequiresUnsupportedFeature(String text, String problem) {
+    assertThat(TestManifests.errors(TestManifests.readWithAvailableFeatures(text)))
         .singleElement()
         .asString()
         .contains(problem);
-    assertThat(TestManifests.errors(readWithoutFeature(text, Feature.WINDOWS))).isEmpty();
+    assertThat(TestManifests.errors(TestManifests.read(text))).isEmpty();
   }
 
   @ParameterizedTest

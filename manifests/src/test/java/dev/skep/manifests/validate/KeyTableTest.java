@@ -2,7 +2,6 @@ package dev.skep.manifests.validate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.manifests.support.Feature;
 import dev.skep.manifests.support.KeyHandling;
 import dev.skep.manifests.support.KeyHandling.Kind;
 import java.io.IOException;
@@ -28,16 +27,16 @@ class KeyTableTest {
   private static final Pattern ROW =
       Pattern.compile("\\| (`.*?`) \\| (supported|supported later|ignored|rejected) \\|.*");
 
-  /** Keys that are rejected until the given feature is available. */
-  private static final Map<String, Feature> REQUIRED_FEATURES =
-      Map.of(
-          "services.*.credential_spec", Feature.WINDOWS,
-          "services.*.isolation", Feature.WINDOWS,
-          "services.*.networks.*.driver_opts", Feature.ATTACHMENT_OPTIONS,
-          "networks.*.ipam.driver", Feature.IPAM_DRIVERS,
-          "volumes.*.x-cluster-spec", Feature.CLUSTER_VOLUMES,
-          "secrets.*.driver", Feature.SECRET_DRIVERS,
-          "secrets.*.driver_opts", Feature.SECRET_DRIVERS);
+  /** Keys that {@code UnsupportedFeatures} rejects. */
+  private static final List<String> UNSUPPORTED_FEATURES =
+      List.of(
+          "services.*.credential_spec",
+          "services.*.isolation",
+          "services.*.networks.*.driver_opts",
+          "networks.*.ipam.driver",
+          "volumes.*.x-cluster-spec",
+          "secrets.*.driver",
+          "secrets.*.driver_opts");
 
   private static Map<String, String> documented() throws IOException {
     Map<String, String> statuses = new TreeMap<>();
@@ -88,12 +87,11 @@ class KeyTableTest {
         return Optional.empty();
       }
     }
-    for (Map.Entry<String, Feature> required : REQUIRED_FEATURES.entrySet()) {
-      if (path.equals(required.getKey())) {
-        return Optional.of(
-            Feature.AVAILABLE.contains(required.getValue()) ? "supported" : "rejected");
+    for (String key : UNSUPPORTED_FEATURES) {
+      if (path.equals(key)) {
+        return Optional.of("rejected");
       }
-      if (path.startsWith(required.getKey() + ".")) {
+      if (path.startsWith(key + ".")) {
         return Optional.empty();
       }
     }

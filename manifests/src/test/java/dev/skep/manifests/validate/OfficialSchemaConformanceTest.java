@@ -208,8 +208,7 @@ class OfficialSchemaConformanceTest {
       new YamlReader(problems)
           .read(testCase.name(), testCase.source().text())
           .map(file ->
-              new Interpolation(testCase.inputs()::lookup, Dialect.DOCKER_STACK, problems)
-                  .apply(file))
+              new Interpolation(Dialect.DOCKER_STACK, problems).apply(file, testCase.inputs()))
           .filter(file -> file.get("version").isEmpty() || isString(file.get("version").get()))
           .filter(_ -> !problems.hasErrors())
           .ifPresent(file -> files.put(testCase.name(), file));

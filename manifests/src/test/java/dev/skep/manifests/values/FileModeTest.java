@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.TestManifests;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.support.FeatureCheck;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,7 +18,7 @@ class FileModeTest {
         "services:\n  a:\n    image: x\n    " + service + "\nconfigs: {c: {external: true}}",
         Map.of("MODE", "0755", "PLAIN", "755", "OWNER", "0400", "BAD", "rwx"),
         Map.of(),
-        Feature.ALL);
+        FeatureCheck.SKIPPED);
   }
 
   private static ContainerSpec container(ReadResult result) {

@@ -13,14 +13,14 @@ import dev.skep.api.intent.Problem;
 import dev.skep.api.util.Futures;
 import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.api.wire.rest.ChangeReport;
-import dev.skep.manifests.Inputs;
 import dev.skep.manifests.ManifestReader;
 import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
-import dev.skep.manifests.Source;
+import dev.skep.manifests.input.Inputs;
+import dev.skep.manifests.input.Source;
 import dev.skep.manifests.kinds.ApplySetReader;
 import dev.skep.manifests.kinds.ManifestFile;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.support.FeatureCheck;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.server.cluster.policy.PolicyProblems;
 import dev.skep.server.cluster.store.RequestLogins;
@@ -88,7 +88,7 @@ record ApplyOperation(
               .toList();
       ReadOptions options =
           new ReadOptions(
-              applyRequest.stack(), "", Feature.AVAILABLE, Dialect.COMPOSE_SPEC, profiles);
+              applyRequest.stack(), "", FeatureCheck.ENABLED, Dialect.COMPOSE_SPEC, profiles);
       return ApplySetReader.read(files, inputs, inputs, options);
     }
     List<Source> sources =
@@ -96,7 +96,7 @@ record ApplyOperation(
     Dialect mode = applyRequest.strict() ? Dialect.DOCKER_STACK : Dialect.COMPOSE_SPEC;
     ReadOptions options =
         new ReadOptions(
-            change.stack(), applyRequest.directory(), Feature.AVAILABLE, mode, profiles);
+            change.stack(), applyRequest.directory(), FeatureCheck.ENABLED, mode, profiles);
     return ManifestReader.read(sources, inputs, inputs, options);
   }
 

@@ -13,9 +13,9 @@ import dev.skep.cli.command.manifest.ProblemFormatter;
 import dev.skep.manifests.ManifestReader;
 import dev.skep.manifests.NormalizeResult;
 import dev.skep.manifests.ReadOptions;
-import dev.skep.manifests.ReferencedFiles;
+import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.normalize.PrintedForm;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.support.FeatureCheck;
 import dev.skep.manifests.yaml.YamlWriter;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -81,7 +81,7 @@ public final class ConfigCommand extends CommandGroup implements Callable<Intege
     }
     ManifestFiles.LoadedStack loaded =
         manifest.load(invocation(), format == Format.DOCKER_API ? "" : PLACEHOLDER_STACK_NAME);
-    ReadOptions options = parseOptions.toReadOptions(loaded, Feature.ALL);
+    ReadOptions options = parseOptions.toReadOptions(loaded, FeatureCheck.SKIPPED);
     NormalizeResult result =
         format == Format.DOCKER_API
             ? ManifestReader.requests(

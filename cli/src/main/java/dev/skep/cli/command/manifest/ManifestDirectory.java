@@ -1,7 +1,7 @@
 package dev.skep.cli.command.manifest;
 
 import dev.skep.cli.command.base.CliException;
-import dev.skep.manifests.Source;
+import dev.skep.manifests.input.Source;
 import dev.skep.manifests.kinds.ManifestFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -18,11 +18,11 @@ import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ImageOptions;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.command.registry.DockerCredentialStore;
-import dev.skep.manifests.Inputs;
 import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
+import dev.skep.manifests.input.Inputs;
 import dev.skep.manifests.kinds.ApplySetReader;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.support.FeatureCheck;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -43,7 +43,12 @@ public final class ManifestUpload {
 
   public ManifestUpload(
       Invocation invocation, ManifestFiles manifest, ParseOptions options, ImageOptions images) {
-    this(invocation, manifest, options, images, options.read(invocation, manifest, Feature.ALL));
+    this(
+        invocation,
+        manifest,
+        options,
+        images,
+        options.read(invocation, manifest, FeatureCheck.SKIPPED));
   }
 
   private ManifestUpload(
@@ -80,7 +85,7 @@ public final class ManifestUpload {
         ApplySetReader.readNames(
             manifest.collect(invocation),
             manifest.environment(invocation),
-            new ReadOptions(manifest.stack(), "", Feature.ALL));
+            new ReadOptions(manifest.stack(), "", FeatureCheck.SKIPPED));
     return new ManifestUpload(invocation, manifest, new ParseOptions(), new ImageOptions(), names);
   }
 

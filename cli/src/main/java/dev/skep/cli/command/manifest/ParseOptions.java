@@ -5,9 +5,9 @@ import dev.skep.cli.command.base.Invocation;
 import dev.skep.manifests.ManifestReader;
 import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
-import dev.skep.manifests.ReferencedFiles;
+import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.kinds.ApplySetReader;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.support.FeatureCheck;
 import dev.skep.manifests.tree.Dialect;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,8 +42,8 @@ public final class ParseOptions {
     return warningsAsErrors;
   }
 
-  /** Returns the options for reading a stack's files for a cluster with the given features. */
-  public ReadOptions toReadOptions(ManifestFiles.LoadedStack loaded, Set<Feature> features) {
+  /** Returns the options for reading a stack's files. */
+  public ReadOptions toReadOptions(ManifestFiles.LoadedStack loaded, FeatureCheck features) {
     return new ReadOptions(
         loaded.stack(),
         loaded.directory().toString(),
@@ -53,7 +53,7 @@ public final class ParseOptions {
   }
 
   /** Reads the files of a stack or an apply set, using the local environment and filesystem. */
-  ReadResult read(Invocation invocation, ManifestFiles manifest, Set<Feature> features) {
+  ReadResult read(Invocation invocation, ManifestFiles manifest, FeatureCheck features) {
     if (!manifest.isApplySet(invocation)) {
       return read(manifest.load(invocation, ""), features);
     }
@@ -68,7 +68,7 @@ public final class ParseOptions {
             .withoutManifest());
   }
 
-  private ReadResult read(ManifestFiles.LoadedStack loaded, Set<Feature> features) {
+  private ReadResult read(ManifestFiles.LoadedStack loaded, FeatureCheck features) {
     return ManifestReader.read(
         loaded.sources(),
         loaded.environment(),

@@ -2,7 +2,7 @@ package dev.skep.cli.command.manifest;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.wire.rest.ManifestProblem;
-import dev.skep.manifests.Source;
+import dev.skep.manifests.input.Source;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -6,7 +6,7 @@ import dev.skep.cli.command.base.CliVersion;
 import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.Subcommand;
 import dev.skep.manifests.ReadResult;
-import dev.skep.manifests.support.Feature;
+import dev.skep.manifests.support.FeatureCheck;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -43,7 +43,9 @@ public final class ValidateCommand extends Subcommand implements Callable<Intege
     // feature.
     return report(
         parseOptions.read(
-            invocation(), manifest, parseOptions.strict ? Feature.ALL : Feature.AVAILABLE));
+            invocation(),
+            manifest,
+            parseOptions.strict ? FeatureCheck.SKIPPED : FeatureCheck.ENABLED));
   }
 
   private int report(ReadResult result) {

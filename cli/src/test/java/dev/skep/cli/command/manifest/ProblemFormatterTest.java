@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.wire.rest.ManifestProblem;
-import dev.skep.manifests.Source;
+import dev.skep.manifests.input.Source;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -1,4 +1,4 @@
-package dev.skep.manifests;
+package dev.skep.manifests.input;
 
 import dev.skep.api.Bytes;
 import java.io.IOException;

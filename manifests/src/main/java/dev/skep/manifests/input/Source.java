@@ -1,4 +1,4 @@
-package dev.skep.manifests;
+package dev.skep.manifests.input;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -13,7 +13,7 @@ import java.nio.charset.StandardCharsets;
  *     error messages
  * @param text the file content
  */
-public record Source(String name, String text) {
+public record Source(String name, String text) implements InputFile {
   /**
    * Replacement for bytes that are invalid in the file's encoding. YAML does not allow this
    * character, so the parser reports it with its position.

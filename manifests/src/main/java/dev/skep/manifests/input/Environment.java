@@ -1,4 +1,4 @@
-package dev.skep.manifests;
+package dev.skep.manifests.input;
 
 import java.util.Map;
 import java.util.Optional;
@@ -11,6 +11,11 @@ public interface Environment {
    * the variable is not set.
    */
   Optional<String> lookup(String name);
+
+  /** Returns an environment that uses the fallback for variables that this one does not set. */
+  default Environment or(Environment fallback) {
+    return name -> lookup(name).or(() -> fallback.lookup(name));
+  }
 
   /** Returns an environment that contains a copy of the given variables. */
   static Environment of(Map<String, String> variables) {

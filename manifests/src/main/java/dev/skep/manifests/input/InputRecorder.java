@@ -1,4 +1,4 @@
-package dev.skep.manifests;
+package dev.skep.manifests.input;
 
 import dev.skep.api.Bytes;
 import java.io.IOException;
@@ -10,7 +10,7 @@ import java.util.Optional;
  * Records the variables and files that manifests reference, so that another machine can process the
  * manifests with the same inputs.
  */
-public final class InputRecorder {
+public final class InputRecorder implements Environment, ReferencedFiles {
   private final Environment environment;
   private final ReferencedFiles referenced;
   private final Map<String, String> variables = new HashMap<>();
@@ -22,14 +22,14 @@ public final class InputRecorder {
     this.referenced = referenced;
   }
 
-  /** Looks up a variable with {@link Environment#lookup} and records its value. */
+  @Override
   public Optional<String> lookup(String name) {
     Optional<String> value = environment.lookup(name);
     value.ifPresent(text -> variables.put(name, text));
     return value;
   }
 
-  /** Reads a file with {@link ReferencedFiles#read} and records its content. */
+  @Override
   public Bytes read(String path, int maxBytes) throws IOException {
     Bytes content = referenced.read(path, maxBytes);
     // A file may be read twice with different size limits. The longer content satisfies both reads.

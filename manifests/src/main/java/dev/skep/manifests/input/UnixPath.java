@@ -1,4 +1,4 @@
-package dev.skep.manifests.normalize;
+package dev.skep.manifests.input;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -8,8 +8,14 @@ import java.util.Deque;
  * refer to Linux hosts regardless of the system that reads them, and because the server resolves
  * paths on the client's disk.
  */
-final class UnixPath {
+public final class UnixPath {
   private UnixPath() {}
+
+  /** Returns the directory that contains the file with the given absolute path. */
+  public static String parent(String path) {
+    int slash = path.lastIndexOf('/');
+    return slash <= 0 ? "/" : path.substring(0, slash);
+  }
 
   /**
    * Normalizes an absolute path by removing empty segments and resolving {@code .} and {@code ..}.

@@ -1,11 +1,13 @@
-package dev.skep.manifests;
+package dev.skep.manifests.input;
 
 import dev.skep.api.Bytes;
+import dev.skep.manifests.values.InvalidValueException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /**
@@ -19,10 +21,27 @@ public interface ReferencedFiles {
    *
    * @param path the absolute path of the file
    * @param maxBytes the maximum number of bytes to return; longer content is truncated
-   * @throws java.nio.file.NoSuchFileException if the file does not exist
+   * @throws NoSuchFileException if the file does not exist
    * @throws IOException if the file cannot be read; the message gives the reason
    */
   Bytes read(String path, int maxBytes) throws IOException;
+
+  /**
+   * Reads a file that a manifest requires, up to the given number of bytes.
+   *
+   * @param description describes the file in error messages, for example {@code the file}
+   * @throws InvalidValueException if the file cannot be read
+   */
+  default Bytes read(String description, String path, int maxBytes) throws InvalidValueException {
+    try {
+      return read(path, maxBytes);
+    } catch (NoSuchFileException e) {
+      throw new InvalidValueException(description + " " + path + " does not exist");
+    } catch (IOException e) {
+      throw new InvalidValueException(
+          description + " " + path + " cannot be read: " + e.getMessage());
+    }
+  }
 
   /**
    * Returns an instance that reads from the local file system with the permissions of this process.

@@ -1,0 +1,37 @@
+package dev.skep.manifests.input;
+
+/**
+ * The external context of a manifest: its base directory, variables and referenced files.
+ *
+ * @param directory the absolute base directory for relative paths
+ * @param variables the variables that the manifest can reference
+ * @param files reads referenced files
+ */
+public record FileContext(String directory, Environment variables, ReferencedFiles files) {
+
+  /** Returns a copy with the given base directory. */
+  public FileContext withDirectory(String newDirectory) {
+    return new FileContext(newDirectory, variables, files);
+  }
+
+  /**
+   * Resolves a path in a manifest to an absolute path. A leading {@code ~} expands to the home
+   * directory, and a relative path is resolved against the base directory, including its {@code .}
+   * and {@code ..} segments. An absolute path is returned unchanged.
+   */
+  public String absolute(String path) {
+    return absoluteWithoutHome(expandHome(path));
+  }
+
+  /** Resolves a path to an absolute path without expanding {@code ~}. */
+  public String absoluteWithoutHome(String path) {
+    return path.startsWith("/") ? path : UnixPath.clean(directory + "/" + path);
+  }
+
+  /** Replaces a leading {@code ~} with the home directory if {@code HOME} is set. */
+  public String expandHome(String path) {
+    return path.startsWith("~")
+        ? variables.lookup("HOME").map(home -> home + path.substring(1)).orElse(path)
+        : path;
+  }
+}
