@@ -1,11 +1,15 @@
 package dev.skep.admission;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.skep.admission.applyset.ApplyOptions;
-import dev.skep.admission.decision.AdmissionResult;
+import dev.skep.admission.applyset.ApplySetAdmission;
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
+import dev.skep.admission.payload.PayloadAdmission;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredNetwork;
@@ -45,7 +49,7 @@ public final class AdmissionFixture {
 
   /** An admission operation with every argument bound except the state and the request. */
   @FunctionalInterface
-  public interface Operation extends BiFunction<ClusterState, Request, AdmissionResult> {}
+  public interface Operation extends BiFunction<ClusterState, Request, AdmittedRequest> {}
 
   public static AdmissionFixture empty() {
     return new AdmissionFixture();
@@ -73,8 +77,23 @@ public final class AdmissionFixture {
   }
 
   /** Evaluates an operation against the current state without applying the result. */
-  public AdmissionResult evaluate(Operation operation) {
+  public AdmittedRequest evaluate(Operation operation) {
     return operation.apply(state, nextRequest());
+  }
+
+  /** Returns the rejection of an operation, and fails if the operation is admitted. */
+  public Rejection rejection(Operation operation) {
+    return assertThrows(RejectedException.class, () -> evaluate(operation)).rejection();
+  }
+
+  /** Returns whether an operation is admitted, without applying the result. */
+  public boolean admits(Operation operation) {
+    try {
+      evaluate(operation);
+      return true;
+    } catch (RejectedException _) {
+      return false;
+    }
   }
 
   /**
@@ -82,7 +101,7 @@ public final class AdmissionFixture {
    * applied if the request contains no changes.
    */
   public AdmittedRequest request(Operation operation) {
-    AdmittedRequest admitted = evaluate(operation).orThrow();
+    AdmittedRequest admitted = evaluate(operation);
     if (!admitted.changesNothing()) {
       assertThat(commit(admitted.transaction())).isInstanceOf(TransactionOutcome.Accepted.class);
     }
@@ -107,7 +126,7 @@ public final class AdmissionFixture {
   public static Operation applyOperation(
       DesiredStack desired, StagedPayloads staged, ApplyOptions options) {
     return (current, request) ->
-        Admission.apply(current, request, DesiredObjects.of(desired), staged, options);
+        ApplySetAdmission.apply(current, request, DesiredObjects.of(desired), staged, options);
   }
 
   public AdmittedRequest apply(DesiredStack desired) {
@@ -118,8 +137,12 @@ public final class AdmissionFixture {
     return request(applyOperation(desired, staged));
   }
 
-  public AdmissionResult evaluateApply(DesiredStack desired) {
+  public AdmittedRequest evaluateApply(DesiredStack desired) {
     return evaluate(applyOperation(desired, StagedPayloads.none()));
+  }
+
+  public Rejection applyRejection(DesiredStack desired) {
+    return rejection(applyOperation(desired, StagedPayloads.none()));
   }
 
   /**
@@ -127,8 +150,9 @@ public final class AdmissionFixture {
    */
   public PayloadVersion stage(String content) {
     AdmittedRequest admitted =
-        request((current, request) -> Admission.stageBlob(request, Samples.encrypted(content)));
-    Id blob = Admission.blobId(admitted.transaction().id());
+        request(
+            (current, request) -> PayloadAdmission.stageBlob(request, Samples.encrypted(content)));
+    Id blob = PayloadAdmission.blobId(admitted.transaction().id());
     return new PayloadVersion("digest of " + content, blob, content.length());
   }
 

@@ -1,7 +1,7 @@
 package dev.skep.bench;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.decision.Request;
+import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.Transaction;
 import dev.skep.testbed.measurement.MeasurementLog;
@@ -82,7 +82,7 @@ public final class ReconcileBenchmark {
         String service = SyntheticCluster.serviceName((int) ((long) change * services / changes));
         Request request = leader.request("scale", change);
         Transaction scale =
-            Admission.scale(leader.state(), request, service, 2).orThrow().transaction();
+            ServiceAdmission.scale(leader.state(), request, service, 2).transaction();
         long begin = System.nanoTime();
         long cpuStart = MedianTimer.threadCpuNanos();
         leader.commit(scale);

@@ -4,6 +4,7 @@ import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleNameEndingWith;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noFields;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,7 +12,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import dev.skep.admission.Admission;
 import dev.skep.api.store.Store;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
@@ -96,7 +96,8 @@ class ServerLayersTest {
         .dependOnClassesThat(
             resideInAnyPackage("dev.skep.server.cluster..")
                 .and(not(parametersAndResults))
-                .or(belongToAnyOf(Store.class, AtomixStore.class, Admission.class)))
+                .or(belongToAnyOf(Store.class, AtomixStore.class))
+                .or(simpleNameEndingWith("Admission")))
         .check(SERVER);
   }
 

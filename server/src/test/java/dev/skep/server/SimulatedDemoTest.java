@@ -49,7 +49,6 @@ class SimulatedDemoTest {
       String services =
           Command.of(skep.toString(), "service", "ls", "--socket", directory + "/node-1/skep.sock")
               .run()
-              .orThrow()
               .text();
       assertThat(services).containsPattern("voting_vote .* 6/6");
     }

@@ -1,7 +1,7 @@
 package dev.skep.simulation;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.node.NewNode;
+import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.node.NodeUpdate;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
@@ -43,7 +43,7 @@ final class NodeOperations {
       Node node, String description, NodeUpdate update, Consumer<Map<String, String>> effect) {
     return Operation.of(
         description,
-        (state, request) -> Admission.updateNode(state, request, node.id().toString(), update),
+        (state, request) -> NodeAdmission.update(state, request, node.id().toString(), update),
         effect);
   }
 
@@ -97,7 +97,7 @@ final class NodeOperations {
     boolean force = world.random().withProbability(0.5);
     return Operation.of(
             "remove " + node.meta().name(),
-            (state, request) -> Admission.removeNode(state, request, node.id().toString(), force),
+            (state, request) -> NodeAdmission.remove(state, request, node.id().toString(), force),
             expected ->
                 expected.keySet().removeIf(key -> key.startsWith("node " + node.id() + " ")))
         .then(() -> world.hostOf(node.id()).ifPresent(this::scheduleLeave));
@@ -118,7 +118,7 @@ final class NodeOperations {
             id, Node.Role.WORKER, Availability.ACTIVE, host.description(), Optional.empty());
     return Operation.of(
             "add " + host.name(),
-            (state, request) -> Admission.admitNode(state, request, node),
+            (state, request) -> NodeAdmission.admit(state, request, node),
             expected -> expect(expected, id, Node.Role.WORKER))
         .then(() -> {
           // Another operator may have added the same host concurrently.

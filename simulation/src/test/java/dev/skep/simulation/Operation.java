@@ -1,6 +1,6 @@
 package dev.skep.simulation;
 
-import dev.skep.admission.decision.AdmissionResult;
+import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Request;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
@@ -22,14 +22,14 @@ import java.util.function.Function;
  */
 record Operation(
     String description,
-    BiFunction<ClusterState, Request, AdmissionResult> admission,
+    BiFunction<ClusterState, Request, AdmittedRequest> admission,
     BiConsumer<ClusterState, Map<String, String>> effect,
     Function<Id, Optional<Operation>> next) {
 
   /** Creates an operation whose effect does not depend on the current state. */
   static Operation of(
       String description,
-      BiFunction<ClusterState, Request, AdmissionResult> admission,
+      BiFunction<ClusterState, Request, AdmittedRequest> admission,
       Consumer<Map<String, String>> effect) {
     return stateDependent(description, admission, (state, expected) -> effect.accept(expected));
   }
@@ -37,7 +37,7 @@ record Operation(
   /** Creates an operation whose effect depends on the state on which it is admitted. */
   static Operation stateDependent(
       String description,
-      BiFunction<ClusterState, Request, AdmissionResult> admission,
+      BiFunction<ClusterState, Request, AdmittedRequest> admission,
       BiConsumer<ClusterState, Map<String, String>> effect) {
     return new Operation(description, admission, effect, transaction -> Optional.empty());
   }

@@ -1,7 +1,7 @@
 package dev.skep.simulation;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.admission.service.ServiceEdit;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
@@ -68,7 +68,7 @@ final class ServiceOperations {
     long replicas = generator.replicas();
     return Operation.of(
         "scale " + service + "=" + replicas,
-        (state, request) -> Admission.scale(state, request, service, replicas),
+        (state, request) -> ServiceAdmission.scale(state, request, service, replicas),
         expected ->
             expected.computeIfPresent(
                 OperationInvariant.service(service),
@@ -81,7 +81,7 @@ final class ServiceOperations {
   private Operation create(ServiceSpec spec) {
     return Operation.of(
         "create service " + spec.name(),
-        (state, request) -> Admission.createService(state, request, spec),
+        (state, request) -> ServiceAdmission.create(state, request, spec),
         expected ->
             expected.put(OperationInvariant.service(spec.name()), OperationInvariant.of(spec)));
   }
@@ -123,7 +123,7 @@ final class ServiceOperations {
     generator.recent().recordEdit(service, edit);
     return Operation.stateDependent(
         "update service " + service,
-        (state, request) -> Admission.updateService(state, request, service, edit),
+        (state, request) -> ServiceAdmission.update(state, request, service, edit),
         (state, expected) -> {
           Service found = ObjectLookup.service(state, service);
           ServiceSpec current = state.spec(found.id()).orElseThrow();
@@ -135,7 +135,7 @@ final class ServiceOperations {
   private Operation rollBack(String service) {
     return Operation.stateDependent(
         "roll back " + service,
-        (state, request) -> Admission.rollbackService(state, request, service),
+        (state, request) -> ServiceAdmission.rollback(state, request, service),
         (state, expected) ->
             expected.put(
                 OperationInvariant.service(service),
@@ -149,7 +149,7 @@ final class ServiceOperations {
   private Operation remove(String service) {
     return Operation.of(
         "remove service " + service,
-        (state, request) -> Admission.removeService(state, request, service),
+        (state, request) -> ServiceAdmission.remove(state, request, service),
         expected -> expected.remove(OperationInvariant.service(service)));
   }
 }

@@ -1,6 +1,6 @@
 package dev.skep.simulation;
 
-import dev.skep.admission.Admission;
+import dev.skep.admission.node.ManagerAdmission;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import java.util.List;
@@ -47,7 +47,7 @@ final class SimMembershipReconciler {
     submit(
         Operation.of(
             "retire " + host.name(),
-            (state, request) -> Admission.retireManager(state, request, host.node()),
+            (state, request) -> ManagerAdmission.retire(state, request, host.node()),
             expected -> {}));
   }
 
@@ -64,7 +64,7 @@ final class SimMembershipReconciler {
               Operation.of(
                   "register manager addresses of " + host.name(),
                   (state, request) ->
-                      Admission.registerManagerAddresses(
+                      ManagerAdmission.registerAddresses(
                           state, request, host.node(), managerAddresses),
                   expected -> {}));
         });

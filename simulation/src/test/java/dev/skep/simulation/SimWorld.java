@@ -1,8 +1,8 @@
 package dev.skep.simulation;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.node.NewNode;
+import dev.skep.admission.node.NodeAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.Cluster;
@@ -128,17 +128,16 @@ final class SimWorld {
               "add " + host.name(),
               (state, ignored) ->
                   first
-                      ? Admission.initialize(
+                      ? NodeAdmission.initialize(
                           state, request, specWithSmallSubnets(), Samples.cluster().trust(), node)
-                      : Admission.admitNode(state, request, node),
+                      : NodeAdmission.admit(state, request, node),
               expected -> NodeOperations.expect(expected, host.node(), node.role()));
       invariants
           .operations()
           .expect(
               request.transaction(),
               expected -> operation.effect().accept(consensus.state(), expected));
-      consensus.write(
-          operation.admission().apply(consensus.state(), request).orThrow().transaction());
+      consensus.write(operation.admission().apply(consensus.state(), request).transaction());
     }
   }
 

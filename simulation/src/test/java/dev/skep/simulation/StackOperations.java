@@ -1,9 +1,11 @@
 package dev.skep.simulation;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.applyset.ApplyOptions;
+import dev.skep.admission.applyset.ApplySetAdmission;
 import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.payload.PayloadAdmission;
 import dev.skep.admission.payload.StagedPayloads;
+import dev.skep.admission.stack.StackAdmission;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
@@ -110,13 +112,13 @@ final class StackOperations {
     String content = payload.content().toString();
     return Operation.of(
             "stage " + payload.name(),
-            (state, request) -> Admission.stageBlob(request, Samples.encrypted(content)),
+            (state, request) -> PayloadAdmission.stageBlob(request, Samples.encrypted(content)),
             expected -> {})
         .followedBy(transaction -> {
           PayloadVersion version =
               new PayloadVersion(
                   "digest of " + content,
-                  Admission.blobId(transaction),
+                  PayloadAdmission.blobId(transaction),
                   payload.content().length());
           Map<String, PayloadVersion> staged = Map.of(payload.name(), version);
           boolean secret = stack.configs().isEmpty();
@@ -133,7 +135,7 @@ final class StackOperations {
     return Operation.of(
         "apply " + stack.name(),
         (state, request) ->
-            Admission.apply(
+            ApplySetAdmission.apply(
                 state, request, DesiredObjects.of(stack), staged, ApplyOptions.defaults()),
         expected -> expect(expected, stack.name(), stack.services(), stack.manifest()));
   }
@@ -152,7 +154,7 @@ final class StackOperations {
     Operation operation =
         Operation.of(
             "remove stack " + stack,
-            (state, request) -> Admission.removeStack(state, request, stack),
+            (state, request) -> StackAdmission.remove(state, request, stack),
             expected -> {
               expected.remove(OperationInvariant.stack(stack));
               expected
@@ -168,7 +170,7 @@ final class StackOperations {
     return Optional.of(
         Operation.stateDependent(
             "roll back stack " + name,
-            (state, request) -> Admission.rollbackStack(state, request, name, OptionalLong.empty()),
+            (state, request) -> StackAdmission.rollback(state, request, name, OptionalLong.empty()),
             (state, expected) -> {
               Stack stack = ObjectLookup.stack(state, name);
               Stack.Revision before = stack.revisions().get(stack.revisions().size() - 2);

@@ -1,7 +1,7 @@
 package dev.skep.simulation;
 
 import dev.skep.admission.decision.AdmittedRequest;
-import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Request;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
@@ -58,25 +58,25 @@ final class Submission {
 
   private void admitOn(ClusterState state, SimManager manager) {
     Request request = new Request(world.random().id(), manager.clock().instant(), actor);
-    switch (operation.admission().apply(state, request)) {
-      case Rejection rejection -> {
-        note("request rejected: " + operation.description() + ": " + rejection.message());
-        onFinished.accept(Optional.empty());
-      }
-      case AdmittedRequest admitted when admitted.changesNothing() -> {
-        note("requests: " + operation.description() + " (no changes)");
-        onFinished.accept(operation.next().apply(request.transaction()));
-      }
-      case AdmittedRequest admitted -> {
-        note("requests: " + operation.description());
-        world
-            .invariants()
-            .operations()
-            .expect(
-                admitted.transaction().id(),
-                expected -> operation.effect().accept(state, expected));
-        commit(admitted.transaction());
-      }
+    AdmittedRequest admitted;
+    try {
+      admitted = operation.admission().apply(state, request);
+    } catch (RejectedException e) {
+      note("request rejected: " + operation.description() + ": " + e.getMessage());
+      onFinished.accept(Optional.empty());
+      return;
+    }
+    if (admitted.changesNothing()) {
+      note("requests: " + operation.description() + " (no changes)");
+      onFinished.accept(operation.next().apply(request.transaction()));
+    } else {
+      note("requests: " + operation.description());
+      world
+          .invariants()
+          .operations()
+          .expect(
+              admitted.transaction().id(), expected -> operation.effect().accept(state, expected));
+      commit(admitted.transaction());
     }
   }
 

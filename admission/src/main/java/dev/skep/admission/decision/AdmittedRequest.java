@@ -20,7 +20,7 @@ public record AdmittedRequest(
     List<ObjectChange> changes,
     boolean restoresPriorState,
     List<PolicyViolation> violations)
-    implements AdmissionResult, AdmittedRequestBuilder.With {
+    implements AdmittedRequestBuilder.With {
   public AdmittedRequest {
     changes = List.copyOf(changes);
     violations = List.copyOf(violations);

@@ -1,9 +1,6 @@
 package dev.skep.admission.decision;
 
-/**
- * Thrown by admission rules to reject a request. The exception uses the rejection's message. {@link
- * dev.skep.admission.Admission} catches it and returns the rejection as an {@link AdmissionResult}.
- */
+/** Thrown by admission rules to reject a request. The exception uses the rejection's message. */
 public final class RejectedException extends RuntimeException {
   private final transient Rejection rejection;
 

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
  * status or exit code. The message is shown to users and matches the equivalent Docker Swarm
  * message, if there is one.
  */
-public sealed interface Rejection extends AdmissionResult {
+public sealed interface Rejection {
   /** Returns a description of the problem and, if known, how to fix it. */
   String message();
 

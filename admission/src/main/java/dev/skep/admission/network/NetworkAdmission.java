@@ -1,6 +1,7 @@
 package dev.skep.admission.network;
 
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Ownership;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
@@ -80,7 +81,8 @@ public final class NetworkAdmission {
   }
 
   /** Removes a network. The request is rejected if the network is in use. */
-  public static AdmittedRequest remove(ClusterState state, Request request, Network network) {
+  public static AdmittedRequest remove(ClusterState state, Request request, String reference) {
+    Network network = ObjectLookup.network(state, reference);
     findServiceUsage(state, network)
         .ifPresent(message -> {
           throw Rejection.failedPrecondition(message, usageHint(state, network));

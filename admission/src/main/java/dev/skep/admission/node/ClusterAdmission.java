@@ -5,7 +5,9 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.state.ClusterState;
 import java.time.Duration;
+import java.util.function.UnaryOperator;
 
 /**
  * Admission rules for updating the cluster settings directly instead of through a manifest. The
@@ -17,7 +19,10 @@ public final class ClusterAdmission {
   private ClusterAdmission() {}
 
   /** Updates the cluster's settings and labels. */
-  public static AdmittedRequest update(Request request, Cluster cluster, Cluster desired) {
+  public static AdmittedRequest update(
+      ClusterState state, Request request, UnaryOperator<Cluster> edit) {
+    Cluster cluster = state.cluster().orElseThrow();
+    Cluster desired = edit.apply(cluster);
     check(desired.spec());
     TransactionBuilder tx = new TransactionBuilder(request, "swarm update");
     if (desired.equals(cluster)) {

@@ -1,6 +1,7 @@
 package dev.skep.admission.node;
 
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
@@ -94,7 +95,8 @@ public final class NodeAdmission {
 
   /** Changes a node's role, availability or labels. */
   public static AdmittedRequest update(
-      ClusterState state, Request request, Node node, NodeUpdate update) {
+      ClusterState state, Request request, String reference, NodeUpdate update) {
+    Node node = ObjectLookup.node(state, reference);
     Map<String, String> labels = new TreeMap<>(node.meta().labels());
     labels.putAll(update.labelsToAdd());
     update.labelsToRemove().forEach(labels::remove);
@@ -145,9 +147,12 @@ public final class NodeAdmission {
    * <p>Two kinds of tasks are kept: completed tasks of a replicated job, which count toward its
    * completions, and singleton tasks whose lease has not expired, because they may still be running
    * on the node.
+   *
+   * @param force whether to remove the node even if it is not down; a manager is never removed
    */
   public static AdmittedRequest remove(
-      ClusterState state, Request request, Node node, boolean force) {
+      ClusterState state, Request request, String reference, boolean force) {
+    Node node = ObjectLookup.node(state, reference);
     if (node.role() == Node.Role.MANAGER) {
       throw Rejection.failedPrecondition(
           ("node %s is a cluster manager and is a member of the raft cluster. It must be demoted"

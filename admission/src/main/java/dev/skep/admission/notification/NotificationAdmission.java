@@ -11,7 +11,11 @@ import java.util.List;
 public final class NotificationAdmission {
   private NotificationAdmission() {}
 
-  /** Implements {@link dev.skep.admission.Admission#recordDeliveries}. */
+  /**
+   * Records the delivery progress and the current error of each notification, and emits an event
+   * when deliveries start to fail. Notifications that were deleted or changed in the meantime are
+   * skipped.
+   */
   public static AdmittedRequest recordDeliveries(
       ClusterState state, Request request, List<Notification> notifications) {
     TransactionBuilder tx = new TransactionBuilder(request, "notifications");

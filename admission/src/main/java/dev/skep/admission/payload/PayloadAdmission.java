@@ -1,10 +1,13 @@
 package dev.skep.admission.payload;
 
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Ownership;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.Id;
+import dev.skep.api.model.Blob;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Payload;
@@ -14,6 +17,7 @@ import dev.skep.api.state.ResourceReferences;
 import dev.skep.api.validation.rules.PayloadRules;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
+import dev.skep.api.value.SealedValue;
 import java.util.List;
 import java.util.Map;
 
@@ -23,6 +27,21 @@ import java.util.Map;
  */
 public final class PayloadAdmission {
   private PayloadAdmission() {}
+
+  /**
+   * Stores encrypted content as an unreferenced blob with the ID {@link #blobId}. This is the only
+   * operation that emits no event, because it merely prepares for a later request.
+   */
+  public static AdmittedRequest stageBlob(Request request, SealedValue content) {
+    TransactionBuilder tx = new TransactionBuilder(request, "stage");
+    tx.create(new Blob(Metadata.of(blobId(request.transaction()), "", Map.of()), content));
+    return tx.build();
+  }
+
+  /** Returns the ID that {@link #stageBlob} assigns to the blob in the given transaction. */
+  public static Id blobId(Id transaction) {
+    return Id.derive(transaction, "blob");
+  }
 
   /** Creates a standalone secret or config from staged content. */
   public static AdmittedRequest create(ClusterState state, Request request, NewPayload desired) {
@@ -68,7 +87,9 @@ public final class PayloadAdmission {
   }
 
   /** Removes a secret or config. The request is rejected if it is in use. */
-  public static AdmittedRequest remove(ClusterState state, Request request, Resource payload) {
+  public static AdmittedRequest remove(
+      ClusterState state, Request request, Kind kind, String reference) {
+    Resource payload = ObjectLookup.named(state, kind, Resource.class, reference);
     checkUnused(state, payload);
     Ownership.checkNotOwned(state, payload);
     TransactionBuilder tx = new TransactionBuilder(request, payload.kind().displayName() + " rm");

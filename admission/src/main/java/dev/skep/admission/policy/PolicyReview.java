@@ -1,9 +1,9 @@
 package dev.skep.admission.policy;
 
-import dev.skep.admission.decision.AdmissionResult;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.PolicyViolation;
+import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.policy.PolicySubject.Finding;
 import dev.skep.api.Id;
@@ -56,16 +56,14 @@ public final class PolicyReview {
   }
 
   /**
-   * Applies the policies to an admission result. Policies that the request adds are enforced, and
+   * Applies the policies to an admitted request. Policies that the request adds are enforced, and
    * policies that it removes are not. The request is rejected only for violations that it
    * introduces. Existing violations, and violations of a new policy by other services, are reported
    * as warnings.
    */
-  public static AdmissionResult of(
-      ClusterState state, AdmissionResult result, SchemaValidator validator) {
-    return result instanceof AdmittedRequest admitted
-        ? new PolicyReview(state, admitted, validator).result()
-        : result;
+  public static AdmittedRequest of(
+      ClusterState state, AdmittedRequest admitted, SchemaValidator validator) {
+    return new PolicyReview(state, admitted, validator).result();
   }
 
   /** Returns all current violations of a policy, sorted by service name. */
@@ -83,7 +81,7 @@ public final class PolicyReview {
     return state.resources(Kind.POLICY).map(Policy.class::cast);
   }
 
-  private AdmissionResult result() {
+  private AdmittedRequest result() {
     if (policies.isEmpty()) {
       return admitted;
     }
@@ -103,9 +101,10 @@ public final class PolicyReview {
               written.stream().flatMap(policy -> other.findings(policy, validator).stream()))
           .forEach(finding -> violations.add(finding.violation(false)));
     }
-    return violations.stream().anyMatch(PolicyViolation::rejected)
-        ? new Rejection.Forbidden(violations)
-        : admitted.withViolations(violations);
+    if (violations.stream().anyMatch(PolicyViolation::rejected)) {
+      throw new RejectedException(new Rejection.Forbidden(violations));
+    }
+    return admitted.withViolations(violations);
   }
 
   /**

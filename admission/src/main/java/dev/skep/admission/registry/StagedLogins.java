@@ -1,6 +1,5 @@
 package dev.skep.admission.registry;
 
-import dev.skep.admission.decision.AdmissionResult;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.ObjectChange.Action;
@@ -42,13 +41,13 @@ public record StagedLogins(Map<RegistryName, PayloadVersion> credentials) {
   }
 
   /**
-   * Adds these credentials to the services in the admission result of a stack request. A change of
-   * credentials alone does not replace any tasks.
+   * Adds these credentials to the services in an admitted stack request. A change of credentials
+   * alone does not replace any tasks.
    *
    * @see #applyToSingleService for requests that affect a single service
    */
-  public AdmissionResult applyTo(ClusterState state, AdmissionResult result) {
-    return applyTo(state, result, Long.MAX_VALUE);
+  public AdmittedRequest applyTo(ClusterState state, AdmittedRequest admitted) {
+    return applyTo(state, admitted, Long.MAX_VALUE);
   }
 
   /**
@@ -56,17 +55,14 @@ public record StagedLogins(Map<RegistryName, PayloadVersion> credentials) {
    * service. Dependent services may also change, but the credentials were not submitted for their
    * images.
    */
-  public AdmissionResult applyToSingleService(ClusterState state, AdmissionResult result) {
-    return applyTo(state, result, 1);
-  }
-
-  private AdmissionResult applyTo(ClusterState state, AdmissionResult result, long maxServices) {
-    return credentials.isEmpty() || !(result instanceof AdmittedRequest admitted)
-        ? result
-        : applyTo(state, admitted, maxServices);
+  public AdmittedRequest applyToSingleService(ClusterState state, AdmittedRequest admitted) {
+    return applyTo(state, admitted, 1);
   }
 
   private AdmittedRequest applyTo(ClusterState state, AdmittedRequest admitted, long maxServices) {
+    if (credentials.isEmpty()) {
+      return admitted;
+    }
     Set<String> remaining =
         admitted.changes().stream()
             .filter(change ->
@@ -95,14 +91,11 @@ public record StagedLogins(Map<RegistryName, PayloadVersion> credentials) {
             preconditions.add(Precondition.unchanged(current));
           });
     }
-    return new AdmittedRequest(
+    return admitted.withTransaction(
         admitted
             .transaction()
             .withMutations(mutations)
-            .withPreconditions(List.copyOf(preconditions)),
-        admitted.changes(),
-        admitted.restoresPriorState(),
-        admitted.violations());
+            .withPreconditions(List.copyOf(preconditions)));
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.skep.admission.service;
 
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
@@ -62,9 +63,13 @@ public final class ServiceAdmission {
         "name conflicts with an existing object: service " + name + " already exists");
   }
 
-  /** Updates a service. Only the fields that differ are changed. */
+  /**
+   * Updates a service. Tasks that already match the new spec are not replaced, and a paused update
+   * is resumed. The name and the mode of the service cannot be changed.
+   */
   public static AdmittedRequest update(
-      ClusterState state, Request request, Service service, ServiceEdit edit) {
+      ClusterState state, Request request, String reference, ServiceEdit edit) {
+    Service service = ObjectLookup.service(state, reference);
     ServiceSpec current = state.spec(service.id()).orElseThrow();
     ServiceSpec desired = edit.applyTo(current);
     if (!desired.name().equals(current.name())) {
@@ -121,8 +126,17 @@ public final class ServiceAdmission {
     return tx.event(service, "UpdateResumed", "update resumed").build();
   }
 
-  /** Increments the version of a service without changing anything else. */
-  public static AdmittedRequest touch(Request request, Service service) {
+  /**
+   * Updates a service like {@link #update}, but increments its version even if nothing changes, as
+   * Swarm clients expect.
+   */
+  public static AdmittedRequest updateOrTouch(
+      ClusterState state, Request request, String reference, ServiceEdit edit) {
+    AdmittedRequest updated = update(state, request, reference, edit);
+    if (!updated.changesNothing()) {
+      return updated;
+    }
+    Service service = ObjectLookup.service(state, reference);
     TransactionBuilder tx = new TransactionBuilder(request, "service update");
     tx.keepUnchanged(service);
     tx.mutate(new Mutation.Put(service));
@@ -134,7 +148,8 @@ public final class ServiceAdmission {
    * Swarm.
    */
   public static AdmittedRequest scale(
-      ClusterState state, Request request, Service service, long replicas) {
+      ClusterState state, Request request, String reference, long replicas) {
+    Service service = ObjectLookup.service(state, reference);
     ServiceSpec spec = state.spec(service.id()).orElseThrow();
     ServiceSpec scaled = spec.withMode(scaled(spec.mode(), replicas));
     Rejection.check("service " + scaled.name(), ServiceRules.checkCount(scaled));
@@ -160,7 +175,8 @@ public final class ServiceAdmission {
   }
 
   /** Removes a service. Its tasks are stopped in the background. */
-  public static AdmittedRequest remove(Request request, Service service) {
+  public static AdmittedRequest remove(ClusterState state, Request request, String reference) {
+    Service service = ObjectLookup.service(state, reference);
     TransactionBuilder tx = new TransactionBuilder(request, "service rm");
     tx.remove(service, service.markRemoving());
     return tx.event(service, "ServiceRemoved", "removed").build();
@@ -170,7 +186,8 @@ public final class ServiceAdmission {
    * Reverts a service to its previous spec. As in Swarm, the current spec becomes the previous one,
    * so a second rollback undoes the first.
    */
-  public static AdmittedRequest rollback(ClusterState state, Request request, Service service) {
+  public static AdmittedRequest rollback(ClusterState state, Request request, String reference) {
+    Service service = ObjectLookup.service(state, reference);
     ServiceSpec previous =
         PreviousSpec.of(state, service)
             .orElseThrow(() ->

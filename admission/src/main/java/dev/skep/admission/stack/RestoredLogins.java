@@ -50,11 +50,7 @@ record RestoredLogins(List<RegistryLogin> logins) {
                     ? new Mutation.Put(withRestoredLogin(service, images.get(service.revision())))
                     : mutation)
             .toList();
-    return new AdmittedRequest(
-        rollback.transaction().withMutations(mutations),
-        rollback.changes(),
-        rollback.restoresPriorState(),
-        rollback.violations());
+    return rollback.withTransaction(rollback.transaction().withMutations(mutations));
   }
 
   private Service withRestoredLogin(Service service, String image) {

@@ -31,14 +31,13 @@ public final class StackAdmission {
    * @param targetRevision the number of the target revision, or empty for the previous revision
    */
   public static AdmittedRequest rollback(
-      ClusterState state, Request request, Stack stack, OptionalLong targetRevision) {
+      ClusterState state, Request request, String name, OptionalLong targetRevision) {
+    Stack stack = ObjectLookup.stack(state, name);
     TransactionBuilder tx = new TransactionBuilder(request, "stack rollback");
     StackRollback.rollBack(state, tx, stack, RollbackTarget.of(stack, targetRevision));
     PortTransfers.checkAndReorder(state, tx);
     IpCapacityCheck.check(state, tx);
-    return RestoredLogins.of(state, stack.meta().name())
-        .applyTo(state, tx.build())
-        .withRestoresPriorState(true);
+    return RestoredLogins.of(state, name).applyTo(state, tx.build()).withRestoresPriorState(true);
   }
 
   /**
@@ -76,11 +75,12 @@ public final class StackAdmission {
   }
 
   /**
-   * Removes the remaining objects of the stack that {@code part} belongs to. The stack must have no
-   * services.
+   * Marks the remaining objects of the stack that the given object belongs to for removal. The
+   * stack must have no services. The objects are deleted as soon as its last tasks have terminated.
    */
   public static AdmittedRequest removeLeftovers(
-      ClusterState state, Request request, Resource part) {
+      ClusterState state, Request request, Kind kind, String reference) {
+    Resource part = ObjectLookup.named(state, kind, Resource.class, reference);
     String name = part.meta().labels().get(Stack.NAMESPACE_LABEL);
     if (name == null || !StackServices.of(state, name).isEmpty()) {
       throw Rejection.failedPrecondition(

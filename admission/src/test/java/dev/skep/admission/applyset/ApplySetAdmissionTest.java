@@ -2,13 +2,12 @@ package dev.skep.admission.applyset;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.AdmissionFixture;
-import dev.skep.admission.decision.AdmissionResult;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.diff.FieldChange;
+import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.node.NodeUpdate;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.api.Bytes;
@@ -131,11 +130,12 @@ class ApplySetAdmissionTest {
 
   private AdmissionFixture.Operation applyOperation(String set, boolean prune) {
     ApplyOptions options = new ApplyOptions(Optional.of(set), prune, List.of("a.yml"));
-    return (state, request) -> Admission.apply(state, request, desiredObjects(), staged(), options);
+    return (state, request) ->
+        ApplySetAdmission.apply(state, request, desiredObjects(), staged(), options);
   }
 
-  private AdmissionResult evaluate(String set, boolean prune) {
-    return fixture.evaluate(applyOperation(set, prune));
+  private Rejection rejection(String set, boolean prune) {
+    return fixture.rejection(applyOperation(set, prune));
   }
 
   private AdmittedRequest apply(boolean prune) {
@@ -212,7 +212,7 @@ class ApplySetAdmissionTest {
   void removesDroppedNodeLabelButKeepsManuallySetFields() {
     apply();
     fixture.request((state, request) ->
-        Admission.updateNode(
+        NodeAdmission.update(
             state,
             request,
             "host1",
@@ -282,7 +282,7 @@ class ApplySetAdmissionTest {
     apply();
     networks.clear();
     nodes.clear();
-    assertThat(evaluate(PROD, true))
+    assertThat(rejection(PROD, true))
         .isEqualTo(
             new Rejection.FailedPrecondition(
                 "network 'shared' is in use by the following service: shop_web"));
@@ -302,7 +302,7 @@ class ApplySetAdmissionTest {
   @Test
   void secretDeclaredWithoutContentMustAlreadyExist() {
     secrets.set(0, new DesiredPayload("key", Map.of(), true, Bytes.EMPTY));
-    assertThat(evaluate(PROD, false))
+    assertThat(rejection(PROD, false))
         .isEqualTo(
             new Rejection.Invalid(
                 "secret key does not exist, so its manifest must include the content"));
@@ -316,7 +316,7 @@ class ApplySetAdmissionTest {
   void rejectsObjectOwnedByAnotherSet() {
     apply();
     stacks.clear();
-    assertThat(((Rejection) evaluate("other", false)).message())
+    assertThat(rejection("other", false).message())
         .isEqualTo(
             "network shared belongs to set prod; apply with --set prod, or remove it from that"
                 + " set's manifests first");
@@ -324,7 +324,7 @@ class ApplySetAdmissionTest {
     secrets.clear();
     configs.clear();
     nodes.set(0, new DesiredNode("host1", Map.of("disk", "hdd"), null, null));
-    assertThat(((Rejection) evaluate("other", false)).message())
+    assertThat(rejection("other", false).message())
         .isEqualTo(
             "labels.disk of node host1 is managed by set prod with a different value; change it in"
                 + " that set's manifests");
@@ -364,19 +364,19 @@ class ApplySetAdmissionTest {
             List.of(),
             List.of()));
     stacks.clear();
-    assertThat(((Rejection) evaluate(PROD, false)).message())
+    assertThat(rejection(PROD, false).message())
         .isEqualTo("network shared belongs to stack shop; manage it in that stack's files");
   }
 
   @Test
   void rejectsUnknownAndDuplicateNodes() {
     nodes.add(new DesiredNode("host9", Map.of(), null, null));
-    assertThat(evaluate(PROD, false)).isEqualTo(new Rejection.NotFound("node host9 not found"));
+    assertThat(rejection(PROD, false)).isEqualTo(new Rejection.NotFound("node host9 not found"));
     nodes.set(2, new DesiredNode(host("host1").id().toString(), Map.of(), null, null));
-    assertThat(((Rejection) evaluate(PROD, false)).message()).contains("defined twice");
+    assertThat(rejection(PROD, false).message()).contains("defined twice");
     String prefix = host("host1").id().toString().substring(0, 20);
     nodes.set(2, new DesiredNode(prefix, Map.of(), null, null));
-    assertThat(evaluate(PROD, false))
+    assertThat(rejection(PROD, false))
         .isEqualTo(new Rejection.NotFound("node " + prefix + " not found"));
   }
 
@@ -388,13 +388,13 @@ class ApplySetAdmissionTest {
     nodes.clear();
     nodes.add(new DesiredNode("host1", Map.of(), null, Node.Role.WORKER));
     nodes.add(new DesiredNode("host2", Map.of(), null, Node.Role.WORKER));
-    assertThat(evaluate(PROD, false)).isInstanceOf(Rejection.FailedPrecondition.class);
+    assertThat(rejection(PROD, false)).isInstanceOf(Rejection.FailedPrecondition.class);
   }
 
   @Test
   void rejectsAddressPoolChange() {
     cluster = new DesiredCluster(Map.of(), null, null, null, "192.168.0.0/16", null, null);
-    assertThat(((Rejection) evaluate(PROD, false)).message())
+    assertThat(rejection(PROD, false).message())
         .startsWith("addressPool cannot be changed after the cluster is initialized");
   }
 
@@ -412,7 +412,7 @@ class ApplySetAdmissionTest {
             new ObjectName(Kind.STACK, "shop"),
             new ObjectName(Kind.CONFIG, "never was"));
     AdmittedRequest admitted =
-        fixture.request((state, request) -> Admission.removeFromSet(state, request, PROD, all));
+        fixture.request((state, request) -> ApplySetAdmission.remove(state, request, PROD, all));
     assertThat(changed(admitted))
         .contains("stack shop removed", "network shared removed", "node host1 updated");
     assertThat(host("host1").meta().labels()).doesNotContainKey("disk");
@@ -425,8 +425,8 @@ class ApplySetAdmissionTest {
         Samples.node("twin").withMeta(Metadata.of(Samples.id("twin"), "host1", Map.of()));
     fixture.and(List.of(new Mutation.Put(duplicate)));
     assertThat(
-            fixture.evaluate((state, request) ->
-                Admission.removeFromSet(
+            fixture.rejection((state, request) ->
+                ApplySetAdmission.remove(
                     state, request, PROD, List.of(new ObjectName(Kind.NODE, "host1")))))
         .isInstanceOf(Rejection.Ambiguous.class);
   }
@@ -442,7 +442,7 @@ class ApplySetAdmissionTest {
             new ObjectName(Kind.NETWORK, "shared"),
             new ObjectName(Kind.SECRET, "key"),
             new ObjectName(Kind.CONFIG, "motd"));
-    fixture.request((state, request) -> Admission.removeFromSet(state, request, PROD, all));
+    fixture.request((state, request) -> ApplySetAdmission.remove(state, request, PROD, all));
     assertThat(fixture.state().count(Kind.SET)).isZero();
     assertThat(fixture.state().count(Kind.NETWORK)).isZero();
   }
@@ -460,9 +460,9 @@ class ApplySetAdmissionTest {
     assertThat(set().members().stream().filter(ApplySet.Member::pendingDeletion)).hasSize(2);
   }
 
-  private static AdmissionResult evaluate(
+  private static AdmittedRequest evaluate(
       ClusterState state, Request request, String set, DesiredObjects desired) {
-    return Admission.apply(
+    return ApplySetAdmission.apply(
         state,
         request,
         desired,
@@ -499,11 +499,11 @@ class ApplySetAdmissionTest {
     Metadata meta = Metadata.of(Samples.id("byhand"), "byhand", Map.of());
     fixture.and(List.of(new Mutation.Put(new Network(meta, OVERLAY))));
     AdmittedRequest stale =
-        fixture.evaluate((state, request) -> evaluate(state, request, "late", network())).orThrow();
+        fixture.evaluate((state, request) -> evaluate(state, request, "late", network()));
     fixture.request((state, request) -> evaluate(state, request, PROD, network()));
     assertThat(fixture.commit(stale.transaction()))
         .isInstanceOf(TransactionOutcome.Conflicted.class);
-    assertThat(fixture.evaluate((state, request) -> evaluate(state, request, "late", network())))
+    assertThat(fixture.rejection((state, request) -> evaluate(state, request, "late", network())))
         .isInstanceOf(Rejection.AlreadyExists.class);
     assertThat(
             fixture
@@ -518,15 +518,13 @@ class ApplySetAdmissionTest {
     fixture.and(
         List.of(new Mutation.Put(host.withMeta(host.meta().withLabels(Map.of("disk", "ssd"))))));
     AdmittedRequest conflicting =
-        fixture
-            .evaluate(
-                (state, request) -> evaluate(state, request, "late", nodeWithDiskLabel("hdd")))
-            .orThrow();
+        fixture.evaluate(
+            (state, request) -> evaluate(state, request, "late", nodeWithDiskLabel("hdd")));
     fixture.request((state, request) -> evaluate(state, request, PROD, nodeWithDiskLabel("ssd")));
     assertThat(fixture.commit(conflicting.transaction()))
         .isInstanceOf(TransactionOutcome.Conflicted.class);
     assertThat(
-            fixture.evaluate(
+            fixture.rejection(
                 (state, request) -> evaluate(state, request, "late", nodeWithDiskLabel("hdd"))))
         .isInstanceOf(Rejection.FailedPrecondition.class);
   }
@@ -562,7 +560,7 @@ class ApplySetAdmissionTest {
     for (int digit = 0; digit < 36; digit++) {
       String prefix = Integer.toString(digit, 36);
       nodes.set(2, new DesiredNode(prefix, Map.of(), null, null));
-      assertThat(evaluate(PROD, false))
+      assertThat(rejection(PROD, false))
           .isEqualTo(new Rejection.NotFound("node " + prefix + " not found"));
     }
   }
@@ -575,7 +573,7 @@ class ApplySetAdmissionTest {
     for (int number = 0; number < ApplySet.MAX_MEMBERS; number++) {
       networks.add(new DesiredNetwork("net" + number, Map.of(), false, OVERLAY));
     }
-    assertThat(((Rejection) evaluate(PROD, false)).message())
+    assertThat(rejection(PROD, false).message())
         .isEqualTo(
             "set prod would have 5003 objects, but the limit is 5000; split the manifests and apply"
                 + " each part with a different --set name");

@@ -2,7 +2,6 @@ package dev.skep.admission.applyset;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.payload.StagedPayloads;
@@ -45,7 +44,7 @@ class SetPortsTest {
         new DesiredObjects(
             null, List.of(), networks, List.of(), List.of(), List.of(), List.of(), List.of(stacks));
     return (state, request) ->
-        Admission.apply(
+        ApplySetAdmission.apply(
             state,
             request,
             desired,
@@ -87,7 +86,7 @@ class SetPortsTest {
 
   @Test
   void rejectsTwoStacksThatPublishSamePort() {
-    assertThat(fixture.evaluate(apply(List.of(), stack("a", port(8080)), stack("b", port(8080)))))
+    assertThat(fixture.rejection(apply(List.of(), stack("a", port(8080)), stack("b", port(8080)))))
         .isInstanceOf(Rejection.Invalid.class);
   }
 
@@ -98,7 +97,7 @@ class SetPortsTest {
         new DesiredNetwork("shared", Map.of(Stack.NAMESPACE_LABEL, "a"), false, OVERLAY);
     DesiredStack stack =
         new DesiredStack("a", "", List.of(), List.of(stackNetwork), List.of(), List.of());
-    assertThat(fixture.evaluate(apply(List.of(standalone), stack)))
+    assertThat(fixture.rejection(apply(List.of(standalone), stack)))
         .isEqualTo(
             new Rejection.AlreadyExists(
                 "network shared of stack a is also defined outside the stack; rename one of them,"

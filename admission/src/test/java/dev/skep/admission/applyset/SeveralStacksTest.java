@@ -2,9 +2,8 @@ package dev.skep.admission.applyset;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.AdmissionFixture;
-import dev.skep.admission.decision.AdmissionResult;
+import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.payload.StagedPayloads;
@@ -56,9 +55,9 @@ class SeveralStacksTest {
             IsolationPolicy.keep()));
   }
 
-  private static AdmissionResult applyTogether(
+  private static AdmittedRequest applyTogether(
       ClusterState state, Request request, DesiredStack... stacks) {
-    return Admission.apply(
+    return ApplySetAdmission.apply(
         state, request, DesiredObjects.of(stacks), StagedPayloads.none(), ApplyOptions.defaults());
   }
 
@@ -82,7 +81,7 @@ class SeveralStacksTest {
   void rejectsAllStacksIfOneIsInvalid() {
     AdmissionFixture fixture = AdmissionFixture.empty();
     assertThat(
-            fixture.evaluate((state, request) ->
+            fixture.rejection((state, request) ->
                 applyTogether(
                     state,
                     request,

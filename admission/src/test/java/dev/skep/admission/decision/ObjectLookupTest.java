@@ -4,8 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.AdmissionFixture;
+import dev.skep.admission.service.ServiceAdmission;
+import dev.skep.admission.stack.StackAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
@@ -97,7 +98,7 @@ class ObjectLookupTest {
     AdmissionFixture fixture = AdmissionFixture.empty().and(Samples.create(Samples.spec("web", 1)));
     Id id = fixture.service("web").id();
     assertThat(ObjectLookup.service(fixture.state(), "web").id()).isEqualTo(id);
-    fixture.request((state, request) -> Admission.removeService(state, request, "web"));
+    fixture.request((state, request) -> ServiceAdmission.remove(state, request, "web"));
     for (String reference : List.of("web", id.toString())) {
       assertThat(rejectionOf(() -> ObjectLookup.service(fixture.state(), reference)))
           .isInstanceOf(Rejection.NotFound.class);
@@ -112,7 +113,7 @@ class ObjectLookupTest {
     assertThat(rejectionOf(() -> ObjectLookup.stack(fixture.state(), id.toString())))
         .isInstanceOf(Rejection.NotFound.class);
     fixture.request(
-        (state, request) -> Admission.removeStack(state, request, AdmissionFixture.STACK));
+        (state, request) -> StackAdmission.remove(state, request, AdmissionFixture.STACK));
     assertThat(rejectionOf(() -> ObjectLookup.stack(fixture.state(), AdmissionFixture.STACK)))
         .isEqualTo(new Rejection.NotFound("Nothing found in stack: shop"));
   }

@@ -2,14 +2,14 @@ package dev.skep.admission.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.applyset.ApplyOptions;
-import dev.skep.admission.decision.AdmissionResult;
-import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.applyset.ApplySetAdmission;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.node.NewNode;
+import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.payload.StagedPayloads;
+import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredObjects;
@@ -54,11 +54,11 @@ class NetworkAdmissionTest {
   }
 
   private static AdmissionFixture.Operation create(DesiredNetwork desired) {
-    return (state, request) -> Admission.createNetwork(state, request, desired);
+    return (state, request) -> NetworkAdmission.create(state, request, desired);
   }
 
   private static AdmissionFixture.Operation remove(String name) {
-    return (state, request) -> Admission.removeNetwork(state, request, name);
+    return (state, request) -> NetworkAdmission.remove(state, request, name);
   }
 
   private static AdmissionFixture cluster(int nodes) {
@@ -69,18 +69,14 @@ class NetworkAdmissionTest {
     return AdmissionFixture.with(mutations.toArray(Mutation[]::new));
   }
 
-  private static String message(AdmissionResult result) {
-    return ((Rejection) result).message();
-  }
-
   @Test
   void createsNetworkAndRejectsDuplicateName() {
     AdmissionFixture fixture = cluster(1);
     assertThat(AdmissionFixture.describeChanges(fixture.request(create(network("web")))))
         .containsExactly("network web created");
-    assertThat(fixture.evaluate(create(network("web"))))
+    assertThat(fixture.rejection(create(network("web"))))
         .isEqualTo(new Rejection.NetworkExists("web"));
-    assertThat(fixture.evaluate(create(network("host"))))
+    assertThat(fixture.rejection(create(network("host"))))
         .isEqualTo(new Rejection.NetworkExists("host"));
   }
 
@@ -92,7 +88,7 @@ class NetworkAdmissionTest {
         Samples.create(
             SpecModifier.applyAll(
                 Samples.spec("app", 1), SpecModifier.ports(SpecModifier.ingressPort(80, 80)))));
-    assertThat(message(fixture.evaluate(remove("ingress"))))
+    assertThat(fixture.rejection(remove("ingress")).message())
         .startsWith("ingress network cannot be removed because service ");
     fixture.and(List.of(new Mutation.Delete(Kind.SERVICE, fixture.service("app").id())));
     fixture.request(remove("ingress"));
@@ -104,7 +100,7 @@ class NetworkAdmissionTest {
   @ParameterizedTest(name = "{0}")
   @ValueSource(strings = {"fd00::/64", "10.1.0.0", "10.1.0.0/33", "10.1.0.0/30", "nonsense"})
   void rejectsInvalidOrTooSmallSubnet(String subnet) {
-    assertThat(message(cluster(1).evaluate(create(network("web", subnet)))))
+    assertThat(cluster(1).rejection(create(network("web", subnet))).message())
         .contains("subnet " + subnet);
   }
 
@@ -117,7 +113,8 @@ class NetworkAdmissionTest {
   void rejectsGatewayOrRangeOutsideUsableSubnet(String gateway, String range, String problem) {
     Network.Spec spec = spec(List.of("10.1.0.0/16"), List.of(gateway), List.of(range));
     DesiredNetwork desired = new DesiredNetwork("web", Map.of(), false, spec);
-    assertThat(message(cluster(1).evaluate(create(desired)))).isEqualTo("network web: " + problem);
+    assertThat(cluster(1).rejection(create(desired)).message())
+        .isEqualTo("network web: " + problem);
   }
 
   private static DesiredNetwork withOption(String option, String value) {
@@ -140,7 +137,7 @@ class NetworkAdmissionTest {
             List.of(),
             List.of());
     return (state, request) ->
-        Admission.apply(
+        ApplySetAdmission.apply(
             state,
             request,
             desired,
@@ -172,7 +169,7 @@ class NetworkAdmissionTest {
     DesiredNetwork web = withOption(option, value);
     assertThat(List.of(create(web), applyInSet(web), applyInStack(web)))
         .allSatisfy(request ->
-            assertThat(message(cluster(1).evaluate(request)))
+            assertThat(cluster(1).rejection(request).message())
                 .startsWith("network web: ")
                 .contains(problem));
   }
@@ -191,13 +188,13 @@ class NetworkAdmissionTest {
   void rejectsOverlappingSubnetAndNamesBothNetworks() {
     AdmissionFixture fixture = cluster(1);
     fixture.request(create(network("one", "10.1.0.0/16")));
-    assertThat(message(fixture.evaluate(create(network("two", "10.1.4.0/24")))))
+    assertThat(fixture.rejection(create(network("two", "10.1.4.0/24"))).message())
         .isEqualTo(
             "subnet 10.1.4.0/24 of network two overlaps with 10.1.0.0/16 of network one; choose a"
                 + " different subnet");
-    assertThat(message(fixture.evaluate(create(network("two", "10.0.0.0/24")))))
+    assertThat(fixture.rejection(create(network("two", "10.0.0.0/24"))).message())
         .contains("of network ingress");
-    assertThat(message(fixture.evaluate(create(network("two", "10.3.0.0/24", "10.3.0.0/16")))))
+    assertThat(fixture.rejection(create(network("two", "10.3.0.0/24", "10.3.0.0/16"))).message())
         .startsWith("network two: multiple subnets (10.3.0.0/24, 10.3.0.0/16) are not supported");
   }
 
@@ -208,7 +205,7 @@ class NetworkAdmissionTest {
     Cluster.Spec spec =
         new Cluster.Spec(
             defaults.heartbeatPeriod(), 3, 5, pool, size, defaults.certificateExpiry(), null, 0);
-    assertThat(message(AdmissionFixture.empty().evaluate(initialize(spec))))
+    assertThat(AdmissionFixture.empty().rejection(initialize(spec)).message())
         .contains("address pool");
   }
 
@@ -216,15 +213,15 @@ class NetworkAdmissionTest {
   @ValueSource(ints = {80, 1023, 49152})
   void rejectsPrivilegedOrEphemeralDataPathPort(int port) {
     assertThat(
-            message(
-                AdmissionFixture.empty()
-                    .evaluate(initialize(Cluster.Spec.defaults().withDataPathPort(port)))))
+            AdmissionFixture.empty()
+                .rejection(initialize(Cluster.Spec.defaults().withDataPathPort(port)))
+                .message())
         .isEqualTo("invalid data path port " + port + ": must be between 1024 and 49151");
   }
 
   private static AdmissionFixture.Operation initialize(Cluster.Spec spec) {
     return (state, request) ->
-        Admission.initialize(
+        NodeAdmission.initialize(
             state,
             request,
             spec,
@@ -246,7 +243,7 @@ class NetworkAdmissionTest {
             SpecModifier.applyAll(Samples.spec("app", 1), SpecModifier.networks("web"))));
     Id network = fixture.state().idByName(Kind.NETWORK, "web").orElseThrow();
     Id service = fixture.service("app").id();
-    assertThat(fixture.evaluate(remove("web")))
+    assertThat(fixture.rejection(remove("web")))
         .isEqualTo(
             new Rejection.FailedPrecondition(
                 "network " + network + " is in use by service " + service,
@@ -256,7 +253,7 @@ class NetworkAdmissionTest {
             Samples.id("task"), service, fixture.service("app").revision(), 1, TaskState.RUNNING);
     fixture.and(List.of(new Mutation.Put(task)));
     fixture.and(List.of(new Mutation.Put(fixture.service("app").markRemoving())));
-    assertThat(message(fixture.evaluate(remove("web"))))
+    assertThat(fixture.rejection(remove("web")).message())
         .isEqualTo("network " + network + " is in use by task " + task.id());
     fixture.and(
         List.of(
@@ -276,9 +273,8 @@ class NetworkAdmissionTest {
     ServiceSpec app =
         SpecModifier.applyAll(Samples.spec("app", replicas), SpecModifier.networks("web"));
     ServiceSpec desired = startFirst ? SpecModifier.startFirst().apply(app) : app;
-    AdmissionResult result =
-        fixture.evaluate((state, request) -> Admission.createService(state, request, desired));
-    assertThat(result instanceof AdmittedRequest).isEqualTo(admitted);
+    assertThat(fixture.admits((state, request) -> ServiceAdmission.create(state, request, desired)))
+        .isEqualTo(admitted);
   }
 
   /**
@@ -307,7 +303,8 @@ class NetworkAdmissionTest {
             List.of(new DesiredNetwork("shop_web", AdmissionFixture.stackLabels(), false, spec)),
             List.of(),
             List.of());
-    assertThat(cluster(2).evaluateApply(desired) instanceof AdmittedRequest).isEqualTo(admitted);
+    assertThat(cluster(2).admits(AdmissionFixture.applyOperation(desired, StagedPayloads.none())))
+        .isEqualTo(admitted);
   }
 
   @Test
@@ -317,7 +314,9 @@ class NetworkAdmissionTest {
     fixture.and(
         Samples.create(
             SpecModifier.applyAll(Samples.spec("app", 10), SpecModifier.networks("web"))));
-    assertThat(fixture.evaluate((state, request) -> Admission.scale(state, request, "app", 300)))
+    assertThat(
+            fixture.rejection(
+                (state, request) -> ServiceAdmission.scale(state, request, "app", 300)))
         .isEqualTo(
             new Rejection.FailedPrecondition(
                 "network web has 253 IP addresses, but its services would need 303 (300 for tasks,"
@@ -332,9 +331,11 @@ class NetworkAdmissionTest {
     fixture.and(
         Samples.create(
             SpecModifier.applyAll(Samples.spec("app", 10), SpecModifier.networks("web"))));
-    assertThat(fixture.evaluate((state, request) -> Admission.scale(state, request, "app", 8)))
-        .isInstanceOf(AdmittedRequest.class);
-    assertThat(fixture.evaluate((state, request) -> Admission.scale(state, request, "app", 11)))
+    assertThat(fixture.admits((state, request) -> ServiceAdmission.scale(state, request, "app", 8)))
+        .isTrue();
+    assertThat(
+            fixture.rejection(
+                (state, request) -> ServiceAdmission.scale(state, request, "app", 11)))
         .isInstanceOf(Rejection.class);
   }
 
@@ -345,9 +346,9 @@ class NetworkAdmissionTest {
     ServiceSpec global =
         SpecModifier.networks("web").apply(Samples.spec("each", 1).withMode(new Mode.Global()));
     assertThat(
-            message(
-                fixture.evaluate(
-                    (state, request) -> Admission.createService(state, request, global))))
+            fixture
+                .rejection((state, request) -> ServiceAdmission.create(state, request, global))
+                .message())
         .contains("would need 9 (4 for tasks");
   }
 
@@ -375,9 +376,9 @@ class NetworkAdmissionTest {
     ServiceSpec other =
         SpecModifier.ports(SpecModifier.ingressPort(80, 30_000)).apply(Samples.spec("other", 1));
     assertThat(
-            message(
-                fixture.evaluate(
-                    (state, request) -> Admission.createService(state, request, other))))
+            fixture
+                .rejection((state, request) -> ServiceAdmission.create(state, request, other))
+                .message())
         .isEqualTo(
             "port '30000' is already in use by service 'app' ("
                 + fixture.service("app").id()

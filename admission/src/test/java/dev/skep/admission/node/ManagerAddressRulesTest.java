@@ -2,9 +2,7 @@ package dev.skep.admission.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.AdmissionFixture;
-import dev.skep.admission.decision.Rejection;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.Mutation;
@@ -31,17 +29,17 @@ class ManagerAddressRulesTest {
     Cluster sample = Samples.cluster();
     NewNode first = node("m1", Node.Role.MANAGER, host + ":2377", host + ":2378");
     fixture.request((state, request) ->
-        Admission.initialize(state, request, sample.spec(), sample.trust(), first));
+        NodeAdmission.initialize(state, request, sample.spec(), sample.trust(), first));
     return fixture;
   }
 
   private static AdmissionFixture.Operation join(String name, Node.Role role, String host) {
     return (state, request) ->
-        Admission.admitNode(state, request, node(name, role, host + ":2377", host + ":2378"));
+        NodeAdmission.admit(state, request, node(name, role, host + ":2377", host + ":2378"));
   }
 
   private static AdmissionFixture.Operation role(String name, Node.Role role) {
-    return (state, request) -> Admission.updateNode(state, request, name, NodeUpdate.role(role));
+    return (state, request) -> NodeAdmission.update(state, request, name, NodeUpdate.role(role));
   }
 
   private static Node node(AdmissionFixture fixture, String name) {
@@ -50,7 +48,7 @@ class ManagerAddressRulesTest {
 
   private static String rejectionMessage(
       AdmissionFixture fixture, AdmissionFixture.Operation operation) {
-    return ((Rejection) fixture.evaluate(operation)).message();
+    return fixture.rejection(operation).message();
   }
 
   @ParameterizedTest
@@ -77,7 +75,7 @@ class ManagerAddressRulesTest {
     assertThat(
             rejectionMessage(
                 clusterAt("10.0.0.1"),
-                (state, request) -> Admission.admitNode(state, request, desired)))
+                (state, request) -> NodeAdmission.admit(state, request, desired)))
         .startsWith("10.0.0.1:2378 is already the address of manager m1");
   }
 
@@ -85,7 +83,7 @@ class ManagerAddressRulesTest {
   void allowsManagersOnSameHostWithDifferentPorts() {
     AdmissionFixture fixture = clusterAt("127.0.0.1");
     NewNode second = node("m2", Node.Role.MANAGER, "127.0.0.1:3377", "127.0.0.1:3378");
-    fixture.request((state, request) -> Admission.admitNode(state, request, second));
+    fixture.request((state, request) -> NodeAdmission.admit(state, request, second));
     assertThat(node(fixture, "m2").manager()).isEqualTo(second.manager().orElseThrow());
   }
 
@@ -137,10 +135,10 @@ class ManagerAddressRulesTest {
         rejectionMessage(
             fixture,
             (state, request) ->
-                Admission.registerManagerAddresses(
+                ManagerAdmission.registerAddresses(
                     state, request, Samples.id("w1"), usedAddresses));
-    fixture.request(
-        (state, request) -> Admission.rejectPromotion(state, request, Samples.id("w1"), reason));
+    fixture.request((state, request) ->
+        ManagerAdmission.rejectPromotion(state, request, Samples.id("w1"), reason));
     assertThat(node(fixture, "w1").role()).isEqualTo(Node.Role.WORKER);
     assertThat(fixture.lastEvent().reason()).isEqualTo("PromotionRejected");
     assertThat(fixture.lastEvent().message()).contains("is already the address of manager m1");
@@ -161,7 +159,7 @@ class ManagerAddressRulesTest {
 
     fixture.request(role("m2", Node.Role.WORKER));
     assertThat(rejectionMessage(fixture, replacement)).endsWith("m2 is being demoted");
-    fixture.request((state, request) -> Admission.retireManager(state, request, Samples.id("m2")));
+    fixture.request((state, request) -> ManagerAdmission.retire(state, request, Samples.id("m2")));
     fixture.request(replacement);
     assertThat(rejectionMessage(fixture, role("m2", Node.Role.MANAGER)))
         .as("promoting the former manager would reuse the same address")
@@ -170,7 +168,7 @@ class ManagerAddressRulesTest {
 
   private static void setReachable(AdmissionFixture fixture, String name, boolean reachable) {
     fixture.request((state, request) ->
-        Admission.recordManagerReachability(state, request, Samples.id(name), reachable));
+        ManagerAdmission.recordReachability(state, request, Samples.id(name), reachable));
   }
 
   @Test
@@ -183,7 +181,7 @@ class ManagerAddressRulesTest {
       fixture.and(List.of(new Mutation.ReportNode(Samples.id(name), ready)));
       setReachable(fixture, name, true);
     }
-    fixture.evaluate(role("m1", Node.Role.WORKER)).orThrow();
+    fixture.evaluate(role("m1", Node.Role.WORKER));
     setReachable(fixture, "m2", false);
     assertThat(fixture.lastEvent().reason()).isEqualTo("ManagerUnreachable");
     assertThat(rejectionMessage(fixture, role("m1", Node.Role.WORKER)))

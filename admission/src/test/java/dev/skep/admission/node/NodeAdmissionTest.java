@@ -2,9 +2,7 @@ package dev.skep.admission.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.AdmissionFixture;
-import dev.skep.admission.decision.AdmissionResult;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
@@ -42,9 +40,9 @@ class NodeAdmissionTest {
         Optional.empty());
   }
 
-  private static AdmissionResult initialize(ClusterState state, Request request) {
+  private static AdmittedRequest initialize(ClusterState state, Request request) {
     Cluster sample = Samples.cluster();
-    return Admission.initialize(state, request, sample.spec(), sample.trust(), MANAGER);
+    return NodeAdmission.initialize(state, request, sample.spec(), sample.trust(), MANAGER);
   }
 
   private static AdmissionFixture cluster() {
@@ -56,7 +54,7 @@ class NodeAdmissionTest {
   /** Returns a cluster with one worker that is in the given state. */
   private static AdmissionFixture clusterWithWorker(Node.State nodeState) {
     AdmissionFixture fixture = cluster();
-    fixture.request((state, request) -> Admission.admitNode(state, request, worker("w1")));
+    fixture.request((state, request) -> NodeAdmission.admit(state, request, worker("w1")));
     return fixture.and(
         List.of(
             new Mutation.ReportNode(Samples.id("w1"), new Node.Status(nodeState, "", "10.0.0.2"))));
@@ -67,11 +65,11 @@ class NodeAdmissionTest {
   }
 
   private static AdmissionFixture.Operation update(NodeUpdate update) {
-    return (state, request) -> Admission.updateNode(state, request, "w1", update);
+    return (state, request) -> NodeAdmission.update(state, request, "w1", update);
   }
 
   private static AdmissionFixture.Operation remove(String node, boolean force) {
-    return (state, request) -> Admission.removeNode(state, request, node, force);
+    return (state, request) -> NodeAdmission.remove(state, request, node, force);
   }
 
   @Test
@@ -79,7 +77,7 @@ class NodeAdmissionTest {
     AdmissionFixture fixture = AdmissionFixture.empty();
     AdmittedRequest admitted = fixture.request(NodeAdmissionTest::initialize);
     Cluster cluster = fixture.state().cluster().orElseThrow();
-    assertThat(cluster.id()).isEqualTo(Admission.clusterId(admitted.transaction().id()));
+    assertThat(cluster.id()).isEqualTo(NodeAdmission.clusterId(admitted.transaction().id()));
     assertThat(cluster.meta().name()).isEqualTo("default");
     Node first = fixture.state().node(MANAGER.id()).orElseThrow();
     assertThat(first.role()).isEqualTo(Node.Role.MANAGER);
@@ -90,14 +88,14 @@ class NodeAdmissionTest {
 
   @Test
   void rejectsSecondInitialization() {
-    assertThat(cluster().evaluate(NodeAdmissionTest::initialize))
+    assertThat(cluster().rejection(NodeAdmissionTest::initialize))
         .isEqualTo(new Rejection.FailedPrecondition("the cluster is already initialized"));
   }
 
   @Test
   void onlyOneConcurrentInitializationSucceeds() {
     AdmissionFixture fixture = AdmissionFixture.empty();
-    AdmittedRequest stale = fixture.evaluate(NodeAdmissionTest::initialize).orThrow();
+    AdmittedRequest stale = fixture.evaluate(NodeAdmissionTest::initialize);
     fixture.request(NodeAdmissionTest::initialize);
     assertThat(fixture.commit(stale.transaction())).isInstanceOf(TransactionOutcome.Rejected.class);
   }
@@ -105,7 +103,7 @@ class NodeAdmissionTest {
   @Test
   void joinAddsNodeAndRecordsCallerInEvent() {
     AdmissionFixture fixture = cluster();
-    fixture.request((state, request) -> Admission.admitNode(state, request, worker("w1")));
+    fixture.request((state, request) -> NodeAdmission.admit(state, request, worker("w1")));
     assertThat(w1(fixture).role()).isEqualTo(Node.Role.WORKER);
     assertThat(w1(fixture).manager()).isNull();
     assertThat(fixture.lastEvent().source()).isEqualTo("join");
@@ -116,7 +114,7 @@ class NodeAdmissionTest {
   void rejectsJoinBeforeInitialization() {
     assertThat(
             AdmissionFixture.empty()
-                .evaluate((state, request) -> Admission.admitNode(state, request, worker("w1"))))
+                .rejection((state, request) -> NodeAdmission.admit(state, request, worker("w1"))))
         .isInstanceOf(Rejection.FailedPrecondition.class);
   }
 
@@ -124,7 +122,7 @@ class NodeAdmissionTest {
   void rejectsJoinOfExistingMember() {
     assertThat(
             clusterWithWorker(Node.State.READY)
-                .evaluate((state, request) -> Admission.admitNode(state, request, worker("w1"))))
+                .rejection((state, request) -> NodeAdmission.admit(state, request, worker("w1"))))
         .isEqualTo(
             new Rejection.AlreadyExists(
                 "node " + Samples.id("w1") + " is already a member of the cluster"));
@@ -134,8 +132,8 @@ class NodeAdmissionTest {
   void concurrentJoinsWithSameIdConflict() {
     AdmissionFixture fixture = cluster();
     AdmissionFixture.Operation join =
-        (state, request) -> Admission.admitNode(state, request, worker("w1"));
-    AdmittedRequest stale = fixture.evaluate(join).orThrow();
+        (state, request) -> NodeAdmission.admit(state, request, worker("w1"));
+    AdmittedRequest stale = fixture.evaluate(join);
     fixture.request(join);
     assertThat(fixture.commit(stale.transaction()))
         .isInstanceOf(TransactionOutcome.Conflicted.class);
@@ -192,7 +190,7 @@ class NodeAdmissionTest {
   void updateConflictsWhenNodeChangedAfterAdmission() {
     AdmissionFixture fixture = clusterWithWorker(Node.State.READY);
     AdmittedRequest stale =
-        fixture.evaluate(update(NodeUpdate.availability(Node.Availability.DRAIN))).orThrow();
+        fixture.evaluate(update(NodeUpdate.availability(Node.Availability.DRAIN)));
     fixture.request(update(NodeUpdate.availability(Node.Availability.PAUSE)));
     assertThat(fixture.commit(stale.transaction()))
         .isInstanceOf(TransactionOutcome.Conflicted.class);
@@ -232,7 +230,7 @@ class NodeAdmissionTest {
     for (Node.State nodeState :
         List.of(Node.State.READY, Node.State.UNKNOWN, Node.State.DISCONNECTED)) {
       AdmissionFixture fixture = clusterWithWorker(nodeState);
-      assertThat(fixture.evaluate(remove("w1", false)))
+      assertThat(fixture.rejection(remove("w1", false)))
           .isEqualTo(
               new Rejection.FailedPrecondition(
                   "node " + Samples.id("w1") + " is not down and can't be removed",
@@ -245,7 +243,7 @@ class NodeAdmissionTest {
   @Test
   void rejectsRemovalOfManagerEvenWithForce() {
     for (boolean force : new boolean[] {false, true}) {
-      assertThat(cluster().evaluate(remove("m1", force)))
+      assertThat(cluster().rejection(remove("m1", force)))
           .isEqualTo(
               new Rejection.FailedPrecondition(
                   "node "
@@ -260,7 +258,7 @@ class NodeAdmissionTest {
   void rejectsRemovalWhenTaskWasAssignedAfterAdmission() {
     AdmissionFixture fixture = clusterWithWorker(Node.State.READY);
     fixture.and(Samples.create(Samples.spec("web", 1)));
-    AdmittedRequest stale = fixture.evaluate(remove("w1", true)).orThrow();
+    AdmittedRequest stale = fixture.evaluate(remove("w1", true));
     assignTask(fixture, 1, Samples.id("w1"));
     assertThat(fixture.commit(stale.transaction()))
         .isEqualTo(new TransactionOutcome.Rejected("node w1 still has tasks"));
@@ -269,9 +267,9 @@ class NodeAdmissionTest {
   @Test
   void rejectsUpdateAndRemovalOfUnknownNode() {
     Rejection unknown = new Rejection.NotFound("node w1 not found");
-    assertThat(cluster().evaluate(update(NodeUpdate.availability(Node.Availability.DRAIN))))
+    assertThat(cluster().rejection(update(NodeUpdate.availability(Node.Availability.DRAIN))))
         .isEqualTo(unknown);
-    assertThat(cluster().evaluate(remove("w1", true))).isEqualTo(unknown);
+    assertThat(cluster().rejection(remove("w1", true))).isEqualTo(unknown);
   }
 
   private static Node manager(String name, Node.State nodeState) {
@@ -289,7 +287,7 @@ class NodeAdmissionTest {
   }
 
   private static AdmissionFixture.Operation role(String node, Node.Role role) {
-    return (state, request) -> Admission.updateNode(state, request, node, NodeUpdate.role(role));
+    return (state, request) -> NodeAdmission.update(state, request, node, NodeUpdate.role(role));
   }
 
   @Test
@@ -299,7 +297,7 @@ class NodeAdmissionTest {
     assertThat(w1(fixture).role()).isEqualTo(Node.Role.MANAGER);
     Node.Manager addresses = new Node.Manager("w1:2377", "w1:2378");
     fixture.request((state, request) ->
-        Admission.registerManagerAddresses(state, request, Samples.id("w1"), addresses));
+        ManagerAdmission.registerAddresses(state, request, Samples.id("w1"), addresses));
     assertThat(w1(fixture).manager()).isEqualTo(addresses);
     fixture.and(
         List.of(
@@ -309,23 +307,23 @@ class NodeAdmissionTest {
     assertThat(w1(fixture).manager())
         .as("the addresses are kept until the node has left the Raft cluster")
         .isEqualTo(addresses);
-    fixture.request((state, request) -> Admission.retireManager(state, request, Samples.id("w1")));
+    fixture.request((state, request) -> ManagerAdmission.retire(state, request, Samples.id("w1")));
     assertThat(w1(fixture).manager()).isNull();
   }
 
   @Test
   void rejectsDemotionOfLastManager() {
-    assertThat(managers(Node.State.READY).evaluate(role("m1", Node.Role.WORKER)))
+    assertThat(managers(Node.State.READY).rejection(role("m1", Node.Role.WORKER)))
         .isEqualTo(
             new Rejection.FailedPrecondition("attempting to demote the last manager of the swarm"));
   }
 
   @Test
   void rejectsDemotionThatWouldLoseQuorum() {
-    AdmissionResult result =
+    Rejection result =
         managers(Node.State.READY, Node.State.READY, Node.State.DOWN)
-            .evaluate(role("m1", Node.Role.WORKER));
-    assertThat(((Rejection) result).message())
+            .rejection(role("m1", Node.Role.WORKER));
+    assertThat(result.message())
         .startsWith(
             "can't remove member from the raft: this would result in a loss of quorum; 1 of the"
                 + " other 2 managers are unreachable");
@@ -336,7 +334,7 @@ class NodeAdmissionTest {
   @Test
   void detectsConflictBetweenConcurrentDemotions() {
     AdmissionFixture fixture = managers(Node.State.READY, Node.State.READY);
-    AdmittedRequest stale = fixture.evaluate(role("m1", Node.Role.WORKER)).orThrow();
+    AdmittedRequest stale = fixture.evaluate(role("m1", Node.Role.WORKER));
     fixture.request(role("m2", Node.Role.WORKER));
     assertThat(fixture.commit(stale.transaction()))
         .isInstanceOf(TransactionOutcome.Conflicted.class);
@@ -345,7 +343,8 @@ class NodeAdmissionTest {
   @Test
   void skipsQuorumCheckWhenManagerStepsDown() {
     AdmissionFixture fixture = managers(Node.State.READY, Node.State.DOWN);
-    fixture.request((state, request) -> Admission.stepDown(state, request, Samples.id("m1")));
+    fixture.request(
+        (state, request) -> ManagerAdmission.stepDown(state, request, Samples.id("m1")));
     assertThat(fixture.state().node(Samples.id("m1")).orElseThrow().role())
         .isEqualTo(Node.Role.WORKER);
   }
@@ -354,7 +353,7 @@ class NodeAdmissionTest {
   void demotesAllOtherManagersInOneRequest() {
     AdmissionFixture fixture = managers(Node.State.READY, Node.State.DOWN, Node.State.DOWN);
     fixture.request(
-        (state, request) -> Admission.demoteOtherManagers(state, request, Samples.id("m1")));
+        (state, request) -> ManagerAdmission.demoteOthers(state, request, Samples.id("m1")));
     assertThat(fixture.state().nodes().filter(node -> node.manager() != null))
         .extracting(Node::id)
         .containsExactly(Samples.id("m1"));
@@ -365,7 +364,7 @@ class NodeAdmissionTest {
     AdmissionFixture fixture = cluster();
     Cluster.Trust before = fixture.state().cluster().orElseThrow().trust();
     fixture.request((state, request) ->
-        Admission.rotateJoinToken(state, request, Node.Role.WORKER, before.caKey()));
+        ManagerAdmission.rotateJoinToken(state, request, Node.Role.WORKER, before.caKey()));
     Cluster.Trust after = fixture.state().cluster().orElseThrow().trust();
     assertThat(after.workerSecret()).isEqualTo(before.caKey());
     assertThat(after.managerSecret()).isEqualTo(before.managerSecret());

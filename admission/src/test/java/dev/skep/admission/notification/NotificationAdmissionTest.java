@@ -2,9 +2,9 @@ package dev.skep.admission.notification;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.applyset.ApplyOptions;
+import dev.skep.admission.applyset.ApplySetAdmission;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.api.intent.DesiredNotification;
 import dev.skep.api.intent.DesiredObjects;
@@ -31,7 +31,7 @@ class NotificationAdmissionTest {
         DesiredObjects.of()
             .withNotifications(List.of(new DesiredNotification("chat", Map.of(), spec)));
     fixture.request((state, request) ->
-        Admission.apply(
+        ApplySetAdmission.apply(
             state,
             request,
             desired,
@@ -44,8 +44,8 @@ class NotificationAdmissionTest {
   }
 
   private void recordDelivery(Notification notification) {
-    fixture.request(
-        (state, request) -> Admission.recordDeliveries(state, request, List.of(notification)));
+    fixture.request((state, request) ->
+        NotificationAdmission.recordDeliveries(state, request, List.of(notification)));
   }
 
   @Test

@@ -2,16 +2,17 @@ package dev.skep.admission.policy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.applyset.ApplyOptions;
-import dev.skep.admission.decision.AdmissionResult;
+import dev.skep.admission.applyset.ApplySetAdmission;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.PolicyViolation;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.admission.policy.SchemaValidator.Mismatch;
+import dev.skep.admission.service.ServiceAdmission;
+import dev.skep.admission.stack.StackAdmission;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredPolicy;
 import dev.skep.api.intent.DesiredStack;
@@ -52,8 +53,9 @@ class PolicyReviewTest {
         AdmissionFixture.inStack(name, 1), ContainerSpec.of(image).build());
   }
 
-  private AdmissionResult review(AdmissionFixture.Operation operation) {
-    return PolicyReview.of(fixture.state(), fixture.evaluate(operation), PREFIX_VALIDATOR);
+  private static AdmissionFixture.Operation review(AdmissionFixture.Operation operation) {
+    return (state, request) ->
+        PolicyReview.of(state, operation.apply(state, request), PREFIX_VALIDATOR);
   }
 
   private static AdmissionFixture.Operation applyOperation(
@@ -63,7 +65,7 @@ class PolicyReviewTest {
             null, List.of(), List.of(), List.of(), List.of(), policies, List.of(), List.of(stacks));
     ApplyOptions options = new ApplyOptions(Optional.of("all"), true, List.of());
     return (state, request) ->
-        Admission.apply(state, request, desired, StagedPayloads.none(), options);
+        ApplySetAdmission.apply(state, request, desired, StagedPayloads.none(), options);
   }
 
   private static AdmissionFixture.Operation applyOperation(ServiceSpec... services) {
@@ -75,7 +77,8 @@ class PolicyReviewTest {
     fixture.request(applyOperation(List.of(policy)));
   }
 
-  private static void assertRejected(AdmissionResult result, String... services) {
+  private void assertRejected(AdmissionFixture.Operation operation, String... services) {
+    Rejection result = fixture.rejection(operation);
     assertThat(result).isInstanceOf(Rejection.Forbidden.class);
     assertThat(((Rejection.Forbidden) result).violations())
         .filteredOn(PolicyViolation::rejected)
@@ -83,9 +86,8 @@ class PolicyReviewTest {
         .containsExactly(services);
   }
 
-  private static void assertAdmitted(AdmissionResult result, String... reported) {
-    assertThat(result).isInstanceOf(AdmittedRequest.class);
-    assertThat(((AdmittedRequest) result).violations())
+  private void assertAdmitted(AdmissionFixture.Operation operation, String... reported) {
+    assertThat(fixture.evaluate(operation).violations())
         .extracting(PolicyViolation::service)
         .containsExactly(reported);
   }
@@ -95,10 +97,10 @@ class PolicyReviewTest {
     applyPolicy(imagePolicy(Enforcement.REFUSE, Map.of()));
     assertRejected(review(applyOperation(service("shop_web", "other/web"))), "shop_web");
     ServiceSpec standalone = Samples.spec("alone", 1);
-    AdmissionResult created =
-        review((state, request) -> Admission.createService(state, request, standalone));
+    AdmissionFixture.Operation created =
+        review((state, request) -> ServiceAdmission.create(state, request, standalone));
     assertRejected(created, "alone");
-    assertThat(((Rejection) created).message())
+    assertThat(fixture.rejection(created).message())
         .isEqualTo(
             "service alone violates policy ours: use ours (image does not begin with ours/)");
     assertAdmitted(review(applyOperation(service("shop_web", "ours/web"))));
@@ -115,7 +117,7 @@ class PolicyReviewTest {
     applyPolicy(imagePolicy(Enforcement.REFUSE, Map.of("com.docker.stack.namespace", "shop")));
     assertRejected(review(applyOperation(service("shop_web", "other/web"))), "shop_web");
     ServiceSpec standalone = Samples.spec("alone", 1);
-    assertAdmitted(review((state, request) -> Admission.createService(state, request, standalone)));
+    assertAdmitted(review((state, request) -> ServiceAdmission.create(state, request, standalone)));
   }
 
   @Test
@@ -155,7 +157,8 @@ class PolicyReviewTest {
     fixture.request(applyOperation(service("shop_web", "other/web:1")));
     applyPolicy(imagePolicy(Enforcement.REFUSE, Map.of()));
     assertAdmitted(
-        review((state, request) -> Admission.scale(state, request, "shop_web", 5)), "shop_web");
+        review((state, request) -> ServiceAdmission.scale(state, request, "shop_web", 5)),
+        "shop_web");
     assertAdmitted(review(applyOperation(service("shop_web", "other/web:1"))), "shop_web");
     assertRejected(review(applyOperation(service("shop_web", "other/web:2"))), "shop_web");
   }
@@ -166,30 +169,27 @@ class PolicyReviewTest {
     fixture.request(applyOperation(service("shop_web", "ours/web:1")));
     applyPolicy(imagePolicy(Enforcement.REFUSE, Map.of()));
     assertAdmitted(
-        review((state, request) -> Admission.rollbackService(state, request, "shop_web")),
+        review((state, request) -> ServiceAdmission.rollback(state, request, "shop_web")),
         "shop_web");
     assertAdmitted(
         review((state, request) ->
-            Admission.rollbackStack(state, request, "shop", OptionalLong.empty())),
+            StackAdmission.rollback(state, request, "shop", OptionalLong.empty())),
         "shop_web");
     fixture.request(applyOperation(service("shop_web", "ours/web:2")));
-    assertAdmitted(review((state, request) -> Admission.removeStack(state, request, "shop")));
+    assertAdmitted(review((state, request) -> StackAdmission.remove(state, request, "shop")));
   }
 
   @Test
   void policyIsUpdatedAndPrunedLikeOtherSetMembers() {
     applyPolicy(imagePolicy(Enforcement.REFUSE, Map.of()));
     AdmittedRequest changed =
-        fixture
-            .evaluate(applyOperation(List.of(imagePolicy(Enforcement.WARN, Map.of()))))
-            .orThrow();
+        fixture.evaluate(applyOperation(List.of(imagePolicy(Enforcement.WARN, Map.of()))));
     assertThat(changed.changed())
         .extracting(ObjectChange::summary)
         .containsExactly("policy ours updated (enforce)");
     assertThat(
             fixture
                 .evaluate(applyOperation(List.of(imagePolicy(Enforcement.REFUSE, Map.of()))))
-                .orThrow()
                 .changed())
         .isEmpty();
     fixture.request(applyOperation(List.of()));

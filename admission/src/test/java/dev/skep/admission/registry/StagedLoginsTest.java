@@ -2,9 +2,10 @@ package dev.skep.admission.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.payload.StagedPayloads;
+import dev.skep.admission.service.ServiceAdmission;
+import dev.skep.admission.stack.StackAdmission;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
@@ -47,7 +48,7 @@ class StagedLoginsTest {
     fixture.request((state, request) ->
         logins.applyToSingleService(
             state,
-            Admission.updateService(
+            ServiceAdmission.update(
                 state, request, "shop_db", SpecModifier.image("reg:5000/db:2")::apply)));
 
     assertThat(fixture.spec("shop_web").task().forceUpdate()).isEqualTo(1);
@@ -91,7 +92,7 @@ class StagedLoginsTest {
                     .id())));
 
     fixture.request((state, request) ->
-        Admission.rollbackStack(state, request, AdmissionFixture.STACK, OptionalLong.of(1)));
+        StackAdmission.rollback(state, request, AdmissionFixture.STACK, OptionalLong.of(1)));
 
     RegistryLogin existing = fixture.service("shop_db").logins().getFirst();
     assertThat(fixture.service("shop_web").logins())

@@ -3,7 +3,6 @@ package dev.skep.admission.service;
 import static dev.skep.admission.AdmissionFixture.services;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.api.Id;
@@ -79,7 +78,7 @@ class ForcedUpdatesTest {
     AdmissionFixture fixture = applied(DB, WEB, noRestart);
     AdmittedRequest admitted =
         fixture.request((state, request) ->
-            Admission.updateService(state, request, "shop_db", SpecModifier.image("db:2")::apply));
+            ServiceAdmission.update(state, request, "shop_db", SpecModifier.image("db:2")::apply));
 
     assertThat(forceUpdateCount(fixture, "shop_web")).isEqualTo(1);
     assertThat(forceUpdateCount(fixture, "shop_calm")).isZero();
@@ -88,9 +87,9 @@ class ForcedUpdatesTest {
     assertThat(fixture.state().events().map(event -> event.reason()))
         .endsWith("ServiceRestarted", "ServiceUpdated");
 
-    fixture.request((state, request) -> Admission.rollbackService(state, request, "shop_db"));
+    fixture.request((state, request) -> ServiceAdmission.rollback(state, request, "shop_db"));
     assertThat(forceUpdateCount(fixture, "shop_web")).isEqualTo(2);
-    fixture.request((state, request) -> Admission.scale(state, request, "shop_db", 3));
+    fixture.request((state, request) -> ServiceAdmission.scale(state, request, "shop_db", 3));
     assertThat(forceUpdateCount(fixture, "shop_web")).isEqualTo(2);
   }
 

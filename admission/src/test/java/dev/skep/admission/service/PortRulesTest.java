@@ -72,13 +72,13 @@ class PortRulesTest {
     AdmissionFixture fixture =
         AdmissionFixture.empty().and(Samples.create(Samples.spec("lonely", 1, tcp(8080, INGRESS))));
     String owner = "'lonely' (" + Samples.id("lonely") + ")";
-    assertThat(fixture.evaluateApply(services(inStack("shop_web", 1, tcp(8080, INGRESS)))))
+    assertThat(fixture.applyRejection(services(inStack("shop_web", 1, tcp(8080, INGRESS)))))
         .isEqualTo(
             new Rejection.Invalid(
                 "port '8080' is already in use by service " + owner + " as an ingress port"));
     fixture =
         AdmissionFixture.empty().and(Samples.create(Samples.spec("lonely", 1, tcp(8080, HOST))));
-    assertThat(fixture.evaluateApply(services(inStack("shop_web", 1, tcp(8080, INGRESS)))))
+    assertThat(fixture.applyRejection(services(inStack("shop_web", 1, tcp(8080, INGRESS)))))
         .isEqualTo(
             new Rejection.Invalid(
                 "port '8080' is already in use by service " + owner + " as a host-published port"));
@@ -88,7 +88,7 @@ class PortRulesTest {
   void rejectsDuplicatePortWithinStack() {
     assertThat(
             AdmissionFixture.empty()
-                .evaluateApply(
+                .applyRejection(
                     services(
                         inStack("shop_web", 1, tcp(8080, INGRESS)),
                         inStack("shop_api", 1, tcp(8080, INGRESS)))))
@@ -131,12 +131,10 @@ class PortRulesTest {
         services(
             inStack("shop_a", 1, tcp(8080, INGRESS)), inStack("shop_b", 1, tcp(8081, INGRESS))));
     AdmittedRequest swap =
-        fixture
-            .evaluateApply(
-                services(
-                    inStack("shop_a", 1, tcp(8081, INGRESS)),
-                    inStack("shop_b", 1, tcp(8080, INGRESS))))
-            .orThrow();
+        fixture.evaluateApply(
+            services(
+                inStack("shop_a", 1, tcp(8081, INGRESS)),
+                inStack("shop_b", 1, tcp(8080, INGRESS))));
     assertThat(fixture.commit(swap.transaction())).isInstanceOf(TransactionOutcome.Rejected.class);
     assertThat(owner(fixture.state(), 8080)).contains(fixture.service("shop_a").id());
   }
@@ -145,7 +143,7 @@ class PortRulesTest {
   void rejectsCommitWhenPortWasTakenAfterAdmission() {
     AdmissionFixture fixture = AdmissionFixture.empty();
     AdmittedRequest stale =
-        fixture.evaluateApply(services(inStack("shop_web", 1, tcp(8080, INGRESS)))).orThrow();
+        fixture.evaluateApply(services(inStack("shop_web", 1, tcp(8080, INGRESS))));
     fixture.and(Samples.create(Samples.spec("lonely", 1, tcp(8080, INGRESS))));
     assertThat(fixture.commit(stale.transaction()))
         .isInstanceOfSatisfying(

@@ -2,7 +2,6 @@ package dev.skep.admission.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
@@ -35,11 +34,11 @@ class ServiceAdmissionTest {
   }
 
   private static AdmissionFixture.Operation scale(String service, long replicas) {
-    return (current, request) -> Admission.scale(current, request, service, replicas);
+    return (current, request) -> ServiceAdmission.scale(current, request, service, replicas);
   }
 
   private static final AdmissionFixture.Operation REMOVE_WEB =
-      (current, request) -> Admission.removeService(current, request, "web");
+      (current, request) -> ServiceAdmission.remove(current, request, "web");
 
   @Test
   void scalingCreatesRevisionThatDiffersOnlyInReplicas() {
@@ -73,9 +72,9 @@ class ServiceAdmissionTest {
 
   @Test
   void rejectsNegativeOrExcessiveReplicaCount() {
-    assertThat(web(2).evaluate(scale("web", -1)))
+    assertThat(web(2).rejection(scale("web", -1)))
         .isEqualTo(new Rejection.Invalid("Number of replicas must be non-negative"));
-    assertThat(web(2).evaluate(scale("web", ServiceRules.MAX_REPLICAS + 1)))
+    assertThat(web(2).rejection(scale("web", ServiceRules.MAX_REPLICAS + 1)))
         .isEqualTo(
             new Rejection.Invalid("service web: 1000001 replicas exceed the limit of 1000000"));
   }
@@ -85,7 +84,7 @@ class ServiceAdmissionTest {
     AdmissionFixture fixture =
         AdmissionFixture.empty()
             .and(Samples.create(Samples.spec("each", 1).withMode(new Mode.Global())));
-    assertThat(fixture.evaluate(scale("each", 3)))
+    assertThat(fixture.rejection(scale("each", 3)))
         .isEqualTo(
             new Rejection.Invalid("scale can only be used with replicated or replicated-job mode"));
   }
@@ -111,7 +110,7 @@ class ServiceAdmissionTest {
     ServiceSpec job = Samples.spec("job", 1).withMode(new Mode.ReplicatedJob(2, 4));
     AdmissionFixture fixture = AdmissionFixture.empty().and(Samples.create(job));
     fixture.request(scale("job", 6));
-    fixture.request((state, request) -> Admission.rollbackService(state, request, "job"));
+    fixture.request((state, request) -> ServiceAdmission.rollback(state, request, "job"));
     assertThat(fixture.spec("job")).isEqualTo(job);
     assertThat(fixture.service("job").update()).isNull();
   }
@@ -119,12 +118,12 @@ class ServiceAdmissionTest {
   @Test
   void cannotScaleOrRemoveUnknownOrRemovedService() {
     AdmissionFixture fixture = web(2);
-    assertThat(fixture.evaluate(scale("wed", 3)))
+    assertThat(fixture.rejection(scale("wed", 3)))
         .isEqualTo(new Rejection.NotFound("service wed not found"));
     fixture.request(REMOVE_WEB);
     Rejection notFound = new Rejection.NotFound("service web not found");
-    assertThat(fixture.evaluate(scale("web", 3))).isEqualTo(notFound);
-    assertThat(fixture.evaluate(REMOVE_WEB)).isEqualTo(notFound);
+    assertThat(fixture.rejection(scale("web", 3))).isEqualTo(notFound);
+    assertThat(fixture.rejection(REMOVE_WEB)).isEqualTo(notFound);
   }
 
   @Test
@@ -145,7 +144,7 @@ class ServiceAdmissionTest {
   @Test
   void detectsConflictBetweenConcurrentScaleRequests() {
     AdmissionFixture fixture = web(1);
-    AdmittedRequest stale = fixture.evaluate(scale("web", 3)).orThrow();
+    AdmittedRequest stale = fixture.evaluate(scale("web", 3));
     fixture.request(scale("web", 2));
     assertThat(fixture.commit(stale.transaction()))
         .isInstanceOf(TransactionOutcome.Conflicted.class);
@@ -153,7 +152,7 @@ class ServiceAdmissionTest {
   }
 
   private static final AdmissionFixture.Operation ROLL_BACK =
-      (current, request) -> Admission.rollbackService(current, request, "web");
+      (current, request) -> ServiceAdmission.rollback(current, request, "web");
 
   @Test
   void secondRollbackUndoesFirst() {
@@ -173,7 +172,7 @@ class ServiceAdmissionTest {
   @Test
   void rejectsRollbackWithoutPreviousSpec() {
     AdmissionFixture fixture = web(1);
-    assertThat(fixture.evaluate(ROLL_BACK))
+    assertThat(fixture.rejection(ROLL_BACK))
         .isEqualTo(
             new Rejection.FailedPrecondition(
                 "service " + fixture.service("web").id() + " does not have a previous spec",
@@ -189,7 +188,7 @@ class ServiceAdmissionTest {
     fixture.apply(
         AdmissionFixture.services(
             AdmissionFixture.inStack("web", 1), AdmissionFixture.inStack("other", 1, PORT)));
-    assertThat(((Rejection) fixture.evaluate(ROLL_BACK)).message())
+    assertThat(fixture.rejection(ROLL_BACK).message())
         .startsWith("port '80' is already in use by service 'other'");
   }
 
@@ -219,7 +218,7 @@ class ServiceAdmissionTest {
     AdmissionFixture fixture = web(2);
     Id good = fixture.service("web").revision();
     fixture.request((current, request) ->
-        Admission.updateService(current, request, "web", SpecModifier.image("web:2")::apply));
+        ServiceAdmission.update(current, request, "web", SpecModifier.image("web:2")::apply));
     Service service = fixture.service("web");
     UpdateStatus update = UpdateStatus.updating(service.revision(), fixture.state().time(), 2);
     fixture.and(
@@ -249,19 +248,19 @@ class ServiceAdmissionTest {
             TaskState.RUNNING);
     fixture.and(List.of(new Mutation.Put(task)));
     fixture.request((current, request) ->
-        Admission.updateService(current, request, "web", SpecModifier.image("web:2")::apply));
+        ServiceAdmission.update(current, request, "web", SpecModifier.image("web:2")::apply));
     fixture.request(scale("web", 5));
     assertThat(fixture.service("web").previousRevision()).isEqualTo(before.revision());
   }
 
   private static AdmissionFixture.Operation update(SpecModifier... traits) {
     return (current, request) ->
-        Admission.updateService(
+        ServiceAdmission.update(
             current, request, "web", spec -> SpecModifier.applyAll(spec, traits));
   }
 
   private static final AdmissionFixture.Operation ROLLBACK =
-      (current, request) -> Admission.rollbackService(current, request, "web");
+      (current, request) -> ServiceAdmission.rollback(current, request, "web");
 
   private static AdmissionFixture pausedUpdate() {
     AdmissionFixture fixture = web(2);

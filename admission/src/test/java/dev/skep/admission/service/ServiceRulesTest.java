@@ -114,7 +114,7 @@ class ServiceRulesTest {
   @ParameterizedTest(name = "{1}")
   @MethodSource("invalid")
   void rejectsInvalidSpecWithSwarmErrorMessage(ServiceSpec spec, String message) {
-    assertThat(AdmissionFixture.empty().evaluateApply(AdmissionFixture.services(spec)))
+    assertThat(AdmissionFixture.empty().applyRejection(AdmissionFixture.services(spec)))
         .isEqualTo(new Rejection.Invalid(message));
   }
 
@@ -145,7 +145,7 @@ class ServiceRulesTest {
       ContainerSpecBuilder container, String message) {
     assertThat(
             AdmissionFixture.empty()
-                .evaluateApply(AdmissionFixture.services(container(container.build()))))
+                .applyRejection(AdmissionFixture.services(container(container.build()))))
         .isEqualTo(new Rejection.Invalid(message));
   }
 
@@ -186,7 +186,7 @@ class ServiceRulesTest {
     ServiceSpec job = withUpdatePolicies(POLICY, other).withMode(new Mode.GlobalJob());
     fixture.apply(AdmissionFixture.services(job));
     assertThat(fixture.spec("shop_web")).isEqualTo(job);
-    assertThat(fixture.evaluateApply(AdmissionFixture.services(job.withUpdate(other))))
+    assertThat(fixture.applyRejection(AdmissionFixture.services(job.withUpdate(other))))
         .isEqualTo(new Rejection.Invalid("Jobs may not have an update config"));
   }
 
@@ -194,7 +194,7 @@ class ServiceRulesTest {
   void rejectsMalformedNameOrConstraint() {
     assertThat(
             AdmissionFixture.empty()
-                .evaluateApply(AdmissionFixture.services(AdmissionFixture.inStack("shop_", 1))))
+                .applyRejection(AdmissionFixture.services(AdmissionFixture.inStack("shop_", 1))))
         .isInstanceOf(Rejection.Invalid.class);
     TaskSpec.Placement malformed =
         new TaskSpec.Placement(List.of("node.labels.a"), List.of(), 0, List.of());
@@ -208,7 +208,7 @@ class ServiceRulesTest {
                 List.of(),
                 0,
                 IsolationPolicy.keep()));
-    assertThat(AdmissionFixture.empty().evaluateApply(AdmissionFixture.services(placed)))
+    assertThat(AdmissionFixture.empty().applyRejection(AdmissionFixture.services(placed)))
         .isInstanceOf(Rejection.MalformedConstraint.class);
   }
 

@@ -2,12 +2,12 @@ package dev.skep.admission.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.payload.NewPayload;
+import dev.skep.admission.payload.PayloadAdmission;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Service;
@@ -32,11 +32,11 @@ import org.junit.jupiter.api.Test;
  */
 class SingleServiceTest {
   private static AdmissionFixture.Operation create(ServiceSpec spec) {
-    return (state, request) -> Admission.createService(state, request, spec);
+    return (state, request) -> ServiceAdmission.create(state, request, spec);
   }
 
   private static AdmissionFixture.Operation update(String service, ServiceEdit edit) {
-    return (state, request) -> Admission.updateService(state, request, service, edit);
+    return (state, request) -> ServiceAdmission.update(state, request, service, edit);
   }
 
   private static AdmissionFixture web() {
@@ -61,7 +61,7 @@ class SingleServiceTest {
   private static AdmissionFixture.Operation secret(
       AdmissionFixture fixture, String name, String content) {
     NewPayload desired = new NewPayload(Kind.SECRET, name, Map.of(), "", fixture.stage(content));
-    return (state, request) -> Admission.createPayload(state, request, desired);
+    return (state, request) -> PayloadAdmission.create(state, request, desired);
   }
 
   @Test
@@ -74,7 +74,7 @@ class SingleServiceTest {
 
   @Test
   void rejectsDuplicateServiceName() {
-    assertThat(web().evaluate(create(Samples.spec("web", 1))))
+    assertThat(web().rejection(create(Samples.spec("web", 1))))
         .isEqualTo(
             new Rejection.AlreadyExists(
                 "name conflicts with an existing object: service web already exists"));
@@ -85,11 +85,11 @@ class SingleServiceTest {
     AdmissionFixture fixture = AdmissionFixture.empty();
     Request request = fixture.nextRequest();
     ServiceSpec unnamed = Samples.spec("web", 1).withName("");
-    AdmittedRequest first = Admission.createService(fixture.state(), request, unnamed).orThrow();
+    AdmittedRequest first = ServiceAdmission.create(fixture.state(), request, unnamed);
     String name = first.changes().getFirst().name();
     assertThat(name).matches("[a-z]+_[a-z]+");
     fixture.request(create(Samples.spec(name, 1)));
-    AdmittedRequest second = Admission.createService(fixture.state(), request, unnamed).orThrow();
+    AdmittedRequest second = ServiceAdmission.create(fixture.state(), request, unnamed);
     assertThat(second.changes().getFirst().name()).isEqualTo(name + "1");
   }
 
@@ -120,9 +120,9 @@ class SingleServiceTest {
 
   @Test
   void rejectsNameOrModeChange() {
-    assertThat(web().evaluate(update("web", spec -> spec.withName("other"))))
+    assertThat(web().rejection(update("web", spec -> spec.withName("other"))))
         .isEqualTo(new Rejection.Unsupported("renaming services is not supported"));
-    assertThat(web().evaluate(update("web", spec -> spec.withMode(new Mode.Global()))))
+    assertThat(web().rejection(update("web", spec -> spec.withMode(new Mode.Global()))))
         .isEqualTo(new Rejection.Unsupported("service mode change is not allowed"));
   }
 
@@ -155,11 +155,12 @@ class SingleServiceTest {
 
   @Test
   void errorNamesMissingSecretOrNetwork() {
-    assertThat(AdmissionFixture.empty().evaluate(create(withSecret(Samples.spec("web", 1), "key"))))
+    assertThat(
+            AdmissionFixture.empty().rejection(create(withSecret(Samples.spec("web", 1), "key"))))
         .isEqualTo(
             new Rejection.Invalid(
                 "secret not found: key", "To create a secret, run 'skep secret create key FILE'."));
-    assertThat(web().evaluate(update("web", spec -> withSecret(spec, "key"))))
+    assertThat(web().rejection(update("web", spec -> withSecret(spec, "key"))))
         .isEqualTo(
             new Rejection.Invalid(
                 "secret not found: key", "To create a secret, run 'skep secret create key FILE'."));
@@ -167,7 +168,7 @@ class SingleServiceTest {
     NetworkAttachment front = new NetworkAttachment("front", List.of());
     assertThat(
             AdmissionFixture.empty()
-                .evaluate(create(spec.withTask(spec.task().withNetworks(List.of(front))))))
+                .rejection(create(spec.withTask(spec.task().withNetworks(List.of(front))))))
         .isEqualTo(new Rejection.NotFound("network front not found"));
   }
 
@@ -182,23 +183,23 @@ class SingleServiceTest {
         "port '8080' is already in use by service 'web' ("
             + fixture.service("web").id()
             + ") as an ingress port";
-    assertThat(fixture.evaluate(create(Samples.spec("third", 1, port))))
+    assertThat(fixture.rejection(create(Samples.spec("third", 1, port))))
         .isEqualTo(new Rejection.Invalid(portInUse));
     assertThat(
-            fixture.evaluate(
+            fixture.rejection(
                 update("other", spec -> spec.withEndpoint(fixture.spec("web").endpoint()))))
         .isEqualTo(new Rejection.Invalid(portInUse));
   }
 
   @Test
   void validatesSpecOnUpdate() {
-    assertThat(web().evaluate(update("web", spec -> spec.withMode(new Mode.Replicated(-1)))))
+    assertThat(web().rejection(update("web", spec -> spec.withMode(new Mode.Replicated(-1)))))
         .isEqualTo(new Rejection.Invalid("Number of replicas must be non-negative"));
     ContainerSpec.HealthCheck tooFrequent =
         new ContainerSpec.HealthCheck(List.of(), Duration.ofNanos(1), null, null, null, 0);
     assertThat(
             web()
-                .evaluate(
+                .rejection(
                     update(
                         "web",
                         spec ->
@@ -218,18 +219,18 @@ class SingleServiceTest {
     fixture.request(secret(fixture, "key", "a"));
     fixture.request(create(withSecret(Samples.spec("web", 1), "key")));
     AdmissionFixture.Operation remove =
-        (state, request) -> Admission.removeSecret(state, request, "key");
-    assertThat(fixture.evaluate(remove))
+        (state, request) -> PayloadAdmission.remove(state, request, Kind.SECRET, "key");
+    assertThat(fixture.rejection(remove))
         .isEqualTo(new Rejection.Invalid("secret 'key' is in use by the following service: web"));
     fixture.request(create(withSecret(Samples.spec("also", 1), "key")));
-    assertThat(fixture.evaluate(remove))
+    assertThat(fixture.rejection(remove))
         .isEqualTo(
             new Rejection.Invalid("secret 'key' is in use by the following services: also, web"));
     fixture.request(
         update("web", spec -> AdmissionFixture.withContainer(spec, withoutSecrets(spec))));
     fixture.request(
         update("also", spec -> AdmissionFixture.withContainer(spec, withoutSecrets(spec))));
-    assertThat(fixture.evaluate(remove))
+    assertThat(fixture.rejection(remove))
         .isInstanceOfSatisfying(
             Rejection.FailedPrecondition.class,
             rejection ->
@@ -244,7 +245,8 @@ class SingleServiceTest {
   void removesUnusedSecret() {
     AdmissionFixture fixture = AdmissionFixture.empty();
     fixture.request(secret(fixture, "key", "a"));
-    fixture.request((state, request) -> Admission.removeSecret(state, request, "key"));
+    fixture.request(
+        (state, request) -> PayloadAdmission.remove(state, request, Kind.SECRET, "key"));
     assertThat(fixture.state().idByName(Kind.SECRET, "key")).isEmpty();
     assertThat(Objects.requireNonNull(fixture.lastEvent()).reason()).isEqualTo("SecretRemoved");
   }

@@ -93,7 +93,7 @@ class ManyServicesTest {
   @Test
   @Timeout(TIMEOUT_SECONDS)
   void commitsAllServicesInOneTransaction() {
-    AdmittedRequest created = clusterWithLargeSubnets().evaluateApply(largeStack(0)).orThrow();
+    AdmittedRequest created = clusterWithLargeSubnets().evaluateApply(largeStack(0));
     try (InMemoryStore store =
         new InMemoryStore(Samples.id("self"), InstantSource.fixed(NOON), Runnable::run)) {
       store.commit(created.transaction()).toCompletableFuture().join();

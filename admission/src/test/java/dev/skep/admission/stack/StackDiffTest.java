@@ -4,12 +4,12 @@ import static dev.skep.admission.AdmissionFixture.inStack;
 import static dev.skep.admission.AdmissionFixture.services;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.payload.StagedPayloads;
+import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
@@ -151,15 +151,14 @@ class StackDiffTest {
   @Test
   void attributesReplicaDriftToScaleCommand() {
     AdmissionFixture fixture = applied(WEB);
-    fixture.request((state, request) -> Admission.scale(state, request, "shop_web", 4));
-    fixture.request((state, request) -> Admission.scale(state, request, "shop_web", 5));
-    assertThat(change(fixture.evaluateApply(services(WEB)).orThrow(), "shop_web").fields())
+    fixture.request((state, request) -> ServiceAdmission.scale(state, request, "shop_web", 4));
+    fixture.request((state, request) -> ServiceAdmission.scale(state, request, "shop_web", 5));
+    assertThat(change(fixture.evaluateApply(services(WEB)), "shop_web").fields())
         .containsExactly(new FieldChange("deploy.replicas", "5", "2", "scale"));
     assertThat(
             change(
-                    fixture
-                        .evaluateApply(services(container(c -> c.toBuilder().user("u").build())))
-                        .orThrow(),
+                    fixture.evaluateApply(
+                        services(container(c -> c.toBuilder().user("u").build()))),
                     "shop_web")
                 .fields())
         .containsExactlyInAnyOrder(
@@ -170,7 +169,7 @@ class StackDiffTest {
   @Test
   void applyClearsManualChangeAttribution() {
     AdmissionFixture fixture = applied(WEB);
-    fixture.request((state, request) -> Admission.scale(state, request, "shop_web", 5));
+    fixture.request((state, request) -> ServiceAdmission.scale(state, request, "shop_web", 5));
     fixture.apply(services(inStack("shop_web", 5)));
     assertThat(fixture.apply(services(inStack("shop_web", 5))).changesNothing()).isTrue();
     assertThat(change(fixture.apply(services(WEB)), "shop_web").fields())
@@ -181,9 +180,7 @@ class StackDiffTest {
   void attributionIgnoresUnrelatedEventInSameCommit() {
     AdmissionFixture fixture = applied(WEB);
     AdmittedRequest scaled =
-        fixture
-            .evaluate((state, request) -> Admission.scale(state, request, "shop_web", 5))
-            .orThrow();
+        fixture.evaluate((state, request) -> ServiceAdmission.scale(state, request, "shop_web", 5));
     List<Mutation> commit = new ArrayList<>();
     commit.add(
         new Mutation.EmitEvent(
@@ -196,7 +193,7 @@ class StackDiffTest {
                 "slot 1")));
     commit.addAll(scaled.transaction().mutations());
     fixture.and(commit);
-    assertThat(change(fixture.evaluateApply(services(WEB)).orThrow(), "shop_web").fields())
+    assertThat(change(fixture.evaluateApply(services(WEB)), "shop_web").fields())
         .extracting(FieldChange::setBy)
         .containsExactly("scale");
   }
@@ -205,14 +202,12 @@ class StackDiffTest {
   void reportsChangeAsManualWhenEventIsMissing() {
     AdmissionFixture fixture = applied(WEB);
     AdmittedRequest scaled =
-        fixture
-            .evaluate((state, request) -> Admission.scale(state, request, "shop_web", 5))
-            .orThrow();
+        fixture.evaluate((state, request) -> ServiceAdmission.scale(state, request, "shop_web", 5));
     fixture.and(
         scaled.transaction().mutations().stream()
             .filter(mutation -> !(mutation instanceof Mutation.EmitEvent))
             .toList());
-    assertThat(change(fixture.evaluateApply(services(WEB)).orThrow(), "shop_web").fields())
+    assertThat(change(fixture.evaluateApply(services(WEB)), "shop_web").fields())
         .extracting(FieldChange::setBy)
         .containsExactly(FieldChange.MANUAL);
   }

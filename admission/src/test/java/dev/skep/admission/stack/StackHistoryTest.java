@@ -4,13 +4,13 @@ import static dev.skep.admission.AdmissionFixture.inStack;
 import static dev.skep.admission.AdmissionFixture.services;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.applyset.ApplyOptions;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.payload.StagedPayloads;
+import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredNetwork;
@@ -43,7 +43,7 @@ class StackHistoryTest {
   }
 
   private static AdmissionFixture.Operation rollbackOperation(OptionalLong to) {
-    return (state, request) -> Admission.rollbackStack(state, request, AdmissionFixture.STACK, to);
+    return (state, request) -> StackAdmission.rollback(state, request, AdmissionFixture.STACK, to);
   }
 
   /** Returns a stack with a network, a config and one service that uses the config. */
@@ -173,7 +173,7 @@ class StackHistoryTest {
     AdmissionFixture fixture = AdmissionFixture.empty();
     fixture.apply(services(inStack("shop_web", 1)));
     assertThat(rollback(fixture, 1).changesNothing()).isTrue();
-    fixture.request((state, request) -> Admission.scale(state, request, "shop_web", 7));
+    fixture.request((state, request) -> ServiceAdmission.scale(state, request, "shop_web", 7));
     rollback(fixture, 1);
     assertThat(fixture.spec("shop_web").replicas()).hasValue(1);
   }
@@ -182,18 +182,18 @@ class StackHistoryTest {
   void rejectsUnknownRevisionAndListsAvailableOnes() {
     AdmissionFixture fixture = AdmissionFixture.empty();
     fixture.apply(services(inStack("shop_web", 1)));
-    assertThat(fixture.evaluate(rollbackOperation(OptionalLong.empty())))
+    assertThat(fixture.rejection(rollbackOperation(OptionalLong.empty())))
         .isEqualTo(
             new Rejection.FailedPrecondition("stack shop has no earlier revision to roll back to"));
     for (int replicas = 2; replicas <= Stack.MAX_REVISIONS + 2; replicas++) {
       fixture.apply(services(inStack("shop_web", replicas)));
     }
-    assertThat(fixture.evaluate(rollbackOperation(OptionalLong.of(1))))
+    assertThat(fixture.rejection(rollbackOperation(OptionalLong.of(1))))
         .isEqualTo(
             new Rejection.NotFound(
                 "revision 1 of stack shop is no longer available; the history contains revisions 3"
                     + " to 12 (see 'skep stack history shop')"));
-    assertThat(fixture.evaluate(rollbackOperation(OptionalLong.of(99))))
+    assertThat(fixture.rejection(rollbackOperation(OptionalLong.of(99))))
         .isEqualTo(
             new Rejection.NotFound(
                 "stack shop has no revision 99; the history contains revisions 3 to 12 (see 'skep"
@@ -208,7 +208,7 @@ class StackHistoryTest {
     Config conf = conf(fixture);
     fixture.and(
         List.of(new Mutation.Put(new Config(conf.meta(), List.of(conf.versions().getLast()), ""))));
-    assertThat(fixture.evaluate(rollbackOperation(OptionalLong.of(1))))
+    assertThat(fixture.rejection(rollbackOperation(OptionalLong.of(1))))
         .isEqualTo(
             new Rejection.FailedPrecondition(
                 "stack shop cannot be rolled back to revision 1: the required version of config"
@@ -271,7 +271,7 @@ class StackHistoryTest {
     fixture.apply(services(inStack("shop_a", 1), inStack("shop_b", 1)));
     DesiredStack one = services(inStack("shop_a", 2), inStack("shop_b", 2));
     DesiredStack other = services(inStack("shop_b", 3), inStack("shop_c", 3));
-    AdmittedRequest stale = fixture.evaluateApply(other).orThrow();
+    AdmittedRequest stale = fixture.evaluateApply(other);
     fixture.apply(one);
     assertThat(fixture.commit(stale.transaction()))
         .isInstanceOf(TransactionOutcome.Conflicted.class);
@@ -286,7 +286,7 @@ class StackHistoryTest {
     AdmissionFixture fixture = AdmissionFixture.empty();
     fixture.apply(services(inStack("shop_a", 1), inStack("shop_b", 1)));
     AdmittedRequest stale =
-        fixture.evaluateApply(services(inStack("shop_a", 1), inStack("shop_b", 2))).orThrow();
+        fixture.evaluateApply(services(inStack("shop_a", 1), inStack("shop_b", 2)));
     fixture.apply(services(inStack("shop_a", 2), inStack("shop_b", 1)));
     assertThat(fixture.commit(stale.transaction()))
         .isInstanceOf(TransactionOutcome.Conflicted.class);

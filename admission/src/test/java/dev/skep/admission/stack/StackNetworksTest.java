@@ -97,7 +97,7 @@ class StackNetworksTest {
   void rejectsNetworkSettingsChange() {
     AdmissionFixture fixture = AdmissionFixture.empty();
     fixture.apply(stackWith(owned("shop_net", OVERLAY)));
-    assertThat(fixture.evaluateApply(stackWith(owned("shop_net", ATTACHABLE))))
+    assertThat(fixture.applyRejection(stackWith(owned("shop_net", ATTACHABLE))))
         .isEqualTo(
             new Rejection.Invalid(
                 "network shop_net already exists with different settings, which cannot be changed;"
@@ -106,13 +106,14 @@ class StackNetworksTest {
 
   @Test
   void rejectsNameOfNetworkOutsideStack() {
-    assertThat(withExistingNetwork("shop_net").evaluateApply(stackWith(owned("shop_net", OVERLAY))))
+    assertThat(
+            withExistingNetwork("shop_net").applyRejection(stackWith(owned("shop_net", OVERLAY))))
         .isEqualTo(new Rejection.NetworkExists("shop_net"));
   }
 
   @Test
   void rejectsInvalidNetworkName() {
-    assertThat(AdmissionFixture.empty().evaluateApply(stackWith(owned("shop net", OVERLAY))))
+    assertThat(AdmissionFixture.empty().applyRejection(stackWith(owned("shop net", OVERLAY))))
         .isInstanceOfSatisfying(
             Rejection.Invalid.class,
             rejection ->
@@ -122,7 +123,7 @@ class StackNetworksTest {
 
   @Test
   void externalNetworkMustExist() {
-    assertThat(AdmissionFixture.empty().evaluateApply(stackWith(external("shared"))))
+    assertThat(AdmissionFixture.empty().applyRejection(stackWith(external("shared"))))
         .isEqualTo(
             new Rejection.Invalid(
                 "network \"shared\" is declared as external, but could not be found. You need to"
@@ -136,7 +137,7 @@ class StackNetworksTest {
   void conflictsWhenNetworkWasDeletedAfterAdmission() {
     AdmissionFixture fixture = withExistingNetwork("shared");
     AdmittedRequest stale =
-        fixture.evaluate(apply(stackWith(external("shared"), attached("shared")))).orThrow();
+        fixture.evaluate(apply(stackWith(external("shared"), attached("shared"))));
     fixture.and(List.of(new Mutation.Delete(Kind.NETWORK, Samples.id("shared"))));
     assertThat(fixture.commit(stale.transaction()))
         .isInstanceOf(TransactionOutcome.Conflicted.class);
@@ -146,7 +147,7 @@ class StackNetworksTest {
   @Test
   void rejectsAttachmentToUnknownNetwork() {
     assertThat(
-            AdmissionFixture.empty().evaluateApply(AdmissionFixture.services(attached("nowhere"))))
+            AdmissionFixture.empty().applyRejection(AdmissionFixture.services(attached("nowhere"))))
         .isEqualTo(new Rejection.NotFound("network nowhere not found"));
   }
 
@@ -176,7 +177,7 @@ class StackNetworksTest {
         SpecModifier.staticVip("shop_net", address).apply(AdmissionFixture.inStack("shop_web", 1));
     assertThat(
             AdmissionFixture.empty()
-                .evaluateApply(stackWith(owned("shop_net", fixedSubnet), other, web)))
+                .applyRejection(stackWith(owned("shop_net", fixedSubnet), other, web)))
         .isInstanceOfSatisfying(
             Rejection.Invalid.class,
             rejection ->
@@ -191,13 +192,13 @@ class StackNetworksTest {
             .apply(AdmissionFixture.inStack("shop_web", 1));
     assertThat(
             AdmissionFixture.empty()
-                .evaluateApply(stackWith(owned("shop_net", OVERLAY), web))
+                .applyRejection(stackWith(owned("shop_net", OVERLAY), web))
                 .toString())
         .contains("set ipam.config.subnet on the network");
     ServiceSpec dnsrr = SpecModifier.dnsRoundRobin().apply(web);
     assertThat(
             AdmissionFixture.empty()
-                .evaluateApply(stackWith(owned("shop_net", OVERLAY), dnsrr))
+                .applyRejection(stackWith(owned("shop_net", OVERLAY), dnsrr))
                 .toString())
         .contains("a service with endpoint_mode dnsrr has none");
   }
@@ -205,7 +206,7 @@ class StackNetworksTest {
   @Test
   void rejectsAttachmentToIngressNetwork() {
     assertThat(
-            AdmissionFixture.empty().evaluateApply(AdmissionFixture.services(attached("ingress"))))
+            AdmissionFixture.empty().applyRejection(AdmissionFixture.services(attached("ingress"))))
         .isEqualTo(
             new Rejection.Invalid(
                 "Service cannot be explicitly attached to the ingress network \"ingress\""));

@@ -2,7 +2,6 @@ package dev.skep.admission.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
@@ -177,7 +176,7 @@ class StackPayloadsTest {
 
   @Test
   void rejectsContentThatWasNotStaged() {
-    assertThat(AdmissionFixture.empty().evaluateApply(withPassword()))
+    assertThat(AdmissionFixture.empty().applyRejection(withPassword()))
         .isEqualTo(new Rejection.Invalid("secret shop_password: its content was not staged"));
   }
 
@@ -188,12 +187,12 @@ class StackPayloadsTest {
             "secret shop_password: the content is empty; a secret must contain at least one byte");
     AdmissionFixture fixture = AdmissionFixture.empty();
     assertThat(
-            fixture.evaluate(
+            fixture.rejection(
                 AdmissionFixture.applyOperation(withPassword(), password(fixture.stage("")))))
         .isEqualTo(empty);
     fixture.apply(withPassword(), password(fixture.stage("a")));
     assertThat(
-            fixture.evaluate(
+            fixture.rejection(
                 AdmissionFixture.applyOperation(withPassword(), password(fixture.stage("")))))
         .isEqualTo(empty);
   }
@@ -209,7 +208,7 @@ class StackPayloadsTest {
         .isTrue();
     fixture.apply(withPassword(), password(fixture.stage("a")));
     fixture.request(
-        (state, request) -> Admission.rollbackStack(state, request, "shop", OptionalLong.empty()));
+        (state, request) -> StackAdmission.rollback(state, request, "shop", OptionalLong.empty()));
     assertThat(secret(fixture, PASSWORD).versions().getLast()).isEqualTo(empty);
   }
 
@@ -218,9 +217,7 @@ class StackPayloadsTest {
     AdmissionFixture fixture = AdmissionFixture.empty();
     PayloadVersion collected = new PayloadVersion("digest of a", Samples.id("no blob"), 1);
     AdmittedRequest admitted =
-        fixture
-            .evaluate(AdmissionFixture.applyOperation(withPassword(), password(collected)))
-            .orThrow();
+        fixture.evaluate(AdmissionFixture.applyOperation(withPassword(), password(collected)));
     assertThat(fixture.commit(admitted.transaction()))
         .isInstanceOf(TransactionOutcome.Rejected.class);
     assertThat(fixture.state().serviceByName("shop_web")).isEmpty();
@@ -230,7 +227,7 @@ class StackPayloadsTest {
   void rejectsNameOfSecretOutsideStack() {
     AdmissionFixture fixture = externalSecret(PASSWORD);
     StagedPayloads staged = password(fixture.stage("b"));
-    assertThat(fixture.evaluate(AdmissionFixture.applyOperation(withPassword(), staged)))
+    assertThat(fixture.rejection(AdmissionFixture.applyOperation(withPassword(), staged)))
         .isEqualTo(
             new Rejection.AlreadyExists(
                 "name conflicts with an existing object: secret shop_password already exists"));
@@ -241,7 +238,7 @@ class StackPayloadsTest {
     AdmissionFixture fixture = AdmissionFixture.empty();
     DesiredStack desired =
         AdmissionFixture.stack(List.of(), List.of(), List.of(owned("pass word")), List.of());
-    assertThat(fixture.evaluateApply(desired))
+    assertThat(fixture.applyRejection(desired))
         .isInstanceOfSatisfying(
             Rejection.Invalid.class,
             rejection ->
@@ -254,7 +251,7 @@ class StackPayloadsTest {
     DesiredStack desired =
         AdmissionFixture.stack(
             List.of(readingSecrets("shared")), List.of(), List.of(external("shared")), List.of());
-    assertThat(AdmissionFixture.empty().evaluateApply(desired))
+    assertThat(AdmissionFixture.empty().applyRejection(desired))
         .isEqualTo(
             new Rejection.Invalid(
                 "secret not found: shared",
@@ -269,7 +266,7 @@ class StackPayloadsTest {
   void conflictsWhenExternalSecretChangedAfterAdmission() {
     AdmissionFixture fixture = externalSecret("shared");
     AdmittedRequest stale =
-        fixture.evaluateApply(AdmissionFixture.services(readingSecrets("shared"))).orThrow();
+        fixture.evaluateApply(AdmissionFixture.services(readingSecrets("shared")));
     Secret changed = new Secret(secret(fixture, "shared").meta(), List.of(fixture.stage("b")), "");
     fixture.and(List.of(new Mutation.Put(changed)));
     assertThat(fixture.commit(stale.transaction()))
@@ -279,18 +276,18 @@ class StackPayloadsTest {
   @Test
   void errorListsAllMissingSecretsAndConfigs() {
     assertThat(
-            AdmissionFixture.empty().evaluateApply(AdmissionFixture.services(readingSecrets("a"))))
+            AdmissionFixture.empty().applyRejection(AdmissionFixture.services(readingSecrets("a"))))
         .isEqualTo(
             new Rejection.Invalid(
                 "secret not found: a", "To create a secret, run 'skep secret create a FILE'."));
     assertThat(
             AdmissionFixture.empty()
-                .evaluateApply(AdmissionFixture.services(readingSecrets("a", "b"))))
+                .applyRejection(AdmissionFixture.services(readingSecrets("a", "b"))))
         .isEqualTo(
             new Rejection.Invalid(
                 "secrets not found: a, b", "To create a secret, run 'skep secret create a FILE'."));
     assertThat(
-            AdmissionFixture.empty().evaluateApply(AdmissionFixture.services(readingConfig("c"))))
+            AdmissionFixture.empty().applyRejection(AdmissionFixture.services(readingConfig("c"))))
         .isEqualTo(
             new Rejection.Invalid(
                 "config not found: c", "To create a config, run 'skep config create c FILE'."));

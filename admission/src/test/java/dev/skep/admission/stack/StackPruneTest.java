@@ -112,12 +112,10 @@ class StackPruneTest {
     AdmissionFixture fixture = withFullStack();
     fixture.apply(EMPTY_STACK);
     AdmittedRequest again =
-        fixture
-            .evaluate(
-                AdmissionFixture.applyOperation(
-                    AdmissionFixture.stack(List.of(), fullStack().networks(), List.of(), List.of()),
-                    StagedPayloads.none()))
-            .orThrow();
+        fixture.evaluate(
+            AdmissionFixture.applyOperation(
+                AdmissionFixture.stack(List.of(), fullStack().networks(), List.of(), List.of()),
+                StagedPayloads.none()));
     fixture.and(
         List.of(new Mutation.Delete(Kind.NETWORK, fixture.stack().pruned().getFirst().id())));
     assertThat(fixture.commit(again.transaction()))

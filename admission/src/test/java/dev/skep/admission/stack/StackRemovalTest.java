@@ -4,7 +4,6 @@ import static dev.skep.admission.AdmissionFixture.inStack;
 import static dev.skep.admission.AdmissionFixture.services;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
@@ -20,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** Tests stack removal. */
 class StackRemovalTest {
   private static final AdmissionFixture.Operation REMOVE =
-      (state, request) -> Admission.removeStack(state, request, AdmissionFixture.STACK);
+      (state, request) -> StackAdmission.remove(state, request, AdmissionFixture.STACK);
 
   @Test
   void marksStackAndServicesForRemovalAndDefersDeletionOfOtherResources() {
@@ -53,10 +52,10 @@ class StackRemovalTest {
   void reportsNotFoundForUnknownOrAlreadyRemovedStack() {
     Rejection notFound = new Rejection.NotFound("Nothing found in stack: shop");
     AdmissionFixture fixture = AdmissionFixture.empty();
-    assertThat(fixture.evaluate(REMOVE)).isEqualTo(notFound);
+    assertThat(fixture.rejection(REMOVE)).isEqualTo(notFound);
     fixture.apply(services(inStack("shop_web", 1)));
     fixture.request(REMOVE);
-    assertThat(fixture.evaluate(REMOVE)).isEqualTo(notFound);
+    assertThat(fixture.rejection(REMOVE)).isEqualTo(notFound);
   }
 
   @Test

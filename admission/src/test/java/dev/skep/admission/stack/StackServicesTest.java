@@ -4,12 +4,12 @@ import static dev.skep.admission.AdmissionFixture.inStack;
 import static dev.skep.admission.AdmissionFixture.services;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.payload.StagedPayloads;
+import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.Service;
@@ -102,12 +102,10 @@ class StackServicesTest {
   void conflictsWhenUnchangedServiceIsModifiedBeforeCommit() {
     AdmissionFixture fixture = applied(WEB, DB);
     AdmittedRequest stale =
-        fixture
-            .evaluate(
-                AdmissionFixture.applyOperation(
-                    services(WEB, inStack("shop_db", 3)), StagedPayloads.none()))
-            .orThrow();
-    fixture.request((state, request) -> Admission.scale(state, request, "shop_web", 9));
+        fixture.evaluate(
+            AdmissionFixture.applyOperation(
+                services(WEB, inStack("shop_db", 3)), StagedPayloads.none()));
+    fixture.request((state, request) -> ServiceAdmission.scale(state, request, "shop_web", 9));
     assertThat(fixture.commit(stale.transaction()))
         .isInstanceOf(TransactionOutcome.Conflicted.class);
   }
@@ -115,7 +113,7 @@ class StackServicesTest {
   @Test
   void reapplyRevertsManualScaling() {
     AdmissionFixture fixture = applied(WEB);
-    fixture.request((state, request) -> Admission.scale(state, request, "shop_web", 9));
+    fixture.request((state, request) -> ServiceAdmission.scale(state, request, "shop_web", 9));
     fixture.apply(services(WEB));
     assertThat(fixture.spec("shop_web")).isEqualTo(WEB);
     assertThat(fixture.service("shop_web").number()).isEqualTo(3);
@@ -159,7 +157,7 @@ class StackServicesTest {
   void rejectsNameOfServiceOutsideStack() {
     AdmissionFixture fixture =
         AdmissionFixture.empty().and(Samples.create(Samples.spec("shop_web", 1)));
-    assertThat(fixture.evaluateApply(services(DB, WEB)))
+    assertThat(fixture.applyRejection(services(DB, WEB)))
         .isEqualTo(
             new Rejection.AlreadyExists(
                 "name conflicts with an existing object: service shop_web already exists"));
@@ -168,7 +166,7 @@ class StackServicesTest {
   @Test
   void rejectsCommitWhenNameWasTakenAfterAdmission() {
     AdmissionFixture fixture = AdmissionFixture.empty();
-    AdmittedRequest stale = fixture.evaluateApply(services(WEB)).orThrow();
+    AdmittedRequest stale = fixture.evaluateApply(services(WEB));
     fixture.and(Samples.create(Samples.spec("shop_web", 1)));
     assertThat(fixture.commit(stale.transaction()))
         .isEqualTo(
@@ -181,14 +179,14 @@ class StackServicesTest {
   void rejectsWholeStackIfOneServiceIsInvalid() {
     AdmissionFixture fixture = applied(WEB);
     ServiceSpec invalid = inStack("shop_bad", -1);
-    assertThat(fixture.evaluateApply(services(inStack("shop_web", 7), DB, invalid)))
+    assertThat(fixture.applyRejection(services(inStack("shop_web", 7), DB, invalid)))
         .isEqualTo(new Rejection.Invalid("Number of replicas must be non-negative"));
     assertThat(fixture.spec("shop_web")).isEqualTo(WEB);
   }
 
   @Test
   void rejectsServiceDefinedTwice() {
-    assertThat(AdmissionFixture.empty().evaluateApply(services(WEB, DB, WEB)))
+    assertThat(AdmissionFixture.empty().applyRejection(services(WEB, DB, WEB)))
         .isEqualTo(new Rejection.Invalid("service shop_web is defined twice"));
   }
 
@@ -196,7 +194,7 @@ class StackServicesTest {
   void rejectsInvalidStackName() {
     DesiredStack invalidName =
         new DesiredStack("a b", "", List.of(), List.of(), List.of(), List.of());
-    assertThat(AdmissionFixture.empty().evaluateApply(invalidName))
+    assertThat(AdmissionFixture.empty().applyRejection(invalidName))
         .isInstanceOf(Rejection.Invalid.class);
   }
 
@@ -204,7 +202,7 @@ class StackServicesTest {
   void rejectsServiceModeChange() {
     AdmissionFixture fixture = AdmissionFixture.empty();
     fixture.and(Samples.create(WEB.withMode(new Mode.Global())));
-    assertThat(fixture.evaluateApply(services(WEB)))
+    assertThat(fixture.applyRejection(services(WEB)))
         .isEqualTo(new Rejection.Unsupported("service mode change is not allowed"));
   }
 
@@ -216,12 +214,10 @@ class StackServicesTest {
     Transaction first =
         AdmissionFixture.applyOperation(desired, StagedPayloads.none())
             .apply(fixture.state(), request)
-            .orThrow()
             .transaction();
     Transaction second =
         AdmissionFixture.applyOperation(desired, StagedPayloads.none())
             .apply(fixture.state(), request)
-            .orThrow()
             .transaction();
     assertThat(second).isEqualTo(first);
     assertThat(first.id()).isEqualTo(request.transaction());
@@ -231,10 +227,10 @@ class StackServicesTest {
   @Test
   void conflictsWhenServiceChangedAfterAdmission() {
     AdmissionFixture fixture = applied(WEB);
-    AdmittedRequest stale = fixture.evaluateApply(services(inStack("shop_web", 4))).orThrow();
+    AdmittedRequest stale = fixture.evaluateApply(services(inStack("shop_web", 4)));
     assertThat(AdmissionFixture.preconditionKinds(stale.transaction()))
         .containsExactlyInAnyOrder("service", "stack");
-    fixture.request((state, request) -> Admission.scale(state, request, "shop_web", 9));
+    fixture.request((state, request) -> ServiceAdmission.scale(state, request, "shop_web", 9));
     assertThat(fixture.commit(stale.transaction()))
         .isInstanceOf(TransactionOutcome.Conflicted.class);
   }

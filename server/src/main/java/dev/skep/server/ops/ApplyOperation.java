@@ -1,7 +1,7 @@
 package dev.skep.server.ops;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.applyset.ApplyOptions;
+import dev.skep.admission.applyset.ApplySetAdmission;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.images.ImagePinning;
@@ -145,7 +145,7 @@ record ApplyOperation(
                     (state, request) ->
                         staged.applyTo(
                             state,
-                            Admission.apply(
+                            ApplySetAdmission.apply(
                                 state,
                                 request,
                                 pinning.applyTo(state, accepted.state()),

@@ -132,10 +132,9 @@ record ChangeRequest(
                     state.revision(),
                     true,
                     PolicyReview.of(
-                            state,
-                            admission.evaluate(state, dryRunRequest(state, actor)),
-                            cluster.schemaValidator())
-                        .orThrow(),
+                        state,
+                        admission.evaluate(state, dryRunRequest(state, actor)),
+                        cluster.schemaValidator()),
                     state,
                     warnings))
         : commit(admission, result -> warnings);

@@ -1,8 +1,8 @@
 package dev.skep.server.ops;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.stack.StackAdmission;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.Change;
 import dev.skep.api.store.CommitResult;
@@ -66,7 +66,7 @@ final class DeleteOperation {
    */
   private CompletionStage<Void> deferRemoval() {
     return change
-        .submit((state, request) -> Admission.removeStackLeftovers(state, request, kind, ref))
+        .submit((state, request) -> StackAdmission.removeLeftovers(state, request, kind, ref))
         .thenAccept(_ -> {});
   }
 
@@ -82,7 +82,7 @@ final class DeleteOperation {
     return stack.isEmpty()
         ? CompletableFuture.completedStage(null)
         : change
-            .submit((state, request) -> Admission.deleteStackRecord(state, request, stack.get()))
+            .submit((state, request) -> StackAdmission.deleteRecord(state, request, stack.get()))
             .thenAccept(_ -> {});
   }
 

@@ -1,8 +1,8 @@
 package dev.skep.server.ops;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.node.NodeUpdate;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
@@ -29,7 +29,7 @@ public final class NodeOperations {
         .change(principal)
         .submit((state, request) -> {
           requireLabels(ObjectLookup.node(state, ref), update.labelsToRemove());
-          return Admission.updateNode(state, request, ref, update);
+          return NodeAdmission.update(state, request, ref, update);
         })
         .thenApply(result -> {
           ClusterState state = result.committed().state();
@@ -69,7 +69,7 @@ public final class NodeOperations {
               node.meta().labels().keySet().stream()
                   .filter(label -> !labels.containsKey(label))
                   .toList();
-          return Admission.updateNode(
+          return NodeAdmission.update(
               state,
               request,
               node.id().toString(),
@@ -81,6 +81,6 @@ public final class NodeOperations {
   public CompletionStage<ChangeReport> remove(Principal principal, String ref, boolean force) {
     return authorizer
         .change(principal)
-        .commit((state, request) -> Admission.removeNode(state, request, ref, force));
+        .commit((state, request) -> NodeAdmission.remove(state, request, ref, force));
   }
 }

@@ -1,9 +1,11 @@
 package dev.skep.server.ops;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.network.NetworkAdmission;
 import dev.skep.admission.payload.NewPayload;
+import dev.skep.admission.payload.PayloadAdmission;
+import dev.skep.admission.registry.RegistryAdmission;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredNetwork;
@@ -34,7 +36,7 @@ public final class ResourceOperations {
   public CompletionStage<ChangeReport> createNetwork(Principal principal, DesiredNetwork desired) {
     return authorizer
         .change(principal)
-        .commit((state, request) -> Admission.createNetwork(state, request, desired));
+        .commit((state, request) -> NetworkAdmission.create(state, request, desired));
   }
 
   /**
@@ -48,7 +50,7 @@ public final class ResourceOperations {
     Function<PayloadVersion, AdmissionFunction> create =
         version ->
             (state, request) ->
-                Admission.createPayload(
+                PayloadAdmission.create(
                     state,
                     request,
                     new NewPayload(
@@ -84,7 +86,7 @@ public final class ResourceOperations {
           || !digest.stream().allMatch(payload.versions().getLast().digest()::equals)) {
         throw Rejection.invalid("only updates to Labels are allowed");
       }
-      return Admission.relabelPayload(request, payload, labels);
+      return PayloadAdmission.relabel(request, payload, labels);
     });
   }
 
@@ -102,9 +104,8 @@ public final class ResourceOperations {
   private static AdmissionFunction removal(Kind kind, String ref) {
     return (state, request) ->
         switch (kind) {
-          case NETWORK -> Admission.removeNetwork(state, request, ref);
-          case SECRET -> Admission.removeSecret(state, request, ref);
-          case CONFIG -> Admission.removeConfig(state, request, ref);
+          case NETWORK -> NetworkAdmission.remove(state, request, ref);
+          case SECRET, CONFIG -> PayloadAdmission.remove(state, request, kind, ref);
           default -> throw new IllegalArgumentException("not a network, secret or config: " + kind);
         };
   }
@@ -117,7 +118,7 @@ public final class ResourceOperations {
         .stage(change.cluster(), change.actor())
         .thenCompose(staged ->
             change.commit(
-                (state, request) -> Admission.logInToRegistry(state, request, registry, staged)));
+                (state, request) -> RegistryAdmission.login(state, request, registry, staged)));
   }
 
   /** Deletes the cluster's credentials for a registry. */
@@ -125,6 +126,6 @@ public final class ResourceOperations {
     return authorizer
         .change(principal)
         .commit((state, request) ->
-            Admission.logOutOfRegistry(state, request, RegistryName.of(registry)));
+            RegistryAdmission.logout(state, request, RegistryName.of(registry)));
   }
 }

@@ -1,11 +1,11 @@
 package dev.skep.server.ops;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.images.ImagePinning;
 import dev.skep.admission.images.ResolveImageMode;
+import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.admission.service.ServiceEdit;
 import dev.skep.api.Id;
 import dev.skep.api.intent.Problem;
@@ -54,7 +54,7 @@ public final class ServiceOperations {
         ServiceChange.imageToResolve(body.image(), body.flags()),
         pinning -> {
           ServiceSpec pinned = pinning.applyTo(desired, Optional.empty());
-          return (state, request) -> Admission.createService(state, request, pinned);
+          return (state, request) -> ServiceAdmission.create(state, request, pinned);
         });
   }
 
@@ -73,7 +73,7 @@ public final class ServiceOperations {
                   pinning.applyTo(
                       buildSpec(() -> ServiceChange.update(current, body.flags())),
                       Optional.of(current));
-          return (state, request) -> Admission.updateService(state, request, ref, edit);
+          return (state, request) -> ServiceAdmission.update(state, request, ref, edit);
         });
   }
 
@@ -135,7 +135,7 @@ public final class ServiceOperations {
       Principal principal, String ref, long replicas) {
     return authorizer
         .change(principal)
-        .submit((state, request) -> Admission.scale(state, request, ref, replicas))
+        .submit((state, request) -> ServiceAdmission.scale(state, request, ref, replicas))
         .thenApply(result -> {
           Service service = ObjectLookup.service(result.committed().state(), ref);
           return new ServiceView.ScaleResponse(
@@ -150,14 +150,14 @@ public final class ServiceOperations {
   public CompletionStage<ChangeReport> rollback(Principal principal, String ref) {
     return authorizer
         .change(principal)
-        .commit((state, request) -> Admission.rollbackService(state, request, ref));
+        .commit((state, request) -> ServiceAdmission.rollback(state, request, ref));
   }
 
   /** Removes a service. Its tasks stop afterward. */
   public CompletionStage<ChangeReport> remove(Principal principal, String ref) {
     return authorizer
         .change(principal)
-        .commit((state, request) -> Admission.removeService(state, request, ref));
+        .commit((state, request) -> ServiceAdmission.remove(state, request, ref));
   }
 
   /**
@@ -181,7 +181,7 @@ public final class ServiceOperations {
     return submit(
             principal,
             auth,
-            (state, request) -> Admission.createService(state, request, spec.apply(state)))
+            (state, request) -> ServiceAdmission.create(state, request, spec.apply(state)))
         .thenApply(result -> ChangeRequest.createdId(result, Kind.SERVICE));
   }
 
@@ -204,8 +204,8 @@ public final class ServiceOperations {
           OperationException.requireVersion(service, version);
           String id = service.id().toString();
           return edit.isPresent()
-              ? Admission.touchService(state, request, id, edit.get().apply(state))
-              : Admission.rollbackService(state, request, id);
+              ? ServiceAdmission.updateOrTouch(state, request, id, edit.get().apply(state))
+              : ServiceAdmission.rollback(state, request, id);
         });
   }
 

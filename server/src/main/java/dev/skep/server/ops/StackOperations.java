@@ -1,8 +1,9 @@
 package dev.skep.server.ops;
 
-import dev.skep.admission.Admission;
+import dev.skep.admission.applyset.ApplySetAdmission;
 import dev.skep.admission.applyset.ObjectName;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.stack.StackAdmission;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.api.wire.rest.ApplySetDeleteRequest;
@@ -45,7 +46,7 @@ public final class StackOperations {
         .withTarget(stack, "")
         .commitOrPreview(
             body.dryRun(),
-            (state, request) -> Admission.rollbackStack(state, request, stack, revision),
+            (state, request) -> StackAdmission.rollback(state, request, stack, revision),
             List.of());
   }
 
@@ -54,7 +55,7 @@ public final class StackOperations {
     return authorizer
         .change(principal)
         .withTarget(stack, "")
-        .commit((state, request) -> Admission.removeStack(state, request, stack));
+        .commit((state, request) -> StackAdmission.remove(state, request, stack));
   }
 
   /** Removes objects that were created from an apply set's manifests. */
@@ -69,7 +70,7 @@ public final class StackOperations {
         .withTarget("", set)
         .commitOrPreview(
             body.dryRun(),
-            (state, request) -> Admission.removeFromSet(state, request, set, objects),
+            (state, request) -> ApplySetAdmission.remove(state, request, set, objects),
             List.of());
   }
 

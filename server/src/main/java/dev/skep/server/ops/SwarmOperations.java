@@ -1,6 +1,6 @@
 package dev.skep.server.ops;
 
-import dev.skep.admission.Admission;
+import dev.skep.admission.node.ClusterAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
@@ -87,7 +87,7 @@ public final class SwarmOperations {
     return authorizer
         .change(principal)
         .submit((state, request) ->
-            Admission.updateCluster(
+            ClusterAdmission.update(
                 state,
                 request,
                 cluster -> {

@@ -2,7 +2,7 @@ package dev.skep.server.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Admission;
+import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
@@ -84,7 +84,7 @@ class CliViewsTest {
   private void create(ServiceSpec spec) {
     cli.manager()
         .cluster()
-        .submit("test", (state, request) -> Admission.createService(state, request, spec))
+        .submit("test", (state, request) -> ServiceAdmission.create(state, request, spec))
         .toCompletableFuture()
         .join();
   }

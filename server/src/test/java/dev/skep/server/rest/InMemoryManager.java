@@ -1,7 +1,7 @@
 package dev.skep.server.rest;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.node.NewNode;
+import dev.skep.admission.node.NodeAdmission;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
@@ -206,12 +206,13 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     return access
         .submit(
             "test",
-            (state, context) -> Admission.initialize(state, context, request.spec(), trust, first))
+            (state, context) ->
+                NodeAdmission.initialize(state, context, request.spec(), trust, first))
         .thenCompose(result ->
             access.submit(
                 "test",
                 (state, context) ->
-                    Admission.admitNode(
+                    NodeAdmission.admit(
                         state,
                         context,
                         node(OTHER, otherHostname, Node.Role.WORKER, Node.Availability.ACTIVE))))
@@ -269,7 +270,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private Id admit(NewNode newNode) {
     Id id = newNode.id();
     access
-        .submit("test", (state, context) -> Admission.admitNode(state, context, newNode))
+        .submit("test", (state, context) -> NodeAdmission.admit(state, context, newNode))
         .toCompletableFuture()
         .join();
     commit(new Mutation.ReportNode(id, new Node.Status(Node.State.READY, "", "10.0.0.3")));

@@ -2,7 +2,6 @@ package dev.skep.simulation.writers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.decision.AdmissionResult;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Request;
 import dev.skep.api.Id;
@@ -77,8 +76,8 @@ final class RecordingCluster {
     return Samples.id("transaction " + transactions);
   }
 
-  AdmittedRequest request(BiFunction<ClusterState, Request, AdmissionResult> operation) {
-    AdmittedRequest admitted = operation.apply(state, new Request(nextId(), now, "test")).orThrow();
+  AdmittedRequest request(BiFunction<ClusterState, Request, AdmittedRequest> operation) {
+    AdmittedRequest admitted = operation.apply(state, new Request(nextId(), now, "test"));
     commit(admitted.transaction());
     return admitted;
   }

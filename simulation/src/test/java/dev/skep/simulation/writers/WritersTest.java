@@ -2,12 +2,16 @@ package dev.skep.simulation.writers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.applyset.ApplyOptions;
+import dev.skep.admission.applyset.ApplySetAdmission;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.node.NodeUpdate;
+import dev.skep.admission.payload.PayloadAdmission;
 import dev.skep.admission.payload.StagedPayloads;
+import dev.skep.admission.service.ServiceAdmission;
+import dev.skep.admission.stack.StackAdmission;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredNetwork;
@@ -224,7 +228,7 @@ class WritersTest {
     }
     runOtherModes(cluster, content);
     failUpdateWithoutRollbackTarget(cluster);
-    cluster.request((state, request) -> Admission.removeStack(state, request, SHOP));
+    cluster.request((state, request) -> StackAdmission.remove(state, request, SHOP));
     cluster.commit(
         List.of(
             new Mutation.Put(set(Member.of(Samples.cluster()), PRUNED_NETWORK, PRUNED_SECRET))));
@@ -290,7 +294,7 @@ class WritersTest {
 
   private static void setAvailability(RecordingCluster cluster, Node.Availability availability) {
     cluster.request((state, request) ->
-        Admission.updateNode(
+        NodeAdmission.update(
             state, request, N1.id().toString(), NodeUpdate.availability(availability)));
     cluster.settle();
   }
@@ -311,8 +315,8 @@ class WritersTest {
   private static PayloadVersion staged(RecordingCluster cluster, String digest) {
     AdmittedRequest admitted =
         cluster.request(
-            (state, request) -> Admission.stageBlob(request, Samples.encrypted("content")));
-    Id blob = Admission.blobId(admitted.transaction().id());
+            (state, request) -> PayloadAdmission.stageBlob(request, Samples.encrypted("content")));
+    Id blob = PayloadAdmission.blobId(admitted.transaction().id());
     return new PayloadVersion(digest, blob, 7);
   }
 
@@ -331,7 +335,7 @@ class WritersTest {
             payload);
     Map<String, PayloadVersion> staged = Map.of("shop_file", content);
     cluster.request((state, request) ->
-        Admission.apply(
+        ApplySetAdmission.apply(
             state,
             request,
             DesiredObjects.of(desired),
@@ -346,13 +350,13 @@ class WritersTest {
 
   private static void failUpdateWithoutRollbackTarget(RecordingCluster cluster) {
     cluster.request(
-        (state, request) -> Admission.createService(state, request, Samples.spec("lone", 1)));
+        (state, request) -> ServiceAdmission.create(state, request, Samples.spec("lone", 1)));
     Service lone = ObjectLookup.service(cluster.state(), "lone");
     UpdateStatus failed =
         UpdateStatus.updating(lone.revision(), Instant.EPOCH, 1).awaitingRollback("a failure");
     cluster.commit(List.of(new Mutation.ReportUpdate(lone.id(), failed)));
     cluster.settle();
-    cluster.request((state, request) -> Admission.removeService(state, request, "lone"));
+    cluster.request((state, request) -> ServiceAdmission.remove(state, request, "lone"));
   }
 
   private static ServiceSpec withRollbackOnFailure(ServiceSpec spec) {

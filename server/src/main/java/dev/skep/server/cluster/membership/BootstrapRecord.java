@@ -1,7 +1,7 @@
 package dev.skep.server.cluster.membership;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.node.NewNode;
+import dev.skep.admission.node.NodeAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 
@@ -18,6 +18,6 @@ import dev.skep.api.model.Cluster;
 public record BootstrapRecord(
     Id transaction, Cluster.Spec spec, Cluster.Trust trust, NewNode firstNode) {
   public Id cluster() {
-    return Admission.clusterId(transaction);
+    return NodeAdmission.clusterId(transaction);
   }
 }

@@ -1,6 +1,6 @@
 package dev.skep.server.cluster.store;
 
-import dev.skep.admission.Admission;
+import dev.skep.admission.payload.PayloadAdmission;
 import dev.skep.admission.policy.PolicyReview;
 import dev.skep.admission.policy.SchemaValidator;
 import dev.skep.api.Bytes;
@@ -59,10 +59,12 @@ public final class StoreAccess implements ClusterAccess {
   public CompletionStage<PayloadVersion> stage(String actor, Bytes content) {
     SealedValue encrypted = cipher.encrypt(content);
     String digest = cipher.digest(content);
-    return submit(actor, (state, request) -> Admission.stageBlob(request, encrypted))
+    return submit(actor, (state, request) -> PayloadAdmission.stageBlob(request, encrypted))
         .thenApply(result ->
             new PayloadVersion(
-                digest, Admission.blobId(result.admitted().transaction().id()), content.length()));
+                digest,
+                PayloadAdmission.blobId(result.admitted().transaction().id()),
+                content.length()));
   }
 
   @Override

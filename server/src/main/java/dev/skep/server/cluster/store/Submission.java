@@ -1,6 +1,7 @@
 package dev.skep.server.cluster.store;
 
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Request;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
@@ -85,14 +86,18 @@ final class Submission {
 
   private void evaluateAsLeader(ClusterState state, long term) {
     evaluatedRevision = state.revision();
-    if (admission.evaluate(state, newRequest()) instanceof AdmittedRequest admitted
-        && !admitted.changesNothing()) {
-      commit(admitted.withTransaction(admitted.transaction().withTerm(term)));
-    } else {
-      // Without a commit, nothing proves that this node is still the leader, so evaluate again
-      // against the latest confirmed state.
-      evaluate();
+    try {
+      AdmittedRequest admitted = admission.evaluate(state, newRequest());
+      if (!admitted.changesNothing()) {
+        commit(admitted.withTransaction(admitted.transaction().withTerm(term)));
+        return;
+      }
+    } catch (RejectedException _) {
+      // The rejection is reported only if the next evaluation confirms it.
     }
+    // Without a commit, nothing proves that this node is still the leader, so evaluate again
+    // against the latest confirmed state.
+    evaluate();
   }
 
   /**
@@ -119,7 +124,7 @@ final class Submission {
     evaluatedRevision = state.revision();
     possiblyCommitted = false;
     Request request = newRequest();
-    AdmittedRequest admitted = admission.evaluate(state, request).orThrow();
+    AdmittedRequest admitted = admission.evaluate(state, request);
     if (admitted.changesNothing()) {
       result.complete(new SubmitResult(admitted, emptyCommit(state, request)));
     } else {

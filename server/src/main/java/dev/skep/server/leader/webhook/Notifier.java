@@ -1,6 +1,6 @@
 package dev.skep.server.leader.webhook;
 
-import dev.skep.admission.Admission;
+import dev.skep.admission.notification.NotificationAdmission;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
@@ -184,7 +184,7 @@ public final class Notifier implements AutoCloseable {
     access
         .submit(
             "notifications",
-            (state, request) -> Admission.recordDeliveries(state, request, updates))
+            (state, request) -> NotificationAdmission.recordDeliveries(state, request, updates))
         .whenCompleteAsync(
             (_, failure) -> {
               writing = false;

@@ -166,7 +166,7 @@ class StoreAccessTest {
             "test",
             (state, request) -> {
               if (state.serviceByName("web").isPresent()) {
-                return new Rejection.AlreadyExists("web already exists");
+                throw Rejection.alreadyExists("web already exists");
               }
               decisions.incrementAndGet();
               createService("web", "other");
@@ -247,7 +247,11 @@ class StoreAccessTest {
   @Test
   void propagatesRejectionUnchanged() {
     CompletionStage<SubmitResult> rejected =
-        access.submit("test", (state, request) -> new Rejection.NotFound("object not found"));
+        access.submit(
+            "test",
+            (state, request) -> {
+              throw Rejection.notFound("object not found");
+            });
 
     assertThatThrownBy(() -> await(rejected))
         .isInstanceOf(RejectedException.class)

@@ -1,8 +1,10 @@
 package dev.skep.server.cluster.membership.enrollment;
 
-import dev.skep.admission.Admission;
-import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.node.ManagerAddressRules;
+import dev.skep.admission.node.ManagerAdmission;
 import dev.skep.admission.node.NewNode;
+import dev.skep.admission.node.NodeAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
@@ -102,7 +104,7 @@ public final class EnrollmentService {
       Await.on(
           access.submit(
               ACTOR,
-              (state, admissionRequest) -> Admission.admitNode(state, admissionRequest, newNode)));
+              (state, admissionRequest) -> NodeAdmission.admit(state, admissionRequest, newNode)));
     }
     return issueCertificate(node, key, request.address());
   }
@@ -143,7 +145,7 @@ public final class EnrollmentService {
           access.submit(
               ACTOR,
               (state, admissionRequest) ->
-                  Admission.registerManagerAddresses(
+                  ManagerAdmission.registerAddresses(
                       state, admissionRequest, node.id(), request.manager())));
     } catch (LifecycleException e) {
       if (e.reason() == Reason.BAD_ADDRESS) {
@@ -153,7 +155,7 @@ public final class EnrollmentService {
             access.submit(
                 ACTOR,
                 (state, admissionRequest) ->
-                    Admission.rejectPromotion(state, admissionRequest, node.id(), reason)));
+                    ManagerAdmission.rejectPromotion(state, admissionRequest, node.id(), reason)));
       }
       throw e;
     }
@@ -165,14 +167,18 @@ public final class EnrollmentService {
    */
   private void checkAddresses(NewNode newNode) {
     ClusterState state = access.store().state();
-    Optional<Rejection> rejection = Admission.checkManagerAddresses(state, newNode);
-    if (rejection.isPresent()) {
+    try {
+      newNode
+          .manager()
+          .ifPresent(addresses ->
+              ManagerAddressRules.check(state, NodeAdmission.nodeOf(newNode), addresses));
+    } catch (RejectedException e) {
       boolean demotionInProgress =
           state.nodes().anyMatch(node -> node.role() == Node.Role.WORKER && node.manager() != null);
       // If a manager is being demoted, the address may be this node's previous one and will be free
       // shortly.
       throw new LifecycleException(
-          demotionInProgress ? Reason.TIMEOUT : Reason.BAD_ADDRESS, rejection.get().message());
+          demotionInProgress ? Reason.TIMEOUT : Reason.BAD_ADDRESS, e.rejection().message());
     }
     newNode
         .manager()

@@ -1,6 +1,6 @@
 package dev.skep.server.cluster.membership.enrollment;
 
-import dev.skep.admission.Admission;
+import dev.skep.admission.node.ManagerAdmission;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
@@ -27,7 +27,7 @@ public record JoinTokens(StoreAccess access, EnvelopeCipher cipher) {
       Await.on(
           access.submit(
               "join-token",
-              (state, request) -> Admission.rotateJoinToken(state, request, role, secret)));
+              (state, request) -> ManagerAdmission.rotateJoinToken(state, request, role, secret)));
     }
     Cluster.Trust trust = cluster(Await.on(access.store().latest())).trust();
     SealedValue secret = role == Node.Role.MANAGER ? trust.managerSecret() : trust.workerSecret();

@@ -1,6 +1,6 @@
 package dev.skep.server.cluster.membership.lifecycle;
 
-import dev.skep.admission.Admission;
+import dev.skep.admission.node.ManagerAdmission;
 import dev.skep.api.Id;
 import dev.skep.server.cluster.membership.Await;
 import dev.skep.server.cluster.membership.MemberFiles;
@@ -52,6 +52,6 @@ final class ForceNewCluster {
     Await.on(
         access.submit(
             "force-new-cluster",
-            (state, request) -> Admission.demoteOtherManagers(state, request, self)));
+            (state, request) -> ManagerAdmission.demoteOthers(state, request, self)));
   }
 }

@@ -1,6 +1,6 @@
 package dev.skep.server.cluster.membership.lifecycle;
 
-import dev.skep.admission.Admission;
+import dev.skep.admission.node.ManagerAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
@@ -88,7 +88,7 @@ final class GracefulLeave {
   }
 
   private static boolean countsTowardQuorum(ClusterState state, Node node) {
-    return Admission.countsTowardQuorum(state, node);
+    return ManagerAdmission.countsTowardQuorum(state, node);
   }
 
   /**
@@ -100,7 +100,7 @@ final class GracefulLeave {
     Await.on(
         manager
             .access()
-            .submit("leave", (state, request) -> Admission.stepDown(state, request, self)));
+            .submit("leave", (state, request) -> ManagerAdmission.stepDown(state, request, self)));
     long deadline = System.nanoTime() + DEMOTION_TIMEOUT.toNanos();
     while (System.nanoTime() < deadline && member.manager().isPresent()) {
       try {

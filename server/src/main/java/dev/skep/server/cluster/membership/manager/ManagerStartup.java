@@ -1,7 +1,7 @@
 package dev.skep.server.cluster.membership.manager;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.decision.Request;
+import dev.skep.admission.node.NodeAdmission;
 import dev.skep.api.Id;
 import dev.skep.server.cluster.membership.Await;
 import dev.skep.server.cluster.membership.BootstrapRecord;
@@ -89,13 +89,12 @@ final class ManagerStartup {
       Request request = new Request(bootstrapRecord.transaction(), store.state().time(), "init");
       Await.on(
           store.commit(
-              Admission.initialize(
+              NodeAdmission.initialize(
                       store.state(),
                       request,
                       bootstrapRecord.spec(),
                       bootstrapRecord.trust(),
                       bootstrapRecord.firstNode())
-                  .orThrow()
                   .transaction()));
     }
     try {

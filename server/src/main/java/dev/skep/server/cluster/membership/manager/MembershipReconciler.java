@@ -1,6 +1,6 @@
 package dev.skep.server.cluster.membership.manager;
 
-import dev.skep.admission.Admission;
+import dev.skep.admission.node.ManagerAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Revision;
@@ -132,7 +132,7 @@ final class MembershipReconciler implements AutoCloseable {
           case RemoveMember(Id node) -> store.removeMember(node);
           case CompleteDemotion(Id node) ->
               access.submit(
-                  "managers", (state, request) -> Admission.retireManager(state, request, node));
+                  "managers", (state, request) -> ManagerAdmission.retire(state, request, node));
           case MarkReachable(Id node) -> setReachable(node, true);
           case MarkUnreachable unreachable -> setReachable(unreachable.node(), false);
         };
@@ -148,7 +148,7 @@ final class MembershipReconciler implements AutoCloseable {
   private CompletionStage<?> setReachable(Id node, boolean reachable) {
     return access.submit(
         "managers",
-        (state, request) -> Admission.recordManagerReachability(state, request, node, reachable));
+        (state, request) -> ManagerAdmission.recordReachability(state, request, node, reachable));
   }
 
   /**

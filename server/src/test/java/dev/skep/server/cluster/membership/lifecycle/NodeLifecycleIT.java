@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.skep.admission.Admission;
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.node.NodeUpdate;
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
@@ -491,7 +491,7 @@ class NodeLifecycleIT {
             .submit(
                 "test",
                 (state, request) ->
-                    Admission.updateNode(
+                    NodeAdmission.update(
                         state, request, node.id().toString(), NodeUpdate.role(role))));
   }
 
