@@ -19,8 +19,8 @@ import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.cluster.membership.NodeLifecycle;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.PendingTunnel;
+import dev.skep.server.ops.Authorizer;
 import dev.skep.server.ops.Operations;
-import dev.skep.server.ops.Principal;
 import dev.skep.store.atomix.AtomixStore;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -102,13 +102,13 @@ class ServerLayersTest {
   }
 
   @Test
-  void everyUseCaseTakesAPrincipal() {
+  void everyUseCaseRequiresAnAuthorizer() {
     for (var group : Operations.class.getRecordComponents()) {
-      assertThat(group.getType().getDeclaredMethods())
-          .filteredOn(method -> java.lang.reflect.Modifier.isPublic(method.getModifiers()))
-          .isNotEmpty()
-          .allSatisfy(method ->
-              assertThat(method.getParameterTypes()).as("%s", method).startsWith(Principal.class));
+      assertThat(group.getType().getDeclaredConstructors())
+          .allSatisfy(constructor ->
+              assertThat(constructor.getParameterTypes())
+                  .as("%s", constructor)
+                  .startsWith(Authorizer.class));
     }
   }
 

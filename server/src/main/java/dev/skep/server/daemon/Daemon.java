@@ -12,6 +12,7 @@ import dev.skep.server.engineproxy.NodeSockets;
 import dev.skep.server.http.UnixListener;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.Principal;
 import dev.skep.server.ops.containers.HostTunnelTarget;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
@@ -130,15 +131,17 @@ final class Daemon implements AutoCloseable {
       ClusterLogs logs = new ClusterLogs(vertx, engines::addressOf, InstantSource.system());
       NodeEndpoints endpoints =
           new NodeEndpoints(engines::addressOf, daemons::addressOf, runtimes.engineAddress());
-      Operations ops = Operations.of(vertx, node, images, logs, endpoints, InstantSource.system());
+      Operations.Factory ops =
+          Operations.factory(vertx, node, images, logs, endpoints, InstantSource.system());
       NativeApi rest = new NativeApi(vertx, ops);
       resources.push(rest);
       this.router = rest.router();
+      Operations monitor = ops.forPrincipal(Principal.METRICS);
       resources.push(
           new NodeMetrics(
-              metrics, ops, settings.dataDir(), engineMonitor::imageDisk, Skepd.VERSION));
+              metrics, monitor, settings.dataDir(), engineMonitor::imageDisk, Skepd.VERSION));
       MetricsHandler metricsHandler =
-          new MetricsHandler(vertx, metrics, ScrapeTargets.of(vertx, ops));
+          new MetricsHandler(vertx, metrics, ScrapeTargets.of(vertx, monitor));
       metricsHandler.addTo(router);
 
       new DashboardFiles().addTo(router);

@@ -1,5 +1,7 @@
 package dev.skep.server.dockerapi;
 
+import static dev.skep.server.ops.view.NodeViews.apiName;
+
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
@@ -17,7 +19,6 @@ import dev.skep.api.wire.json.Tree;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -131,15 +132,11 @@ final class ClusterEvents {
   private static Map<String, String> changedAttributes(Node before, Node after) {
     Map<String, String> changes = new TreeMap<>();
     addIfChanged(
-        "state", wireName(before.status().state()), wireName(after.status().state()), changes);
+        "state", apiName(before.status().state()), apiName(after.status().state()), changes);
     addIfChanged(
-        "availability", wireName(before.availability()), wireName(after.availability()), changes);
-    addIfChanged("role", wireName(before.role()), wireName(after.role()), changes);
+        "availability", apiName(before.availability()), apiName(after.availability()), changes);
+    addIfChanged("role", apiName(before.role()), apiName(after.role()), changes);
     return changes;
-  }
-
-  private static String wireName(Enum<?> constant) {
-    return constant.name().toLowerCase(Locale.ROOT);
   }
 
   private static void addIfChanged(

@@ -15,8 +15,8 @@ import dev.skep.server.ops.logs.LogQuery;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
-import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
@@ -37,9 +37,9 @@ public final class DockerApi implements AutoCloseable {
   private static final int MAX_INLINE_BODY_BYTES = 16 * 1024;
 
   private final Vertx vertx;
-  private final Operations ops;
+  private final Operations.Factory operations;
   private final EngineRelay engine;
-  private final EngineProxy proxy;
+  private final EngineProxy proxy = new EngineProxy();
   private final NetworkIdMap.History networkIds = new NetworkIdMap.History();
   private final ServiceJsonCache serviceJsonCache = new ServiceJsonCache();
 
@@ -48,11 +48,10 @@ public final class DockerApi implements AutoCloseable {
    *
    * @param engine the address of the node's container engine, or empty if it has none
    */
-  public DockerApi(Vertx vertx, Operations ops, Optional<EngineAddress> engine) {
+  public DockerApi(Vertx vertx, Operations.Factory operations, Optional<EngineAddress> engine) {
     this.vertx = vertx;
-    this.ops = ops;
-    this.engine = new EngineRelay(vertx, engine, message -> new DockerException(503, message));
-    this.proxy = new EngineProxy();
+    this.operations = operations;
+    this.engine = new EngineRelay(vertx, engine);
   }
 
   /**
@@ -76,12 +75,8 @@ public final class DockerApi implements AutoCloseable {
   public void addTo(Router router) {
     router.route().handler(this::checkAccess).failureHandler(this::handleFailure);
     router.routeWithRegex("(?:/v[0-9.]+)?/_ping").handler(this::ping);
-    router
-        .routeWithRegex(HttpMethod.GET, "(?:/v[0-9.]+)?/events")
-        .handler(context -> events(context, request(context)));
-    router
-        .routeWithRegex(HttpMethod.GET, LogHandlers.PATH)
-        .handler(context -> logs(context, request(context)));
+    router.routeWithRegex(HttpMethod.GET, "(?:/v[0-9.]+)?/events").handler(this::events);
+    router.routeWithRegex(HttpMethod.GET, LogHandlers.PATH).handler(this::logs);
     for (DockerRoute route : routes()) {
       router
           .routeWithRegex(route.method(), route.pattern())
@@ -108,13 +103,13 @@ public final class DockerApi implements AutoCloseable {
   }
 
   private DockerRequest request(RoutingContext context) {
+    Operations ops = operations.forPrincipal(Authentication.principalOf(context.request()));
     return new DockerRequest(context, ops, engine, networkIds, serviceJsonCache);
   }
 
   private void passThrough(RoutingContext context) {
-    HttpServerRequest request = context.request();
-    proxy.forward(
-        request, ops.containers().localEngine(Authentication.principalOf(request)), request.uri());
+    DockerRequest request = request(context);
+    proxy.forward(context.request(), request.ops().containers().localEngine(), request.uri());
   }
 
   private void handle(RoutingContext context, DockerRoute route) {
@@ -180,8 +175,9 @@ public final class DockerApi implements AutoCloseable {
             : failure == null ? DockerException.invalid("malformed request") : failure);
   }
 
-  private void events(RoutingContext context, DockerRequest request) {
-    Authorizer.require(request.principal(), Permission.NODE_ENGINE);
+  private void events(RoutingContext context) {
+    DockerRequest request = request(context);
+    request.requireEngineAccess();
     Optional<ClusterReader> reader =
         request.status().controlAvailable() ? Optional.of(request.reader()) : Optional.empty();
     MergedEvents merged =
@@ -207,11 +203,12 @@ public final class DockerApi implements AutoCloseable {
         });
   }
 
-  private void logs(RoutingContext context, DockerRequest request) {
+  private void logs(RoutingContext context) {
+    DockerRequest request = request(context);
     LogQuery query = LogHandlers.query(request);
     Future.fromCompletionStage(request.latestState(), vertx.getOrCreateContext())
         .map(state -> {
-          LogHandlers.stream(context, request, query, state);
+          LogHandlers.stream(request, query, state);
           return state;
         })
         .onFailure(failure -> fail(context, failure));
@@ -223,17 +220,11 @@ public final class DockerApi implements AutoCloseable {
    */
   private void ping(RoutingContext context) {
     engine
-        .send(HttpMethod.GET, "/_ping", io.vertx.core.buffer.Buffer.buffer())
+        .send(HttpMethod.GET, "/_ping", Buffer.buffer())
         .whenComplete((reply, failure) -> {
           HttpServerResponse response = context.response();
           if (reply != null) {
-            reply
-                .headers()
-                .forEach(header -> {
-                  if (!header.getKey().equalsIgnoreCase("Content-Length")) {
-                    response.putHeader(header.getKey(), header.getValue());
-                  }
-                });
+            response.headers().setAll(reply.headers()).remove("Content-Length");
             String version = String.valueOf(reply.headers().get("Api-Version"));
             response.putHeader("Api-Version", ApiVersion.advertised(version).toString());
           } else {

@@ -1,6 +1,5 @@
 package dev.skep.server.dockerapi;
 
-import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.json.JsonReader;
@@ -18,110 +17,82 @@ import dev.skep.server.ops.Authorizer;
 import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.Permission;
-import dev.skep.server.ops.Principal;
 import dev.skep.server.ops.ServiceOperations;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.ext.web.RoutingContext;
+import java.util.Locale;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** A Docker Engine API request, together with the dependencies that handlers need to process it. */
-final class DockerRequest {
-
-  private static final long POLL_INTERVAL_MILLIS = 100;
+/**
+ * A Docker Engine API request, together with the dependencies that handlers need to process it.
+ *
+ * @param ops the operations, which run on behalf of the client
+ */
+record DockerRequest(
+    RoutingContext context,
+    Operations ops,
+    EngineRelay relay,
+    NetworkIdMap.History networkIds,
+    ServiceJsonCache serviceJsonCache) {
   private static final Set<String> FALSE_VALUES = Set.of("", "0", "no", "false", "none");
-
-  private final RoutingContext context;
-  private final Operations ops;
-  private final Principal principal;
-  private final EngineRelay engine;
-  private final NetworkIdMap.History networkIds;
-  private final ServiceJsonCache serviceJsonCache;
-
-  DockerRequest(
-      RoutingContext context,
-      Operations ops,
-      EngineRelay engine,
-      NetworkIdMap.History networkIds,
-      ServiceJsonCache serviceJsonCache) {
-    this.context = context;
-    this.ops = ops;
-    this.principal = Authentication.principalOf(context.request());
-    this.engine = engine;
-    this.networkIds = networkIds;
-    this.serviceJsonCache = serviceJsonCache;
-  }
-
-  /** Returns the cache that serializes service lists. */
-  ServiceJsonCache serviceJsonCache() {
-    return serviceJsonCache;
-  }
 
   /** Fetches the mapping between cluster networks and the local engine's networks. */
   CompletionStage<NetworkIdMap> fetchNetworkIds() {
-    return NetworkIdMap.fetch(engine, networkIds);
+    return NetworkIdMap.fetch(relay, networkIds);
   }
 
-  /** Returns a stage that completes after a short delay, for use between polling attempts. */
-  static CompletionStage<Void> pollDelay() {
-    return CompletableFuture.runAsync(
-        () -> {}, CompletableFuture.delayedExecutor(POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS));
+  /** Forwards this request to the local engine, and converts the response. */
+  CompletionStage<DockerResponse> forward() {
+    return engine().thenApply(DockerResponse::of);
   }
 
   /** Forwards this request to the local engine. */
   CompletionStage<BufferedResponse> engine() {
-    Authorizer.require(principal, Permission.NODE_ENGINE);
-    Buffer body = Objects.requireNonNullElseGet(context.body().buffer(), Buffer::buffer);
-    return engine.send(context.request().method(), context.request().uri(), body);
+    requireEngineAccess();
+    return relay.send(context.request().method(), context.request().uri(), bodyBytes());
   }
 
-  /**
-   * Forwards a modified version of this request to the local engine, without a timeout.
-   *
-   * @param uri rewrites the request URI
-   * @param body rewrites the request body
-   */
-  CompletionStage<BufferedResponse> engine(UnaryOperator<String> uri, UnaryOperator<Buffer> body) {
-    Authorizer.require(principal, Permission.NODE_ENGINE);
+  /** Forwards this request to the local engine with the given URI and body, without a timeout. */
+  CompletionStage<DockerResponse> forward(String uri, Buffer body) {
+    requireEngineAccess();
     EngineProxy.disableIdleTimeout(context.request());
-    Buffer rawBody = Objects.requireNonNullElseGet(context.body().buffer(), Buffer::buffer);
-    return engine.sendWithoutTimeout(
-        context.request().method(), uri.apply(context.request().uri()), body.apply(rawBody));
+    return relay
+        .sendWithoutTimeout(context.request().method(), uri, body)
+        .thenApply(DockerResponse::of);
   }
 
-  Operations ops() {
-    return ops;
+  /** Fails if the client may not send requests to the local engine. */
+  void requireEngineAccess() {
+    Authorizer.require(Authentication.principalOf(context.request()), Permission.NODE_ENGINE);
+  }
+
+  /** Returns the request's path and query. */
+  String uri() {
+    return context.request().uri();
+  }
+
+  /** Returns the unparsed request body. */
+  Buffer bodyBytes() {
+    return Objects.requireNonNullElseGet(context.body().buffer(), Buffer::buffer);
   }
 
   /** Returns read access to the cluster. Fails if this node is not an active manager. */
   ClusterReader reader() {
-    return ops.reads().open(principal);
+    return ops.reads().open();
   }
 
   /** Returns this node's membership status. */
   NodeInfo status() {
-    return ops.swarm().status(principal);
+    return ops.swarm().status();
   }
 
   /** Returns the registry credentials that the client sent for an image. */
   ServiceOperations.ImageAuth imageAuth(String image) {
     return new ServiceOperations.ImageAuth(
         image, Objects.requireNonNullElse(context.request().getHeader("X-Registry-Auth"), ""));
-  }
-
-  /** Returns this node's ID, or empty if it is not in a cluster. */
-  Optional<Id> localNodeId() {
-    return status().node();
-  }
-
-  Principal principal() {
-    return principal;
   }
 
   /** Returns the object name or ID from the request path. */
@@ -131,13 +102,12 @@ final class DockerRequest {
 
   /** Returns a query parameter, or an empty string if it is absent. */
   String query(String name) {
-    @Nullable String value = context.request().getParam(name);
-    return Objects.requireNonNullElse(value, "");
+    return context.request().getParam(name, "");
   }
 
   /** Returns whether a boolean query parameter is true, using the Docker Engine's parsing rules. */
   boolean isSet(String name) {
-    return !FALSE_VALUES.contains(query(name).strip().toLowerCase(java.util.Locale.ROOT));
+    return !FALSE_VALUES.contains(query(name).strip().toLowerCase(Locale.ROOT));
   }
 
   /** Parses the {@code filters} query parameter, accepting only the given keys. */

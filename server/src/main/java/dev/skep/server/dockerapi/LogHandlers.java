@@ -67,8 +67,8 @@ final class LogHandlers {
   }
 
   /** Streams the logs to the client. Must be called on the connection's event loop. */
-  static void stream(
-      RoutingContext context, DockerRequest request, LogQuery query, ClusterState state) {
+  static void stream(DockerRequest request, LogQuery query, ClusterState state) {
+    RoutingContext context = request.context();
     LogTarget target =
         context.pathParam("kind").equals("tasks")
             ? task(state, TaskHandlers.task(state, request.ref()))

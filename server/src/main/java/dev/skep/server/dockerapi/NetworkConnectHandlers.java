@@ -14,7 +14,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.UnaryOperator;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Handles the requests that connect standalone containers to networks. The engine does the work,
@@ -27,6 +28,9 @@ final class NetworkConnectHandlers {
    * takes about a second.
    */
   private static final Duration NETWORK_WAIT_TIMEOUT = Duration.ofSeconds(20);
+
+  private static final Executor POLL_DELAY =
+      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
 
   private NetworkConnectHandlers() {}
 
@@ -48,14 +52,12 @@ final class NetworkConnectHandlers {
     return awaitNetworks(request, networks)
         .thenCompose(networkIds -> {
           Mapping translated = withEngineNetworkIds(container, networkIds);
-          return request.engine(
-              UnaryOperator.identity(),
-              rawBody ->
-                  translated.equals(container)
-                      ? rawBody
-                      : Buffer.buffer(JsonWriter.compact(translated)));
-        })
-        .thenApply(DockerResponse::of);
+          Buffer body =
+              translated.equals(container)
+                  ? request.bodyBytes()
+                  : Buffer.buffer(JsonWriter.compact(translated));
+          return request.forward(request.uri(), body);
+        });
   }
 
   private static Mapping withEngineNetworkIds(Mapping container, NetworkIdMap networkIds) {
@@ -91,13 +93,9 @@ final class NetworkConnectHandlers {
   private static CompletionStage<DockerResponse> connectOrDisconnect(DockerRequest request) {
     String ref = request.ref();
     return awaitNetworks(request, Set.of(ref))
-        .thenCompose(networkIds ->
-            request.engine(
-                uri ->
-                    uri.replace(
-                        "/networks/" + ref + "/", "/networks/" + networkIds.engineId(ref) + "/"),
-                UnaryOperator.identity()))
-        .thenApply(DockerResponse::of);
+        .thenApply(ids ->
+            request.uri().replace("/networks/" + ref + "/", "/networks/" + ids.engineId(ref) + "/"))
+        .thenCompose(uri -> request.forward(uri, request.bodyBytes()));
   }
 
   /**
@@ -127,7 +125,7 @@ final class NetworkConnectHandlers {
                   state.isPresent()
                           && unknown.stream()
                               .anyMatch(ref -> isAttachable(state.get(), networkIds, ref))
-                      ? DockerRequest.pollDelay()
+                      ? CompletableFuture.runAsync(() -> {}, POLL_DELAY)
                           .thenCompose(_ -> awaitNetworks(request, refs, deadlineNanos))
                       : CompletableFuture.completedStage(networkIds));
         });

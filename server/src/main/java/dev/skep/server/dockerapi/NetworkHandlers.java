@@ -43,27 +43,27 @@ final class NetworkHandlers {
    * engine's local networks do not need it. If the cluster has no quorum, the last locally known
    * state is returned so that standalone containers can still start.
    */
-  static CompletionStage<Optional<ClusterState>> state(DockerRequest httpRequest) {
-    if (!httpRequest.status().controlAvailable()) {
+  static CompletionStage<Optional<ClusterState>> state(DockerRequest request) {
+    if (!request.status().controlAvailable()) {
       return CompletableFuture.completedStage(Optional.empty());
     }
-    return httpRequest.reader().latestOrLocal().thenApply(Optional::of);
+    return request.reader().latestOrLocal().thenApply(Optional::of);
   }
 
-  private static CompletionStage<DockerResponse> list(DockerRequest httpRequest) {
-    ListFilters filters = httpRequest.filters(FILTERS);
+  private static CompletionStage<DockerResponse> list(DockerRequest request) {
+    ListFilters filters = request.filters(FILTERS);
     // Clients use the unfiltered list to resolve the network IDs in service specs, so they need
     // cluster IDs. Clients that filter usually want to connect a container, so they need engine
     // IDs.
     boolean useClusterIds =
         filters.valuesByKey().isEmpty()
             || filters.has("scope") && filters.matchesExactly("scope", "swarm");
-    return state(httpRequest)
+    return state(request)
         .thenCompose(state ->
-            httpRequest
+            request
                 .engine()
                 .thenCombine(
-                    httpRequest.fetchNetworkIds(),
+                    request.fetchNetworkIds(),
                     (reply, networkIds) -> {
                       if (!reply.isOk()) {
                         return DockerResponse.of(reply);
@@ -73,7 +73,7 @@ final class NetworkHandlers {
                           .filter(network -> !NetworkIdMap.isManaged(network))
                           .filter(network -> !NetworkIdMap.isSwarmScoped(network))
                           .forEach(networks::add);
-                      clusterNetworks(httpRequest, state, networkIds)
+                      clusterNetworks(request, state, networkIds)
                           .filter(network -> matchesFilters(network, filters))
                           .map(
                               network -> useClusterIds ? network : networkIds.withEngineId(network))
@@ -83,13 +83,13 @@ final class NetworkHandlers {
   }
 
   private static Stream<Mapping> clusterNetworks(
-      DockerRequest httpRequest, Optional<ClusterState> state, NetworkIdMap networkIds) {
+      DockerRequest request, Optional<ClusterState> state, NetworkIdMap networkIds) {
     return state
         .map(it ->
             PredefinedNetworks.of(it)
                 .map(network -> NetworkResponse.of(ObjectViews.of(it, network))))
         .or(() ->
-            httpRequest
+            request
                 .status()
                 .cluster()
                 .map(cluster -> PredefinedNetworks.onWorker(cluster, networkIds.managedNetworks())))
@@ -106,36 +106,39 @@ final class NetworkHandlers {
         && !filters.has("dangling");
   }
 
-  private static CompletionStage<DockerResponse> inspect(DockerRequest httpRequest) {
-    boolean useClusterIds = httpRequest.query("scope").equals("swarm");
-    return state(httpRequest)
-        .thenCombine(
-            httpRequest.fetchNetworkIds(),
-            (state, networkIds) ->
-                state
-                    .flatMap(it ->
-                        find(it, networkIds, httpRequest.ref())
-                            .map(network -> NetworkResponse.of(ObjectViews.of(it, network)))
-                            .map(network ->
-                                useClusterIds ? network : networkIds.withEngineId(network))
-                            .or(() ->
-                                useClusterIds
-                                    ? findPredefined(it, httpRequest.ref())
-                                    : Optional.empty()))
-                    .or(() ->
-                        state.isPresent() || networkIds.isKnownToEngine(httpRequest.ref())
-                            ? Optional.empty()
-                            : PredefinedNetworks.find(
-                                clusterNetworks(httpRequest, state, networkIds),
-                                httpRequest.ref())))
+  private static CompletionStage<DockerResponse> inspect(DockerRequest request) {
+    return state(request)
+        .thenCombine(request.fetchNetworkIds(), (state, ids) -> describe(request, state, ids))
         .thenCompose(found -> {
-          if (found.isEmpty() && useClusterIds) {
-            throw DockerException.notFound("network " + httpRequest.ref() + " not found");
+          if (found.isEmpty() && isSwarmScope(request)) {
+            throw DockerException.notFound("network " + request.ref() + " not found");
           }
           return found.isPresent()
               ? CompletableFuture.completedStage(DockerResponse.ok(found.get()))
-              : httpRequest.engine().thenApply(DockerResponse::of);
+              : request.forward();
         });
+  }
+
+  /** Returns whether the client asks only for cluster networks, and expects cluster IDs. */
+  private static boolean isSwarmScope(DockerRequest request) {
+    return request.query("scope").equals("swarm");
+  }
+
+  /** Renders the cluster network that a request refers to, or returns empty if there is none. */
+  private static Optional<Mapping> describe(
+      DockerRequest request, Optional<ClusterState> state, NetworkIdMap networkIds) {
+    String ref = request.ref();
+    if (state.isEmpty()) {
+      return networkIds.isKnownToEngine(ref)
+          ? Optional.empty()
+          : PredefinedNetworks.find(clusterNetworks(request, state, networkIds), ref);
+    }
+    Optional<Mapping> found =
+        find(state.get(), networkIds, ref)
+            .map(network -> NetworkResponse.of(ObjectViews.of(state.get(), network)));
+    return isSwarmScope(request)
+        ? found.or(() -> findPredefined(state.get(), ref))
+        : found.map(networkIds::withEngineId);
   }
 
   private static Optional<Mapping> findPredefined(ClusterState state, String name) {
@@ -165,13 +168,13 @@ final class NetworkHandlers {
     return prefixMatches.size() == 1 ? Optional.of(prefixMatches.getFirst()) : Optional.empty();
   }
 
-  private static CompletionStage<DockerResponse> create(DockerRequest httpRequest) {
-    Mapping body = httpRequest.body("network.CreateRequest");
+  private static CompletionStage<DockerResponse> create(DockerRequest request) {
+    Mapping body = request.body("network.CreateRequest");
     String driver = body.text("Driver");
     if (!driver.equals(OVERLAY) && !body.text("Scope").equals("swarm")) {
-      return httpRequest.engine().thenApply(DockerResponse::of);
+      return request.forward();
     }
-    requireManager(httpRequest);
+    requireManager(request);
     if (body.get("EnableIPv4").filter(flag -> flag.text().equals("false")).isPresent()) {
       throw DockerException.invalid("IPv4 cannot be disabled in a Swarm scoped network");
     }
@@ -181,10 +184,10 @@ final class NetworkHandlers {
             body.at("Labels").stringMap(),
             false,
             spec(body, driver));
-    return httpRequest
+    return request
         .ops()
         .resources()
-        .createNetwork(httpRequest.principal(), desired)
+        .createNetwork(desired)
         .thenApply(report -> {
           String id = report.changes().getFirst().id();
           return DockerResponse.created(
@@ -196,9 +199,9 @@ final class NetworkHandlers {
    * Checks that this node is a manager. Otherwise, fails with Swarm's error message and status 403,
    * which Docker uses only for this endpoint.
    */
-  private static void requireManager(DockerRequest httpRequest) {
+  private static void requireManager(DockerRequest request) {
     try {
-      httpRequest.reader();
+      request.reader();
     } catch (RuntimeException e) {
       OperationException cause = OperationException.of(e);
       throw switch (cause.reason()) {
@@ -225,19 +228,18 @@ final class NetworkHandlers {
     return pools.stream().map(pool -> pool.text(key)).filter(text -> !text.isEmpty()).toList();
   }
 
-  private static CompletionStage<DockerResponse> remove(DockerRequest httpRequest) {
-    return state(httpRequest)
+  private static CompletionStage<DockerResponse> remove(DockerRequest request) {
+    return state(request)
         .thenCombine(
-            httpRequest.fetchNetworkIds(),
-            (state, networkIds) -> state.flatMap(it -> find(it, networkIds, httpRequest.ref())))
+            request.fetchNetworkIds(),
+            (state, networkIds) -> state.flatMap(it -> find(it, networkIds, request.ref())))
         .thenCompose(found ->
             found.isPresent()
-                ? httpRequest
+                ? request
                     .ops()
                     .resources()
-                    .removeWhenReleased(
-                        httpRequest.principal(), Kind.NETWORK, found.get().id().toString())
+                    .removeWhenReleased(Kind.NETWORK, found.get().id().toString())
                     .thenApply(_ -> DockerResponse.noContent())
-                : httpRequest.engine().thenApply(DockerResponse::of));
+                : request.forward());
   }
 }

@@ -30,12 +30,11 @@ final class PayloadHandlers {
         list("/configs", Kind.CONFIG),
         DockerRoute.read(
             "/secrets/{ref}",
-            (state, httpRequest) ->
-                PayloadResponse.of(ObjectViews.of(ObjectLookup.secret(state, httpRequest.ref())))),
+            (state, request) ->
+                PayloadResponse.of(ObjectViews.of(ObjectLookup.secret(state, request.ref())))),
         DockerRoute.read(
             "/configs/{ref}",
-            (state, httpRequest) ->
-                config(httpRequest, ObjectLookup.config(state, httpRequest.ref()))),
+            (state, request) -> config(request, ObjectLookup.config(state, request.ref()))),
         create("/secrets/create", Kind.SECRET),
         create("/configs/create", Kind.CONFIG),
         update("/secrets/{ref}/update", Kind.SECRET),
@@ -47,8 +46,8 @@ final class PayloadHandlers {
   private static DockerRoute list(String path, Kind kind) {
     return DockerRoute.read(
         path,
-        (state, httpRequest) -> {
-          ListFilters filters = httpRequest.filters(FILTERS);
+        (state, request) -> {
+          ListFilters filters = request.filters(FILTERS);
           return Tree.of(
               state
                   .resources(kind)
@@ -59,21 +58,24 @@ final class PayloadHandlers {
                   .map(it ->
                       it instanceof Secret secret
                           ? PayloadResponse.of(ObjectViews.of(secret))
-                          : config(httpRequest, (Config) it))
+                          : config(request, (Config) it))
                   .toList());
         });
   }
 
-  private static Mapping config(DockerRequest httpRequest, Config config) {
-    return PayloadResponse.of(httpRequest.reader().view(config));
+  private static Mapping config(DockerRequest request, Config config) {
+    return PayloadResponse.of(request.reader().view(config));
+  }
+
+  private static Mapping readSpec(DockerRequest request, Kind kind) {
+    return request.body(kind == Kind.SECRET ? "swarm.SecretSpec" : "swarm.ConfigSpec");
   }
 
   private static DockerRoute create(String path, Kind kind) {
     return DockerRoute.post(
         path,
-        httpRequest -> {
-          Mapping spec =
-              httpRequest.body("swarm." + (kind == Kind.SECRET ? "SecretSpec" : "ConfigSpec"));
+        request -> {
+          Mapping spec = readSpec(request, kind);
           if (!spec.mappingOrEmpty("Driver").text("Name").isEmpty()) {
             throw DockerException.unsupported("secret drivers are not supported");
           }
@@ -84,10 +86,10 @@ final class PayloadHandlers {
                   spec.at("Labels").stringMap(),
                   spec.mappingOrEmpty("Templating").text("Name"),
                   spec.text("Data"));
-          return httpRequest
+          return request
               .ops()
               .resources()
-              .createPayload(httpRequest.principal(), kind, desired)
+              .createPayload(kind, desired)
               .thenApply(changes ->
                   DockerResponse.created(
                       new JsonObjectBuilder()
@@ -102,26 +104,18 @@ final class PayloadHandlers {
   private static DockerRoute update(String path, Kind kind) {
     return DockerRoute.post(
         path,
-        httpRequest -> {
-          long version = httpRequest.version(kind.displayName());
-          Mapping spec =
-              httpRequest.body("swarm." + (kind == Kind.SECRET ? "SecretSpec" : "ConfigSpec"));
+        request -> {
+          long version = request.version(kind.displayName());
+          Mapping spec = readSpec(request, kind);
           Map<String, String> labels = spec.at("Labels").stringMap();
           Optional<Bytes> content =
               Optional.of(spec.text("Data"))
                   .filter(data -> !data.isEmpty())
                   .map(PayloadHandlers::decodeData);
-          return httpRequest
+          return request
               .ops()
               .resources()
-              .relabelPayload(
-                  httpRequest.principal(),
-                  kind,
-                  httpRequest.ref(),
-                  version,
-                  spec.text("Name"),
-                  content,
-                  labels)
+              .relabelPayload(kind, request.ref(), version, spec.text("Name"), content, labels)
               .thenApply(_ -> DockerResponse.ok());
         });
   }
@@ -129,11 +123,11 @@ final class PayloadHandlers {
   private static DockerRoute remove(String path, Kind kind) {
     return DockerRoute.delete(
         path,
-        httpRequest ->
-            httpRequest
+        request ->
+            request
                 .ops()
                 .resources()
-                .removeWhenReleased(httpRequest.principal(), kind, httpRequest.ref())
+                .removeWhenReleased(kind, request.ref())
                 .thenApply(_ -> DockerResponse.noContent()));
   }
 

@@ -55,32 +55,32 @@ final class ServiceHandlers {
         DockerRoute.get("/services", ServiceHandlers::list),
         DockerRoute.read(
             "/services/{ref}",
-            (state, httpRequest) ->
+            (state, request) ->
                 toResponse(
                     state,
-                    ObjectLookup.service(state, httpRequest.ref()),
-                    httpRequest.isSet("insertDefaults"))),
+                    ObjectLookup.service(state, request.ref()),
+                    request.isSet("insertDefaults"))),
         DockerRoute.post("/services/create", ServiceHandlers::create).asInline(),
         DockerRoute.post("/services/{ref}/update", ServiceHandlers::update).asInline(),
         DockerRoute.delete(
             "/services/{ref}",
-            httpRequest ->
-                httpRequest
+            request ->
+                request
                     .ops()
                     .services()
-                    .remove(httpRequest.principal(), httpRequest.ref())
+                    .remove(request.ref())
                     .thenApply(_ -> DockerResponse.ok())));
   }
 
-  private static CompletionStage<DockerResponse> list(DockerRequest httpRequest) {
-    ListFilters filters = httpRequest.filters(FILTERS);
-    return httpRequest
+  private static CompletionStage<DockerResponse> list(DockerRequest request) {
+    ListFilters filters = request.filters(FILTERS);
+    return request
         .latestState()
         .thenApply(state ->
             DockerResponse.ofJson(() ->
-                httpRequest
+                request
                     .serviceJsonCache()
-                    .list(state, matchingServices(state, filters), httpRequest.isSet("status"))));
+                    .list(state, matchingServices(state, filters), request.isSet("status"))));
   }
 
   private static List<Service> matchingServices(ClusterState state, ListFilters filters) {
@@ -182,16 +182,15 @@ final class ServiceHandlers {
     return status.put("LastExecution", Tree.of(service.meta().updatedAt().toString())).build();
   }
 
-  private static CompletionStage<DockerResponse> create(DockerRequest httpRequest) {
-    return NetworkIdMap.withClusterIds(httpRequest, readSpec(httpRequest))
+  private static CompletionStage<DockerResponse> create(DockerRequest request) {
+    return NetworkIdMap.withClusterIds(request, readSpec(request))
         .thenApply(spec -> ServiceCodec.read(spec, REJECT_INVALID_FIELDS))
         .thenCompose(desired ->
-            httpRequest
+            request
                 .ops()
                 .services()
                 .createFromSpec(
-                    httpRequest.principal(),
-                    httpRequest.imageAuth(desired.task().container().image()),
+                    request.imageAuth(desired.task().container().image()),
                     state -> ReferenceResolver.toModel(state, desired, Optional.empty())))
         .thenApply(id ->
             DockerResponse.created(
@@ -204,13 +203,12 @@ final class ServiceHandlers {
    * Reads and validates the spec in the request body. The Docker Engine performs these checks
    * before it contacts a manager.
    */
-  private static Mapping readSpec(DockerRequest httpRequest) {
-    Mapping spec = httpRequest.body("swarm.ServiceSpec");
-    if (!spec.mappingOrEmpty("TaskTemplate").allowsKey("ContainerSpec")
-        || spec.mappingOrEmpty("TaskTemplate").get("ContainerSpec").isEmpty()) {
+  private static Mapping readSpec(DockerRequest request) {
+    Mapping spec = request.body("swarm.ServiceSpec");
+    Mapping task = spec.mappingOrEmpty("TaskTemplate");
+    if (!task.allowsKey("ContainerSpec") || task.get("ContainerSpec").isEmpty()) {
       throw DockerException.invalid("mismatched Runtime and *Spec fields");
     }
-    Mapping task = spec.mappingOrEmpty("TaskTemplate");
     checkImage(image(spec));
     rejectUnsupported(task);
     // Older clients put the networks at the top level of the spec, and Swarm still accepts that.
@@ -256,20 +254,19 @@ final class ServiceHandlers {
     }
   }
 
-  private static CompletionStage<DockerResponse> update(DockerRequest httpRequest) {
-    long version = httpRequest.version("service");
-    boolean rollback = httpRequest.query("rollback").equals("previous");
-    Mapping spec = rollback ? Mapping.empty(Position.NONE) : readSpec(httpRequest);
-    return NetworkIdMap.withClusterIds(httpRequest, spec)
+  private static CompletionStage<DockerResponse> update(DockerRequest request) {
+    long version = request.version("service");
+    boolean rollback = request.query("rollback").equals("previous");
+    Mapping spec = rollback ? Mapping.empty(Position.NONE) : readSpec(request);
+    return NetworkIdMap.withClusterIds(request, spec)
         .thenCompose(desired ->
-            httpRequest
+            request
                 .ops()
                 .services()
                 .replace(
-                    httpRequest.principal(),
-                    httpRequest.ref(),
+                    request.ref(),
                     version,
-                    httpRequest.imageAuth(image(desired)),
+                    request.imageAuth(image(desired)),
                     rollback
                         ? Optional.empty()
                         : Optional.of(state -> current -> toUpdatedSpec(state, desired, current))))

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class ServiceJsonCache {
   private static final Snapshot EMPTY = new Snapshot(List.of(), Map.of());
 
-  private SoftReference<Snapshot> cache = new SoftReference<>(EMPTY);
+  private volatile SoftReference<Snapshot> cache = new SoftReference<>(EMPTY);
 
   /**
    * The cache contents after the most recent request.
@@ -54,7 +54,7 @@ final class ServiceJsonCache {
    */
   @SuppressWarnings("ReferenceEquality") // Unchanged values are the same instance.
   String list(ClusterState state, List<Service> services, boolean includeStatus) {
-    Snapshot previous = load();
+    Snapshot previous = Objects.requireNonNullElse(cache.get(), EMPTY);
     List<Resource> networks = state.resources(Kind.NETWORK).toList();
     boolean sameNetworks = networks.equals(previous.networks);
     Map<Id, Entry> updated = new HashMap<>();
@@ -76,16 +76,8 @@ final class ServiceJsonCache {
         appendStatus(json, ServiceViews.count(state, service));
       }
     }
-    store(new Snapshot(networks, updated));
+    cache = new SoftReference<>(new Snapshot(networks, updated));
     return json.append(']').toString();
-  }
-
-  private synchronized Snapshot load() {
-    return Objects.requireNonNullElse(cache.get(), EMPTY);
-  }
-
-  private synchronized void store(Snapshot snapshot) {
-    cache = new SoftReference<>(snapshot);
   }
 
   private static Entry entry(ClusterState state, Service service, @Nullable Entry cached) {

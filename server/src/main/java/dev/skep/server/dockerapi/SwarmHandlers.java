@@ -11,7 +11,6 @@ import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
-import dev.skep.server.ops.Principal;
 import dev.skep.server.ops.SwarmOperations;
 import dev.skep.server.ops.view.ObjectViews;
 import java.time.Duration;
@@ -32,11 +31,6 @@ final class SwarmHandlers {
     return DockerException.unsupported("autolock is not supported yet; omit the autolock option");
   }
 
-  private static DockerException caChangeUnsupported() {
-    return DockerException.unsupported(
-        "changing the cluster's root CA is not supported yet; omit the CA options");
-  }
-
   private SwarmHandlers() {}
 
   static List<DockerRoute> routes() {
@@ -46,17 +40,17 @@ final class SwarmHandlers {
         DockerRoute.post("/swarm/join", SwarmHandlers::join),
         DockerRoute.post(
             "/swarm/leave",
-            httpRequest ->
-                httpRequest
+            request ->
+                request
                     .ops()
                     .swarm()
-                    .leave(httpRequest.principal(), httpRequest.isSet("force"))
+                    .leave(request.isSet("force"))
                     .thenApply(_ -> DockerResponse.ok())),
         DockerRoute.post("/swarm/update", SwarmHandlers::update),
         DockerRoute.get(
             "/swarm/unlockkey",
-            httpRequest -> {
-              httpRequest.reader();
+            request -> {
+              request.reader();
               // The unlock key is always empty because managers are never locked.
               return CompletableFuture.completedStage(
                   DockerResponse.ok(new JsonObjectBuilder().put("UnlockKey", Tree.of("")).build()));
@@ -65,16 +59,15 @@ final class SwarmHandlers {
             "/swarm/unlock", _ -> CompletableFuture.failedStage(autolockUnsupported())));
   }
 
-  private static CompletionStage<DockerResponse> inspect(DockerRequest httpRequest) {
-    SwarmOperations swarm = httpRequest.ops().swarm();
-    Principal principal = httpRequest.principal();
-    return httpRequest
+  private static CompletionStage<DockerResponse> inspect(DockerRequest request) {
+    SwarmOperations swarm = request.ops().swarm();
+    return request
         .latestState()
         .thenCompose(state ->
             swarm
-                .joinToken(principal, Node.Role.WORKER, false)
+                .joinToken(Node.Role.WORKER, false)
                 .thenCombine(
-                    swarm.joinToken(principal, Node.Role.MANAGER, false),
+                    swarm.joinToken(Node.Role.MANAGER, false),
                     (worker, manager) ->
                         DockerResponse.ok(
                             ClusterResponse.of(ObjectViews.of(cluster(state)))
@@ -95,8 +88,8 @@ final class SwarmHandlers {
         .orElseThrow(() -> DockerException.notFound("the cluster is not initialized yet"));
   }
 
-  private static CompletionStage<DockerResponse> init(DockerRequest httpRequest) {
-    Mapping body = httpRequest.body("swarm.InitRequest");
+  private static CompletionStage<DockerResponse> init(DockerRequest request) {
+    Mapping body = request.body("swarm.InitRequest");
     Mapping settings = body.mappingOrEmpty("Spec");
     rejectUnsupported(settings);
     rejectUnsupported(body);
@@ -108,7 +101,7 @@ final class SwarmHandlers {
             .withAddressPool(pools.isEmpty() ? defaults.addressPool() : pools.getFirst())
             .withSubnetSize(number(body, "SubnetSize", defaults.subnetSize()))
             .withDataPathPort(number(body, "DataPathPort", defaults.dataPathPort()));
-    InitRequest request =
+    InitRequest init =
         new InitRequest(
             body.text("AdvertiseAddr"),
             body.text("ListenAddr"),
@@ -116,10 +109,10 @@ final class SwarmHandlers {
             body.text("ForceNewCluster").equals("true"),
             availability(body),
             spec);
-    return httpRequest
+    return request
         .ops()
         .swarm()
-        .init(httpRequest.principal(), request)
+        .init(init)
         .thenApply(node -> DockerResponse.ok(Tree.of(node.toString())));
   }
 
@@ -154,7 +147,8 @@ final class SwarmHandlers {
         || !caConfig.text("SigningCAKey").isEmpty()
         || caConfig.at("ExternalCAs").isPresent()
         || number(caConfig, "ForceRotate", 0) != 0) {
-      throw caChangeUnsupported();
+      throw DockerException.unsupported(
+          "changing the cluster's root CA is not supported yet; omit the CA options");
     }
     if (body.mappingOrEmpty("EncryptionConfig").text("AutoLockManagers").equals("true")
         || body.text("AutoLockManagers").equals("true")) {
@@ -206,9 +200,9 @@ final class SwarmHandlers {
         : defaultValue;
   }
 
-  private static CompletionStage<DockerResponse> join(DockerRequest httpRequest) {
-    Mapping body = httpRequest.body("swarm.JoinRequest");
-    JoinRequest request =
+  private static CompletionStage<DockerResponse> join(DockerRequest request) {
+    Mapping body = request.body("swarm.JoinRequest");
+    JoinRequest join =
         new JoinRequest(
             body.at("RemoteAddrs").strings(),
             body.text("JoinToken"),
@@ -216,39 +210,29 @@ final class SwarmHandlers {
             body.text("ListenAddr"),
             body.text("DataPathAddr"),
             availability(body));
-    return httpRequest
-        .ops()
-        .swarm()
-        .join(httpRequest.principal(), request)
-        .thenApply(_ -> DockerResponse.ok());
+    return request.ops().swarm().join(join).thenApply(_ -> DockerResponse.ok());
   }
 
-  private static CompletionStage<DockerResponse> update(DockerRequest httpRequest) {
-    long version = httpRequest.version("swarm");
-    Mapping body = httpRequest.body("swarm.Spec");
+  private static CompletionStage<DockerResponse> update(DockerRequest request) {
+    long version = request.version("swarm");
+    Mapping body = request.body("swarm.Spec");
     if (!List.of("", Cluster.NAME).contains(body.text("Name"))) {
       throw DockerException.invalid("swarm spec must be named \"default\"");
     }
     rejectUnsupported(body);
-    return httpRequest
+    return request
         .ops()
         .swarm()
-        .update(
-            httpRequest.principal(),
-            version,
-            body.at("Labels").stringMap(),
-            spec -> settings(body, spec))
-        .thenCompose(
-            _ -> rotateTokenIfRequested(httpRequest, "rotateWorkerToken", Node.Role.WORKER))
-        .thenCompose(
-            _ -> rotateTokenIfRequested(httpRequest, "rotateManagerToken", Node.Role.MANAGER))
+        .update(version, body.at("Labels").stringMap(), spec -> settings(body, spec))
+        .thenCompose(_ -> rotateTokenIfRequested(request, "rotateWorkerToken", Node.Role.WORKER))
+        .thenCompose(_ -> rotateTokenIfRequested(request, "rotateManagerToken", Node.Role.MANAGER))
         .thenApply(_ -> DockerResponse.ok());
   }
 
   private static CompletionStage<?> rotateTokenIfRequested(
-      DockerRequest httpRequest, String parameter, Node.Role role) {
-    return httpRequest.isSet(parameter)
-        ? httpRequest.ops().swarm().joinToken(httpRequest.principal(), role, true)
+      DockerRequest request, String parameter, Node.Role role) {
+    return request.isSet(parameter)
+        ? request.ops().swarm().joinToken(role, true)
         : CompletableFuture.completedStage("");
   }
 }

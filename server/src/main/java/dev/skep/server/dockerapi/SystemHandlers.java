@@ -7,6 +7,7 @@ import dev.skep.api.wire.json.Tree;
 import dev.skep.server.cluster.membership.NodeInfo;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
 
 /**
  * Handles {@code /info} and {@code /version}. The responses come from the engine, with the Swarm
@@ -23,32 +24,32 @@ final class SystemHandlers {
 
   /** Handles {@code /version}, which some clients use to negotiate the API version. */
   private static CompletionStage<DockerResponse> version(DockerRequest request) {
-    return request
-        .engine()
-        .thenApply(reply ->
-            reply.isOk() && DockerResponse.json(reply) instanceof Mapping version
-                ? DockerResponse.ok(
-                    version.with(
-                        "ApiVersion",
-                        Tree.of(ApiVersion.advertised(version.text("ApiVersion")).toString())))
-                : DockerResponse.of(reply));
+    return editEngineResponse(
+        request,
+        version -> {
+          ApiVersion advertised = ApiVersion.advertised(version.text("ApiVersion"));
+          return version.with("ApiVersion", Tree.of(advertised.toString()));
+        });
   }
 
   private static CompletionStage<DockerResponse> info(DockerRequest request) {
+    return editEngineResponse(request, info -> info.with("Swarm", membership(request)));
+  }
+
+  /** Forwards a request to the engine and edits the response, unless it is an error. */
+  private static CompletionStage<DockerResponse> editEngineResponse(
+      DockerRequest request, UnaryOperator<Mapping> edit) {
     return request
         .engine()
         .thenApply(reply ->
-            reply.isOk() && DockerResponse.json(reply) instanceof Mapping info
-                ? DockerResponse.ok(
-                    info.with(
-                        "Swarm",
-                        ClusterResponse.membership(
-                                request
-                                    .ops()
-                                    .swarm()
-                                    .info(request.principal(), NodeInfo::dockerError))
-                            .mapValue("Cluster", cluster -> withTlsInfo(request, cluster))))
+            reply.isOk() && DockerResponse.json(reply) instanceof Mapping body
+                ? DockerResponse.ok(edit.apply(body))
                 : DockerResponse.of(reply));
+  }
+
+  private static Tree membership(DockerRequest request) {
+    return ClusterResponse.membership(request.ops().swarm().info(NodeInfo::dockerError))
+        .mapValue("Cluster", cluster -> withTlsInfo(request, cluster));
   }
 
   private static Tree withTlsInfo(DockerRequest request, Tree cluster) {

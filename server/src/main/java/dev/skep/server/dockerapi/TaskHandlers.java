@@ -2,16 +2,15 @@ package dev.skep.server.dockerapi;
 
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.Id;
-import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
 import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.docker.TaskResponse;
 import dev.skep.api.wire.json.Tree;
-import dev.skep.controllers.slots.RolloutAttempts;
 import dev.skep.server.ops.view.ObjectViews;
-import java.util.HashMap;
+import dev.skep.server.ops.view.TaskViews;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,7 +40,7 @@ final class TaskHandlers {
     if (found.size() == 1) {
       return found.getFirst();
     }
-    throw DockerException.notFound("task " + ref + " not found");
+    throw ObjectLookup.notFound(Kind.TASK, ref);
   }
 
   private static Tree list(ClusterState state, DockerRequest request) {
@@ -49,8 +48,11 @@ final class TaskHandlers {
     Optional<Set<Id>> services =
         ids(filters, "service", ref -> ObjectLookup.service(state, ref).id());
     Optional<Set<Id>> nodes =
-        ids(filters, "node", ref -> ObjectLookup.node(state, resolveSelf(request, ref)).id());
-    UpToDateCheck upToDate = new UpToDateCheck(state);
+        ids(
+            filters,
+            "node",
+            ref -> ObjectLookup.node(state, request.ops().swarm().resolveSelf(ref)).id());
+    TaskViews views = new TaskViews(state);
     return Tree.of(
         candidates(state, services, nodes)
             .filter(task -> nodes.isEmpty() || nodes.get().contains(task.node()))
@@ -61,14 +63,10 @@ final class TaskHandlers {
             .filter(task -> filters.matchesExactly("desired-state", task.desired().wireName()))
             .filter(task ->
                 !filters.has("_up-to-date")
-                    || filters.matchesExactly("_up-to-date", String.valueOf(upToDate.test(task))))
+                    || filters.matchesExactly(
+                        "_up-to-date", String.valueOf(views.isUpToDate(task))))
             .map(task -> toResponse(state, task))
             .toList());
-  }
-
-  /** Resolves the special node reference {@code self} to this node's ID. */
-  private static String resolveSelf(DockerRequest request, String ref) {
-    return ref.equals("self") ? request.localNodeId().map(Id::toString).orElse(ref) : ref;
   }
 
   private static Optional<Set<Id>> ids(
@@ -120,27 +118,5 @@ final class TaskHandlers {
             .mapToLong(revision -> revision.number() - 1)
             .min()
         : OptionalLong.empty();
-  }
-
-  /** Checks whether tasks match the current spec of their service. */
-  private static final class UpToDateCheck {
-    private final ClusterState state;
-    private final Map<Id, Optional<RolloutAttempts>> attemptsByService = new HashMap<>();
-
-    UpToDateCheck(ClusterState state) {
-      this.state = state;
-    }
-
-    boolean test(Task task) {
-      return attemptsByService
-          .computeIfAbsent(task.service(), this::attempts)
-          .filter(attempts -> attempts.includes(task))
-          .isPresent();
-    }
-
-    private Optional<RolloutAttempts> attempts(Id id) {
-      Optional<Service> service = state.service(id);
-      return service.flatMap(it -> state.spec(id).map(spec -> RolloutAttempts.of(state, it, spec)));
-    }
   }
 }

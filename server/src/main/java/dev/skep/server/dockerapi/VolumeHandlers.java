@@ -2,7 +2,6 @@ package dev.skep.server.dockerapi;
 
 import java.util.List;
 import java.util.concurrent.CompletionStage;
-import java.util.function.UnaryOperator;
 
 /** Handles volume creation. All volumes are local to one host's engine. */
 final class VolumeHandlers {
@@ -23,8 +22,6 @@ final class VolumeHandlers {
           "cluster volumes are not supported; create a local volume on each host, or use a"
               + " volume driver with external storage");
     }
-    return request
-        .engine(UnaryOperator.identity(), UnaryOperator.identity())
-        .thenApply(DockerResponse::of);
+    return request.forward(request.uri(), request.bodyBytes());
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.server.engineproxy;
 
+import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.httpclient.BufferedResponse;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -11,7 +12,6 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.PoolOptions;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 
 /**
  * Forwards a client's request to the local engine and returns the undecoded response. Unlike with
@@ -21,8 +21,6 @@ import java.util.function.Function;
 public final class EngineRelay {
   private static final long REQUEST_TIMEOUT_MILLIS = 20_000;
 
-  private final Vertx vertx;
-
   /** Size of the connection pool for short requests. Further requests are queued. */
   private static final int MAX_REQUEST_CONNECTIONS = 64;
 
@@ -31,7 +29,7 @@ public final class EngineRelay {
    */
   private static final int MAX_STREAM_CONNECTIONS = 8_192;
 
-  private final Function<String, RuntimeException> unavailable;
+  private final Vertx vertx;
   private final HttpClientAgent client;
   private final HttpClientAgent streamClient;
   private final Optional<EngineAddress> address;
@@ -40,13 +38,9 @@ public final class EngineRelay {
    * Creates a relay that connects on first use.
    *
    * @param address the engine's address, or empty if the node has no engine
-   * @param unavailable creates the exception for a missing or unresponsive engine from a message
    */
-  public EngineRelay(
-      Vertx vertx,
-      Optional<EngineAddress> address,
-      Function<String, RuntimeException> unavailable) {
-    this.unavailable = unavailable;
+  public EngineRelay(Vertx vertx, Optional<EngineAddress> address) {
+
     this.vertx = vertx;
     this.client =
         vertx.createHttpClient(new PoolOptions().setHttp1MaxSize(MAX_REQUEST_CONNECTIONS));
@@ -76,7 +70,7 @@ public final class EngineRelay {
             BufferedResponse.send(vertx, streamClient, engine.request(method, uri), body)
                 .recover(_ ->
                     Future.failedFuture(
-                        unavailable.apply(
+                        new UnreachableException(
                             "no response from the Docker Engine at "
                                 + engine.text()
                                 + ": check that it is running and inspect its logs"))))
@@ -99,7 +93,7 @@ public final class EngineRelay {
 
   private <T> Future<T> failWithoutEngine() {
     return Future.failedFuture(
-        unavailable.apply(
+        new UnreachableException(
             "this node has no Docker Engine: send the request to a node that runs containers"));
   }
 }

@@ -5,6 +5,7 @@ import dev.skep.server.ops.watch.EventSink;
 import dev.skep.server.ops.watch.SseEncoder;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
@@ -19,6 +20,12 @@ import java.util.Map;
  * text messages are not compressed.
  */
 public final class EventStreams {
+  /**
+   * Interval between keep-alive messages, which let each side detect a lost connection on an idle
+   * stream.
+   */
+  private static final long PING_INTERVAL_MILLIS = 15_000;
+
   private EventStreams() {}
 
   /** Returns whether the request is a WebSocket upgrade. */
@@ -49,6 +56,22 @@ public final class EventStreams {
     // event.
     response.write(SseEncoder.COMMENT);
     return Future.succeededFuture(new ResponseSink(response, HttpExchanges.channel(request)));
+  }
+
+  /** Sends keep-alive messages until the stream is closed, and then runs the given action. */
+  public static void keepAlive(Vertx vertx, EventSink sink, Runnable onClose) {
+    long timer =
+        vertx.setPeriodic(
+            PING_INTERVAL_MILLIS,
+            _ -> {
+              if (!sink.isFull()) {
+                sink.write(Buffer.buffer(SseEncoder.COMMENT));
+              }
+            });
+    sink.onClose(() -> {
+      vertx.cancelTimer(timer);
+      onClose.run();
+    });
   }
 
   /** Closes the channel without flushing pending data, because the client is not reading it. */

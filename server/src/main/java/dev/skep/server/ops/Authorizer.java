@@ -5,14 +5,20 @@ import dev.skep.server.cluster.membership.NodeLifecycle;
 import dev.skep.server.cluster.store.ClusterAccess;
 
 /**
- * Makes all authorization decisions. Operations can reach the node and the cluster only through
- * this class, so they cannot omit the check.
+ * Makes all authorization decisions for a principal. Operations can reach the node and the cluster
+ * only through this class, so they cannot omit the check.
  */
 public final class Authorizer {
   private final NodeLifecycle lifecycle;
+  private final Principal principal;
 
-  Authorizer(NodeLifecycle lifecycle) {
+  Authorizer(NodeLifecycle lifecycle, Principal principal) {
     this.lifecycle = lifecycle;
+    this.principal = principal;
+  }
+
+  Principal principal() {
+    return principal;
   }
 
   /**
@@ -37,19 +43,19 @@ public final class Authorizer {
     }
   }
 
-  NodeLifecycle node(Principal principal, Permission permission) {
+  NodeLifecycle node(Permission permission) {
     require(principal, permission);
     return lifecycle;
   }
 
   /** Returns the cluster. Also fails if this node is not an active manager. */
-  ClusterAccess cluster(Principal principal, Permission permission) {
-    return node(principal, permission).cluster();
+  ClusterAccess cluster(Permission permission) {
+    return node(permission).cluster();
   }
 
   /** Starts a request that changes the cluster's desired state. */
-  ChangeRequest change(Principal principal) {
+  ChangeRequest change() {
     return new ChangeRequest(
-        cluster(principal, Permission.CLUSTER_WRITE), principal.name(), "", "", _ -> Position.NONE);
+        cluster(Permission.CLUSTER_WRITE), principal.name(), "", "", _ -> Position.NONE);
   }
 }

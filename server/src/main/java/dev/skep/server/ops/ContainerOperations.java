@@ -9,7 +9,6 @@ import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.ops.containers.EngineExecClient;
 import dev.skep.server.ops.containers.TaskContainer;
 import dev.skep.server.ops.containers.TerminalHangup;
-import io.vertx.core.Vertx;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
@@ -31,52 +30,51 @@ public final class ContainerOperations {
   private final NodeEndpoints endpoints;
   private final TerminalHangup terminalHangup;
 
-  ContainerOperations(Authorizer authorizer, Vertx vertx, NodeEndpoints endpoints) {
+  ContainerOperations(
+      Authorizer authorizer, NodeEndpoints endpoints, TerminalHangup terminalHangup) {
     this.authorizer = authorizer;
     this.endpoints = endpoints;
-    this.terminalHangup = new TerminalHangup(vertx);
+    this.terminalHangup = terminalHangup;
   }
 
   /** A container's ID, and the address of the engine that runs it. */
   public record Location(String container, CompletionStage<EngineAddress> engine) {}
 
   /** Creates an exec instance in a task's container. */
-  public CompletionStage<ExecView> createExec(
-      Principal principal, String task, ExecRequest request) {
-    TaskContainer container =
-        audited(principal, task, "exec " + String.join(" ", request.command()));
+  public CompletionStage<ExecView> createExec(String task, ExecRequest request) {
+    TaskContainer container = audited(task, "exec " + String.join(" ", request.command()));
     return engineOf(container)
         .thenCompose(engine -> EngineExecClient.createExec(engine, container.id(), request));
   }
 
   /** Returns the status of an exec instance. */
-  public CompletionStage<ExecView> inspectExec(Principal principal, String task, String exec) {
-    return engineOf(container(principal, task))
+  public CompletionStage<ExecView> inspectExec(String task, String exec) {
+    return engineOf(container(task))
         .thenCompose(engine -> EngineExecClient.inspectExec(engine, exec));
   }
 
   /** Returns the address of the daemon that starts a task's exec instances. */
-  public CompletionStage<EngineAddress> daemonOf(Principal principal, String task) {
-    return endpoints.daemons().addressOf(container(principal, task).node());
+  public CompletionStage<EngineAddress> daemonOf(String task) {
+    return endpoints.daemons().addressOf(container(task).node());
   }
 
   /** Locates a task's container, to resize a terminal or to read a file's metadata. */
-  public Location locate(Principal principal, String task) {
-    TaskContainer container = container(principal, task);
+  public Location locate(String task) {
+    TaskContainer container = container(task);
     return new Location(container.id(), engineOf(container));
   }
 
   /** Locates a task's container, to read or write the files at a path. */
-  public Location copy(Principal principal, String task, String path, boolean write) {
-    TaskContainer container = audited(principal, task, (write ? "write " : "read ") + path);
+  public Location copy(String task, String path, boolean write) {
+    TaskContainer container = audited(task, (write ? "write " : "read ") + path);
     return new Location(container.id(), engineOf(container));
   }
 
   /** Opens a tunnel to a port in a task's container. */
-  public CompletionStage<PendingTunnel> forwardPort(Principal principal, String task, int port) {
-    TaskContainer container = audited(principal, task, "connection to port " + port);
+  public CompletionStage<PendingTunnel> forwardPort(String task, int port) {
+    TaskContainer container = audited(task, "connection to port " + port);
     return authorizer
-        .node(principal, Permission.CLUSTER_EXEC)
+        .node(Permission.CLUSTER_EXEC)
         .tunnels()
         .toPort(container.node(), new ContainerPort(container.id(), port))
         .exceptionally(failure -> {
@@ -85,8 +83,8 @@ public final class ContainerOperations {
   }
 
   /** Authorizes a request to this host's engine, and returns its address, if the host has one. */
-  public Optional<EngineAddress> localEngine(Principal principal) {
-    Authorizer.require(principal, Permission.NODE_ENGINE);
+  public Optional<EngineAddress> localEngine() {
+    Authorizer.require(authorizer.principal(), Permission.NODE_ENGINE);
     return endpoints.localEngine();
   }
 
@@ -94,26 +92,25 @@ public final class ContainerOperations {
    * Sends SIGHUP to the terminal of an exec instance on this host, after its client has
    * disconnected.
    */
-  public void hangUp(Principal principal, String exec) {
-    localEngine(principal).ifPresent(engine -> terminalHangup.onDisconnect(engine, exec));
+  public void hangUp(String exec) {
+    localEngine().ifPresent(engine -> terminalHangup.onDisconnect(engine, exec));
   }
 
   private CompletionStage<EngineAddress> engineOf(TaskContainer container) {
     return endpoints.engines().addressOf(container.node());
   }
 
-  private TaskContainer container(Principal principal, String task) {
-    return TaskContainer.of(
-        authorizer.cluster(principal, Permission.CLUSTER_EXEC).store().state(), task);
+  private TaskContainer container(String task) {
+    return TaskContainer.of(authorizer.cluster(Permission.CLUSTER_EXEC).store().state(), task);
   }
 
-  private TaskContainer audited(Principal principal, String task, String action) {
-    TaskContainer container = container(principal, task);
+  private TaskContainer audited(String task, String action) {
+    TaskContainer container = container(task);
     // Replace control characters to prevent log injection.
     String line = action.replaceAll("\\p{Cc}", " ");
     AUDIT
         .atInfo()
-        .addKeyValue("by", principal.auditName().get())
+        .addKeyValue("by", authorizer.principal().auditName().get())
         .addKeyValue("task", container.name())
         .addKeyValue("id", container.task())
         .log(

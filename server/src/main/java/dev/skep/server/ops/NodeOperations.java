@@ -24,16 +24,16 @@ public final class NodeOperations {
   }
 
   /** Changes a node's role, availability or individual labels, and returns the updated node. */
-  public CompletionStage<NodeView> update(Principal principal, String ref, NodeUpdate update) {
+  public CompletionStage<NodeView> update(String ref, NodeUpdate update) {
     return authorizer
-        .change(principal)
+        .change()
         .submit((state, request) -> {
           requireLabels(ObjectLookup.node(state, ref), update.labelsToRemove());
           return NodeAdmission.update(state, request, ref, update);
         })
         .thenApply(result -> {
           ClusterState state = result.committed().state();
-          NodeInfo self = authorizer.node(principal, Permission.NODE_READ).info();
+          NodeInfo self = authorizer.node(Permission.NODE_READ).info();
           return NodeViews.of(state, ObjectLookup.node(state, ref), self.node(), self.alarms());
         });
   }
@@ -54,14 +54,13 @@ public final class NodeOperations {
    * Replaces a node's role, availability and labels, provided that it still has the given version.
    */
   public CompletionStage<?> replace(
-      Principal principal,
       String ref,
       long version,
       Node.Role role,
       Node.Availability availability,
       Map<String, String> labels) {
     return authorizer
-        .change(principal)
+        .change()
         .submit((state, request) -> {
           Node node = ObjectLookup.node(state, ref);
           OperationException.requireVersion(node, version);
@@ -78,9 +77,9 @@ public final class NodeOperations {
   }
 
   /** Removes a node. Without {@code force}, the node must be down. */
-  public CompletionStage<ChangeReport> remove(Principal principal, String ref, boolean force) {
+  public CompletionStage<ChangeReport> remove(String ref, boolean force) {
     return authorizer
-        .change(principal)
+        .change()
         .commit((state, request) -> NodeAdmission.remove(state, request, ref, force));
   }
 }

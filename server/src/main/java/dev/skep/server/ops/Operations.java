@@ -1,6 +1,7 @@
 package dev.skep.server.ops;
 
 import dev.skep.server.cluster.membership.NodeLifecycle;
+import dev.skep.server.ops.containers.TerminalHangup;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.usage.ClusterUsage;
@@ -8,7 +9,9 @@ import dev.skep.server.ops.watch.ObjectFeed;
 import io.vertx.core.Vertx;
 import java.time.InstantSource;
 
-/** All use cases of the daemon, grouped by the kind of object that they act on. */
+/**
+ * All use cases of the daemon for one principal, grouped by the kind of object that they act on.
+ */
 public record Operations(
     ReadOperations reads,
     SwarmOperations swarm,
@@ -19,23 +22,35 @@ public record Operations(
     ContainerOperations containers,
     UsageOperations usage) {
 
-  /** Creates the operations of a node. */
-  public static Operations of(
+  /** Provides the operations of a node to its clients. */
+  @FunctionalInterface
+  public interface Factory {
+    /** Returns operations that check the principal's permissions on each call. */
+    Operations forPrincipal(Principal principal);
+  }
+
+  /** Creates the factory for a node, with the caches and feeds that all principals share. */
+  public static Factory factory(
       Vertx vertx,
       NodeLifecycle lifecycle,
       ImageLookup images,
       ClusterLogs logs,
       NodeEndpoints endpoints,
       InstantSource clock) {
-    Authorizer authorizer = new Authorizer(lifecycle);
-    return new Operations(
-        new ReadOperations(authorizer, logs, new ObjectFeed(vertx)),
-        new SwarmOperations(authorizer),
-        new NodeOperations(authorizer),
-        new ServiceOperations(authorizer, images),
-        new StackOperations(authorizer, images),
-        new ResourceOperations(authorizer),
-        new ContainerOperations(authorizer, vertx, endpoints),
-        new UsageOperations(authorizer, new ClusterUsage(vertx, endpoints.daemons(), clock)));
+    ObjectFeed objects = new ObjectFeed(vertx);
+    TerminalHangup terminalHangup = new TerminalHangup(vertx);
+    ClusterUsage usage = new ClusterUsage(vertx, endpoints.daemons(), clock);
+    return principal -> {
+      Authorizer authorizer = new Authorizer(lifecycle, principal);
+      return new Operations(
+          new ReadOperations(authorizer, logs, objects),
+          new SwarmOperations(authorizer),
+          new NodeOperations(authorizer),
+          new ServiceOperations(authorizer, images),
+          new StackOperations(authorizer, images),
+          new ResourceOperations(authorizer),
+          new ContainerOperations(authorizer, endpoints, terminalHangup),
+          new UsageOperations(authorizer, usage));
+    };
   }
 }

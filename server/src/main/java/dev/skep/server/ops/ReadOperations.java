@@ -20,14 +20,14 @@ public final class ReadOperations {
   }
 
   /** Returns a reader. Fails if this node is not an active manager. */
-  public ClusterReader open(Principal principal) {
-    return new ClusterReader(authorizer.cluster(principal, Permission.CLUSTER_READ), logs, objects);
+  public ClusterReader open() {
+    return new ClusterReader(authorizer.cluster(Permission.CLUSTER_READ), logs, objects);
   }
 
   /** Returns this manager's local state, or empty if this node cannot serve it now. */
-  public Optional<ClusterState> stateIfAvailable(Principal principal) {
+  public Optional<ClusterState> stateIfAvailable() {
     try {
-      return Optional.of(open(principal).state());
+      return Optional.of(open().state());
     } catch (LifecycleException | StoreException e) {
       return Optional.empty();
     }

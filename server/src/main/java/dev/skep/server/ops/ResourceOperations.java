@@ -33,9 +33,9 @@ public final class ResourceOperations {
   }
 
   /** Creates a cluster network. */
-  public CompletionStage<ChangeReport> createNetwork(Principal principal, DesiredNetwork desired) {
+  public CompletionStage<ChangeReport> createNetwork(DesiredNetwork desired) {
     return authorizer
-        .change(principal)
+        .change()
         .commit((state, request) -> NetworkAdmission.create(state, request, desired));
   }
 
@@ -43,9 +43,8 @@ public final class ResourceOperations {
    * Creates a secret or config. Admission runs before the content is staged, so a rejected request
    * stores nothing.
    */
-  public CompletionStage<ChangeReport> createPayload(
-      Principal principal, Kind kind, PayloadView.CreateRequest body) {
-    ChangeRequest change = authorizer.change(principal);
+  public CompletionStage<ChangeReport> createPayload(Kind kind, PayloadView.CreateRequest body) {
+    ChangeRequest change = authorizer.change();
     Bytes content = PayloadStaging.decode(body.name(), body.content());
     Function<PayloadVersion, AdmissionFunction> create =
         version ->
@@ -70,14 +69,13 @@ public final class ResourceOperations {
    * @param content must be empty or equal the current content
    */
   public CompletionStage<?> relabelPayload(
-      Principal principal,
       Kind kind,
       String ref,
       long version,
       String name,
       Optional<Bytes> content,
       Map<String, String> labels) {
-    ChangeRequest change = authorizer.change(principal);
+    ChangeRequest change = authorizer.change();
     Optional<String> digest = content.map(change.cluster()::digest);
     return change.submit((state, request) -> {
       Payload payload = ObjectLookup.named(state, kind, Payload.class, ref);
@@ -91,14 +89,13 @@ public final class ResourceOperations {
   }
 
   /** Removes a network, secret or config. Fails if it is in use. */
-  public CompletionStage<ChangeReport> remove(Principal principal, Kind kind, String ref) {
-    return authorizer.change(principal).commit(removal(kind, ref));
+  public CompletionStage<ChangeReport> remove(Kind kind, String ref) {
+    return authorizer.change().commit(removal(kind, ref));
   }
 
   /** Removes a network, secret or config, after waiting for the stopping tasks that use it. */
-  public CompletionStage<Void> removeWhenReleased(Principal principal, Kind kind, String ref) {
-    return new DeleteOperation(authorizer.change(principal), kind, ref, removal(kind, ref))
-        .remove();
+  public CompletionStage<Void> removeWhenReleased(Kind kind, String ref) {
+    return new DeleteOperation(authorizer.change(), kind, ref, removal(kind, ref)).remove();
   }
 
   private static AdmissionFunction removal(Kind kind, String ref) {
@@ -111,8 +108,8 @@ public final class ResourceOperations {
   }
 
   /** Stores the credentials for a registry in the cluster. */
-  public CompletionStage<ChangeReport> logIn(Principal principal, RegistryView.Login login) {
-    ChangeRequest change = authorizer.change(principal);
+  public CompletionStage<ChangeReport> logIn(RegistryView.Login login) {
+    ChangeRequest change = authorizer.change();
     RegistryName registry = RegistryName.of(login.registry());
     return RequestLogins.of(List.of(login))
         .stage(change.cluster(), change.actor())
@@ -122,9 +119,9 @@ public final class ResourceOperations {
   }
 
   /** Deletes the cluster's credentials for a registry. */
-  public CompletionStage<ChangeReport> logOut(Principal principal, String registry) {
+  public CompletionStage<ChangeReport> logOut(String registry) {
     return authorizer
-        .change(principal)
+        .change()
         .commit((state, request) ->
             RegistryAdmission.logout(state, request, RegistryName.of(registry)));
   }

@@ -45,11 +45,10 @@ public final class ServiceOperations {
   }
 
   /** Creates a service from command-line flags, and pins its image to a digest. */
-  public CompletionStage<ChangeReport> create(Principal principal, ServiceView.CreateRequest body) {
+  public CompletionStage<ChangeReport> create(ServiceView.CreateRequest body) {
     ServiceSpec desired =
         buildSpec(() -> ServiceChange.create(body.image(), body.args(), body.flags()));
     return withImage(
-        principal,
         RequestLogins.of(body.logins()),
         ServiceChange.imageToResolve(body.image(), body.flags()),
         pinning -> {
@@ -61,10 +60,8 @@ public final class ServiceOperations {
   /**
    * Updates a service. The flags are applied to the service spec that is current at commit time.
    */
-  public CompletionStage<ChangeReport> update(
-      Principal principal, String ref, ServiceView.UpdateRequest body) {
+  public CompletionStage<ChangeReport> update(String ref, ServiceView.UpdateRequest body) {
     return withImage(
-        principal,
         RequestLogins.of(body.logins()),
         ServiceChange.imageToResolve("", body.flags()),
         pinning -> {
@@ -79,11 +76,10 @@ public final class ServiceOperations {
 
   /** Resolves the image, if there is one, and then runs the admission operation. */
   private CompletionStage<ChangeReport> withImage(
-      Principal principal,
       RequestLogins logins,
       Optional<String> image,
       Function<ImagePinning, AdmissionFunction> admissionFactory) {
-    ChangeRequest change = authorizer.change(principal);
+    ChangeRequest change = authorizer.change();
     return image
         .map(name ->
             images.find(
@@ -131,10 +127,9 @@ public final class ServiceOperations {
   }
 
   /** Sets the number of replicas of a replicated service. */
-  public CompletionStage<ServiceView.ScaleResponse> scale(
-      Principal principal, String ref, long replicas) {
+  public CompletionStage<ServiceView.ScaleResponse> scale(String ref, long replicas) {
     return authorizer
-        .change(principal)
+        .change()
         .submit((state, request) -> ServiceAdmission.scale(state, request, ref, replicas))
         .thenApply(result -> {
           Service service = ObjectLookup.service(result.committed().state(), ref);
@@ -147,16 +142,16 @@ public final class ServiceOperations {
   }
 
   /** Restores a service's previous spec. */
-  public CompletionStage<ChangeReport> rollback(Principal principal, String ref) {
+  public CompletionStage<ChangeReport> rollback(String ref) {
     return authorizer
-        .change(principal)
+        .change()
         .commit((state, request) -> ServiceAdmission.rollback(state, request, ref));
   }
 
   /** Removes a service. Its tasks stop afterward. */
-  public CompletionStage<ChangeReport> remove(Principal principal, String ref) {
+  public CompletionStage<ChangeReport> remove(String ref) {
     return authorizer
-        .change(principal)
+        .change()
         .commit((state, request) -> ServiceAdmission.remove(state, request, ref));
   }
 
@@ -177,9 +172,8 @@ public final class ServiceOperations {
    * @param spec computes the spec from the state at commit time; must be pure
    */
   public CompletionStage<Id> createFromSpec(
-      Principal principal, ImageAuth auth, Function<ClusterState, ServiceSpec> spec) {
+      ImageAuth auth, Function<ClusterState, ServiceSpec> spec) {
     return submit(
-            principal,
             auth,
             (state, request) -> ServiceAdmission.create(state, request, spec.apply(state)))
         .thenApply(result -> ChangeRequest.createdId(result, Kind.SERVICE));
@@ -191,13 +185,11 @@ public final class ServiceOperations {
    * @param edit computes the spec from the state at commit time; empty to restore the previous spec
    */
   public CompletionStage<?> replace(
-      Principal principal,
       String ref,
       long version,
       ImageAuth auth,
       Optional<Function<ClusterState, ServiceEdit>> edit) {
     return submit(
-        principal,
         auth,
         (state, request) -> {
           Service service = ObjectLookup.service(state, ref);
@@ -209,15 +201,13 @@ public final class ServiceOperations {
         });
   }
 
-  private CompletionStage<SubmitResult> submit(
-      Principal principal, ImageAuth auth, AdmissionFunction admission) {
-    ChangeRequest change = authorizer.change(principal);
+  private CompletionStage<SubmitResult> submit(ImageAuth auth, AdmissionFunction admission) {
+    ChangeRequest change = authorizer.change();
     RequestLogins logins = RequestLogins.empty();
     try {
       logins.add(ImageName.of(auth.image()).registry(), auth.credentials());
     } catch (RejectedException e) {
-      LOG.warn(
-          "ignoring invalid registry credentials from {}: {}", principal.name(), e.getMessage());
+      LOG.warn("ignoring invalid registry credentials from {}: {}", change.actor(), e.getMessage());
     }
     return withLogins(change, logins, admission).thenCompose(change::submit);
   }

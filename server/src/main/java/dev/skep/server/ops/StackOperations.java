@@ -25,24 +25,20 @@ public final class StackOperations {
   }
 
   /** Applies the Compose files of a stack in one transaction. */
-  public CompletionStage<ChangeReport> apply(
-      Principal principal, String stack, ApplyRequest files) {
-    return ApplyOperation.execute(
-        authorizer.change(principal).withTarget(stack, ""), images, files);
+  public CompletionStage<ChangeReport> apply(String stack, ApplyRequest files) {
+    return ApplyOperation.execute(authorizer.change().withTarget(stack, ""), images, files);
   }
 
   /** Applies the manifests of an apply set in one transaction. */
-  public CompletionStage<ChangeReport> applySet(
-      Principal principal, String set, ApplyRequest files) {
-    return ApplyOperation.execute(authorizer.change(principal).withTarget("", set), images, files);
+  public CompletionStage<ChangeReport> applySet(String set, ApplyRequest files) {
+    return ApplyOperation.execute(authorizer.change().withTarget("", set), images, files);
   }
 
   /** Restores an earlier revision of a stack. */
-  public CompletionStage<ChangeReport> rollback(
-      Principal principal, String stack, StackView.RollbackRequest body) {
+  public CompletionStage<ChangeReport> rollback(String stack, StackView.RollbackRequest body) {
     OptionalLong revision = body.to() == 0 ? OptionalLong.empty() : OptionalLong.of(body.to());
     return authorizer
-        .change(principal)
+        .change()
         .withTarget(stack, "")
         .commitOrPreview(
             body.dryRun(),
@@ -51,22 +47,21 @@ public final class StackOperations {
   }
 
   /** Removes a stack and its objects. */
-  public CompletionStage<ChangeReport> remove(Principal principal, String stack) {
+  public CompletionStage<ChangeReport> remove(String stack) {
     return authorizer
-        .change(principal)
+        .change()
         .withTarget(stack, "")
         .commit((state, request) -> StackAdmission.remove(state, request, stack));
   }
 
   /** Removes objects that were created from an apply set's manifests. */
-  public CompletionStage<ChangeReport> removeFromSet(
-      Principal principal, String set, ApplySetDeleteRequest body) {
+  public CompletionStage<ChangeReport> removeFromSet(String set, ApplySetDeleteRequest body) {
     List<ObjectName> objects =
         body.objects().stream()
             .map(item -> new ObjectName(kind(item.kind()), item.name()))
             .toList();
     return authorizer
-        .change(principal)
+        .change()
         .withTarget("", set)
         .commitOrPreview(
             body.dryRun(),

@@ -29,8 +29,15 @@ public final class SwarmOperations {
   }
 
   /** Returns this node's membership status. */
-  public NodeInfo status(Principal principal) {
-    return authorizer.node(principal, Permission.NODE_READ).info();
+  public NodeInfo status() {
+    return authorizer.node(Permission.NODE_READ).info();
+  }
+
+  /**
+   * Replaces the node reference {@code self} with this node's ID. Others are returned unchanged.
+   */
+  public String resolveSelf(String ref) {
+    return ref.equals("self") ? status().node().map(Id::toString).orElse(ref) : ref;
   }
 
   /**
@@ -38,33 +45,33 @@ public final class SwarmOperations {
    *
    * @param error selects the wording of the last membership error
    */
-  public DaemonInfo info(Principal principal, Function<NodeInfo, String> error) {
-    NodeInfo info = status(principal);
+  public DaemonInfo info(Function<NodeInfo, String> error) {
+    NodeInfo info = status();
     Optional<ClusterState> state =
         info.controlAvailable()
-            ? Optional.of(authorizer.cluster(principal, Permission.CLUSTER_READ).store().state())
+            ? Optional.of(authorizer.cluster(Permission.CLUSTER_READ).store().state())
             : Optional.empty();
     return InfoViews.of(info, error.apply(info), state);
   }
 
   /** Creates a cluster with this node as its first manager, and returns this node's ID. */
-  public CompletionStage<Id> init(Principal principal, InitRequest request) {
-    return authorizer.node(principal, Permission.NODE_WRITE).init(request);
+  public CompletionStage<Id> init(InitRequest request) {
+    return authorizer.node(Permission.NODE_WRITE).init(request);
   }
 
   /** Joins a cluster, and returns the role that the token grants. */
-  public CompletionStage<Node.Role> join(Principal principal, JoinRequest request) {
-    return authorizer.node(principal, Permission.NODE_WRITE).join(request);
+  public CompletionStage<Node.Role> join(JoinRequest request) {
+    return authorizer.node(Permission.NODE_WRITE).join(request);
   }
 
   /** Leaves the cluster. Without {@code force}, fails if that would break the quorum. */
-  public CompletionStage<Void> leave(Principal principal, boolean force) {
-    return authorizer.node(principal, Permission.NODE_WRITE).leave(force);
+  public CompletionStage<Void> leave(boolean force) {
+    return authorizer.node(Permission.NODE_WRITE).leave(force);
   }
 
   /** Returns the join token for a role, after replacing it if {@code rotate} is set. */
-  public CompletionStage<JoinToken> joinToken(Principal principal, Node.Role role, boolean rotate) {
-    NodeLifecycle node = authorizer.node(principal, Permission.CLUSTER_CREDENTIALS);
+  public CompletionStage<JoinToken> joinToken(Node.Role role, boolean rotate) {
+    NodeLifecycle node = authorizer.node(Permission.CLUSTER_CREDENTIALS);
     return node.joinToken(role, rotate)
         .thenApply(token -> new JoinToken(NodeViews.apiName(role), token, address(node.info())));
   }
@@ -80,12 +87,9 @@ public final class SwarmOperations {
 
   /** Changes the cluster's labels and settings, provided that it still has the given version. */
   public CompletionStage<?> update(
-      Principal principal,
-      long version,
-      Map<String, String> labels,
-      UnaryOperator<Cluster.Spec> edit) {
+      long version, Map<String, String> labels, UnaryOperator<Cluster.Spec> edit) {
     return authorizer
-        .change(principal)
+        .change()
         .submit((state, request) ->
             ClusterAdmission.update(
                 state,

@@ -22,32 +22,30 @@ public final class UsageOperations {
   }
 
   /** Returns the usage of all nodes, optionally without the potentially large per-task data. */
-  public CompletionStage<UsageView> ofCluster(Principal principal, boolean withTasks) {
-    return usage
-        .collect(state(principal))
-        .thenApply(all -> withTasks ? all : UsageViews.withoutTasks(all));
+  public CompletionStage<UsageView> ofCluster(boolean withTasks) {
+    return usage.collect(state()).thenApply(all -> withTasks ? all : UsageViews.withoutTasks(all));
   }
 
   /** Returns the last hour's usage of a task on any node. */
-  public CompletionStage<TaskUsageView> ofTask(Principal principal, String task) {
-    return usage.taskHistory(state(principal), task);
+  public CompletionStage<TaskUsageView> ofTask(String task) {
+    return usage.taskHistory(state(), task);
   }
 
-  private ClusterState state(Principal principal) {
-    return authorizer.cluster(principal, Permission.CLUSTER_READ).store().state();
+  private ClusterState state() {
+    return authorizer.cluster(Permission.CLUSTER_READ).store().state();
   }
 
   /** Returns the usage of this node. May block while the meter reads its files. */
-  public UsageView.Node ofLocalNode(Principal principal) {
-    NodeLifecycle node = authorizer.node(principal, Permission.NODE_READ);
+  public UsageView.Node ofLocalNode() {
+    NodeLifecycle node = authorizer.node(Permission.NODE_READ);
     NodeInfo info = node.info();
     return UsageViews.node(
         info.node().map(Id::toString).orElse(""), info.host().hostname(), node.usage().latest());
   }
 
   /** Returns the last hour's usage of a task on this node. May block. */
-  public TaskUsageView ofLocalTask(Principal principal, String task) {
-    NodeLifecycle node = authorizer.node(principal, Permission.NODE_READ);
+  public TaskUsageView ofLocalTask(String task) {
+    NodeLifecycle node = authorizer.node(Permission.NODE_READ);
     Id id = ObjectLookup.taskId(task);
     return UsageViews.history(id.toString(), node.usage().samplesOf(id));
   }

@@ -5,7 +5,6 @@ import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.metrics.GaugeBuilder;
 import dev.skep.server.metrics.MetricGroup;
 import dev.skep.server.ops.Operations;
-import dev.skep.server.ops.Principal;
 import dev.skep.server.ops.view.NodeViews;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
@@ -94,7 +93,7 @@ public final class NodeMetrics implements AutoCloseable {
   }
 
   private Stream<MetricSnapshot> hostMetrics() {
-    NodeInfo info = ops.swarm().status(Principal.METRICS);
+    NodeInfo info = ops.swarm().status();
     GaugeBuilder node =
         new GaugeBuilder(
             "skep_node_info",
@@ -124,13 +123,8 @@ public final class NodeMetrics implements AutoCloseable {
   }
 
   private Stream<GaugeSnapshot> clusterMetrics() {
-    return ops.swarm().status(Principal.METRICS).leader()
-        ? ops
-            .reads()
-            .stateIfAvailable(Principal.METRICS)
-            .map(ClusterMetrics::of)
-            .orElse(List.of())
-            .stream()
+    return ops.swarm().status().leader()
+        ? ops.reads().stateIfAvailable().map(ClusterMetrics::of).orElse(List.of()).stream()
         : Stream.empty();
   }
 

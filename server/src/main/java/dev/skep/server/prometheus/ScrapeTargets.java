@@ -5,7 +5,6 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.ops.Operations;
-import dev.skep.server.ops.Principal;
 import dev.skep.server.ops.view.NodeViews;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Vertx;
@@ -68,8 +67,8 @@ public final class ScrapeTargets {
   public static ScrapeTargets of(Vertx vertx, Operations ops) {
     return new ScrapeTargets(
         vertx,
-        () -> ops.reads().stateIfAvailable(Principal.METRICS),
-        () -> ops.swarm().status(Principal.METRICS).role().equals(Optional.of(Node.Role.MANAGER)));
+        () -> ops.reads().stateIfAvailable(),
+        () -> ops.swarm().status().role().equals(Optional.of(Node.Role.MANAGER)));
   }
 
   /**

@@ -16,12 +16,16 @@ final class ApiException extends RuntimeException {
     this.body = body;
   }
 
+  ApiException(int status, String code, String message) {
+    this(status, ErrorResponse.of(code, message));
+  }
+
   static ApiException invalid(String message) {
-    return new ApiException(400, ErrorResponse.of(ErrorResponse.INVALID, message));
+    return new ApiException(400, ErrorResponse.INVALID, message);
   }
 
   static ApiException notFound(String message) {
-    return new ApiException(404, ErrorResponse.of(ErrorResponse.NOT_FOUND, message));
+    return new ApiException(404, ErrorResponse.NOT_FOUND, message);
   }
 
   int status() {

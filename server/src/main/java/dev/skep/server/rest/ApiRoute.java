@@ -1,11 +1,9 @@
 package dev.skep.server.rest;
 
 import dev.skep.api.state.ClusterState;
-import dev.skep.server.engineproxy.BrowserTerminal;
-import dev.skep.server.engineproxy.EngineProxy;
 import io.vertx.core.http.HttpMethod;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * An API route, represented as data so that a test can compare the routes with the OpenAPI
@@ -38,8 +36,8 @@ sealed interface ApiRoute {
   record Command(HttpMethod method, String path, long maxBodyBytes, Action action)
       implements ApiRoute {
     /** Creates a route with the default body size limit. */
-    static Command of(HttpMethod method, String path, Action action) {
-      return new Command(method, path, NativeApi.MAX_BODY_BYTES, action);
+    Command(HttpMethod method, String path, Action action) {
+      this(method, path, NativeApi.MAX_BODY_BYTES, action);
     }
   }
 
@@ -50,19 +48,12 @@ sealed interface ApiRoute {
    *     if the handler reads the body itself
    * @param handler called on the connection's event loop
    */
-  record Stream(
-      HttpMethod method,
-      String path,
-      long maxBodyBytes,
-      BiConsumer<Sources, RequestContext> handler)
+  record Stream(HttpMethod method, String path, long maxBodyBytes, Consumer<RequestContext> handler)
       implements ApiRoute {
-    Stream(HttpMethod method, String path, BiConsumer<Sources, RequestContext> handler) {
+    Stream(HttpMethod method, String path, Consumer<RequestContext> handler) {
       this(method, path, 0, handler);
     }
   }
-
-  /** The shared objects that streaming routes use. */
-  record Sources(WatchEventCache watchEvents, EngineProxy proxy, BrowserTerminal terminals) {}
 
   /** Builds a response from the cluster state. Called on a worker thread. */
   @FunctionalInterface

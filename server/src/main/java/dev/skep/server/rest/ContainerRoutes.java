@@ -1,12 +1,17 @@
 package dev.skep.server.rest;
 
+import static io.vertx.core.http.HttpMethod.GET;
+import static io.vertx.core.http.HttpMethod.HEAD;
+import static io.vertx.core.http.HttpMethod.POST;
+import static io.vertx.core.http.HttpMethod.PUT;
+
 import dev.skep.api.wire.rest.ExecRequest;
 import dev.skep.server.engineproxy.BrowserTerminal;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.http.HttpExchanges;
 import dev.skep.server.ops.ContainerOperations;
-import dev.skep.server.ops.Principal;
-import io.vertx.core.http.HttpMethod;
+import dev.skep.server.rest.ApiRoute.Command;
+import dev.skep.server.rest.ApiRoute.Stream;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.List;
 import java.util.Optional;
@@ -29,40 +34,27 @@ final class ContainerRoutes {
 
   static List<ApiRoute> all() {
     return List.of(
-        new ApiRoute.Command(
-            HttpMethod.POST,
+        new Command(
+            POST,
             "/tasks/{ref}/exec",
             MAX_COMMAND_BYTES,
             context ->
                 context
                     .ops()
                     .containers()
-                    .createExec(
-                        context.principal(), context.ref(), context.body(ExecRequest.class))),
-        ApiRoute.Command.of(
-            HttpMethod.GET,
+                    .createExec(context.ref(), context.body(ExecRequest.class))),
+        new Command(
+            GET,
             "/tasks/{ref}/exec/{exec}",
-            context ->
-                context
-                    .ops()
-                    .containers()
-                    .inspectExec(context.principal(), context.ref(), execId(context))),
-        new ApiRoute.Stream(
-            HttpMethod.POST, "/tasks/{ref}/exec/{exec}/start", ContainerRoutes::startExec),
-        new ApiRoute.Stream(
-            HttpMethod.POST, "/tasks/{ref}/exec/{exec}/resize", ContainerRoutes::resizeExec),
-        new ApiRoute.Stream(
-            HttpMethod.GET, "/tasks/{ref}/exec/{exec}/terminal", ContainerRoutes::openTerminal),
-        new ApiRoute.Stream(
-            HttpMethod.POST, "/node/exec/{exec}/start", ContainerRoutes::startLocalExec),
-        new ApiRoute.Stream(
-            HttpMethod.POST,
-            "/tasks/{ref}/forward",
-            MAX_COMMAND_BYTES,
-            (_, context) -> forwardPort(context)),
-        new ApiRoute.Stream(HttpMethod.HEAD, "/tasks/{ref}/archive", ContainerRoutes::copyFiles),
-        new ApiRoute.Stream(HttpMethod.GET, "/tasks/{ref}/archive", ContainerRoutes::copyFiles),
-        new ApiRoute.Stream(HttpMethod.PUT, "/tasks/{ref}/archive", ContainerRoutes::copyFiles));
+            context -> context.ops().containers().inspectExec(context.ref(), execId(context))),
+        new Stream(POST, "/tasks/{ref}/exec/{exec}/start", ContainerRoutes::startExec),
+        new Stream(POST, "/tasks/{ref}/exec/{exec}/resize", ContainerRoutes::resizeExec),
+        new Stream(GET, "/tasks/{ref}/exec/{exec}/terminal", ContainerRoutes::openTerminal),
+        new Stream(POST, "/node/exec/{exec}/start", ContainerRoutes::startLocalExec),
+        new Stream(POST, "/tasks/{ref}/forward", MAX_COMMAND_BYTES, ContainerRoutes::forwardPort),
+        new Stream(HEAD, "/tasks/{ref}/archive", ContainerRoutes::copyFiles),
+        new Stream(GET, "/tasks/{ref}/archive", ContainerRoutes::copyFiles),
+        new Stream(PUT, "/tasks/{ref}/archive", ContainerRoutes::copyFiles));
   }
 
   /**
@@ -74,11 +66,10 @@ final class ContainerRoutes {
     return id.matches("\\w+") ? id : "none";
   }
 
-  private static void startExec(ApiRoute.Sources sources, RequestContext context) {
+  private static void startExec(RequestContext context) {
     relay(
-        sources,
         context,
-        context.ops().containers().daemonOf(context.principal(), context.ref()),
+        context.ops().containers().daemonOf(context.ref()),
         startExecPath(execId(context)));
   }
 
@@ -90,30 +81,22 @@ final class ContainerRoutes {
     return NativeApi.PREFIX + "/node/exec/" + execId + "/start";
   }
 
-  private static void startLocalExec(ApiRoute.Sources sources, RequestContext context) {
+  private static void startLocalExec(RequestContext context) {
     HttpServerRequest request = context.routing().request();
     ContainerOperations containers = context.ops().containers();
-    Principal principal = context.principal();
     String execId = execId(context);
-    Optional<EngineAddress> engine = containers.localEngine(principal);
-    HttpExchanges.channel(request)
-        .closeFuture()
-        .addListener(_ -> containers.hangUp(principal, execId));
-    sources.proxy().forward(request, engine, "/exec/" + execId + "/start");
+    Optional<EngineAddress> engine = containers.localEngine();
+    HttpExchanges.channel(request).closeFuture().addListener(_ -> containers.hangUp(execId));
+    context.proxy().forward(request, engine, "/exec/" + execId + "/start");
   }
 
-  private static void resizeExec(ApiRoute.Sources sources, RequestContext context) {
+  private static void resizeExec(RequestContext context) {
     String uri = "/exec/" + execId(context) + "/resize?" + context.routing().request().query();
-    relay(
-        sources,
-        context,
-        context.ops().containers().locate(context.principal(), context.ref()).engine(),
-        uri);
+    relay(context, context.ops().containers().locate(context.ref()).engine(), uri);
   }
 
-  private static void openTerminal(ApiRoute.Sources sources, RequestContext context) {
-    CompletionStage<EngineAddress> daemon =
-        context.ops().containers().daemonOf(context.principal(), context.ref());
+  private static void openTerminal(RequestContext context) {
+    CompletionStage<EngineAddress> daemon = context.ops().containers().daemonOf(context.ref());
     String execId = execId(context);
     BrowserTerminal.Size size =
         new BrowserTerminal.Size(
@@ -125,15 +108,14 @@ final class ContainerRoutes {
         .toWebSocket()
         .onFailure(context.routing()::fail)
         .onSuccess(
-            browser -> sources.terminals().attach(browser, daemon, startExecPath(execId), size));
+            browser -> context.terminals().attach(browser, daemon, startExecPath(execId), size));
   }
 
   private static void forwardPort(RequestContext context) {
     context
         .ops()
         .containers()
-        .forwardPort(
-            context.principal(), context.ref(), parsePositiveInt(context, "port", MAX_PORT))
+        .forwardPort(context.ref(), parsePositiveInt(context, "port", MAX_PORT))
         .whenComplete((tunnel, failure) -> {
           if (failure == null) {
             tunnel.join(context.routing().request());
@@ -153,34 +135,27 @@ final class ContainerRoutes {
     return value;
   }
 
-  private static void copyFiles(ApiRoute.Sources sources, RequestContext context) {
+  private static void copyFiles(RequestContext context) {
     HttpServerRequest request = context.routing().request();
     ContainerOperations containers = context.ops().containers();
     ContainerOperations.Location location =
-        request.method().equals(HttpMethod.HEAD)
-            ? containers.locate(context.principal(), context.ref())
+        request.method().equals(HEAD)
+            ? containers.locate(context.ref())
             : containers.copy(
-                context.principal(),
-                context.ref(),
-                request.getParam("path", ""),
-                request.method().equals(HttpMethod.PUT));
+                context.ref(), request.getParam("path", ""), request.method().equals(PUT));
     relay(
-        sources,
         context,
         location.engine(),
         "/containers/" + location.container() + "/archive?" + request.query());
   }
 
   private static void relay(
-      ApiRoute.Sources sources,
-      RequestContext context,
-      CompletionStage<EngineAddress> address,
-      String uri) {
+      RequestContext context, CompletionStage<EngineAddress> address, String uri) {
     HttpServerRequest request = context.routing().request();
     request.pause();
     address.whenComplete((engine, failure) -> {
       if (failure == null) {
-        sources.proxy().forward(request, Optional.of(engine), uri);
+        context.proxy().forward(request, Optional.of(engine), uri);
       } else {
         context.routing().fail(failure);
         request.resume();

@@ -79,9 +79,7 @@ final class EventViews {
 
   /** Returns the ID of an apply set or of the cluster. Both can be referenced only by name. */
   private static Id idByName(ClusterState state, Kind kind, String name) {
-    return state
-        .idByName(kind, name)
-        .orElseThrow(() -> ApiException.notFound(kind.displayName() + " " + name + " not found"));
+    return state.idByName(kind, name).orElseThrow(() -> ObjectLookup.notFound(kind, name));
   }
 
   private static Predicate<Event> of(Id object) {

@@ -21,13 +21,12 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.ext.web.RoutingContext;
 import java.time.DateTimeException;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -35,11 +34,6 @@ import java.util.stream.Stream;
  * cannot be read.
  */
 final class LogEvents implements LogSink {
-  /**
-   * Interval between keep-alive messages, which let each side detect a lost connection on an idle
-   * stream.
-   */
-  private static final long PING_INTERVAL_MILLIS = 15_000;
 
   private static final int FLUSH_THRESHOLD_BYTES = 32 * 1024;
 
@@ -54,9 +48,8 @@ final class LogEvents implements LogSink {
   static void open(RequestContext context) {
     RoutingContext request = context.routing();
     if (EventStreams.isWebSocketRequest(request.request())) {
-      request
-          .request()
-          .pause(); // A request can only be upgraded to a WebSocket before it has ended.
+      // A request can only be upgraded to a WebSocket before it has ended.
+      request.request().pause();
     }
     LogQuery query = query(context);
     ClusterReader reader = context.reader();
@@ -74,14 +67,9 @@ final class LogEvents implements LogSink {
     EventStreams.open(request.request(), Map.of())
         .onFailure(request::fail)
         .onSuccess(sink -> {
-          LogEvents events = new LogEvents(sink);
-          LogSession session = reader.logs(tasks, query, events);
-          long ping = request.vertx().setPeriodic(PING_INTERVAL_MILLIS, _ -> events.ping());
+          LogSession session = reader.logs(tasks, query, new LogEvents(sink));
           sink.onDrain(session::drain);
-          sink.onClose(() -> {
-            request.vertx().cancelTimer(ping);
-            session.close();
-          });
+          EventStreams.keepAlive(request.vertx(), sink, session::close);
         });
   }
 
@@ -124,10 +112,10 @@ final class LogEvents implements LogSink {
   private static ClusterLogs.Selection selection(RoutingContext request, ClusterState state) {
     Set<Id> services = ids(request, "service", ref -> ObjectLookup.service(state, ref).id());
     Set<Id> tasks = ids(request, "task", ref -> ServiceRoutes.task(state, ref).id());
-    List<String> stacks = new ArrayList<>();
-    request
-        .queryParam("stack")
-        .forEach(ref -> stacks.add(ObjectLookup.stack(state, ref).meta().name()));
+    List<String> stacks =
+        request.queryParam("stack").stream()
+            .map(ref -> ObjectLookup.stack(state, ref).meta().name())
+            .toList();
     if (services.isEmpty() && tasks.isEmpty() && stacks.isEmpty()) {
       throw ApiException.invalid("specify a service, task or stack, for example ?service=web");
     }
@@ -141,9 +129,7 @@ final class LogEvents implements LogSink {
   }
 
   private static Set<Id> ids(RoutingContext request, String name, Function<String, Id> find) {
-    Set<Id> ids = new HashSet<>();
-    request.queryParam(name).forEach(ref -> ids.add(find.apply(ref)));
-    return ids;
+    return request.queryParam(name).stream().map(find).collect(Collectors.toSet());
   }
 
   @Override
@@ -188,12 +174,6 @@ final class LogEvents implements LogSink {
     if (buffer.length() > 0) {
       sink.write(buffer);
       buffer = Buffer.buffer();
-    }
-  }
-
-  private void ping() {
-    if (!sink.isFull()) {
-      sink.write(Buffer.buffer(SseEncoder.COMMENT));
     }
   }
 

@@ -1,5 +1,7 @@
 package dev.skep.server.rest;
 
+import static io.vertx.core.http.HttpMethod.GET;
+
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.rest.ErrorResponse;
@@ -9,10 +11,12 @@ import dev.skep.server.http.Authentication;
 import dev.skep.server.http.HttpExchanges;
 import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.Operations;
+import dev.skep.server.rest.ApiRoute.Command;
+import dev.skep.server.rest.ApiRoute.Read;
+import dev.skep.server.rest.ApiRoute.Stream;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
@@ -36,21 +40,22 @@ public final class NativeApi implements AutoCloseable {
   static final long MAX_BODY_BYTES = 64 * 1024;
 
   private final Vertx vertx;
-  private final Operations ops;
-  private final ApiRoute.Sources sources;
+  private final Operations.Factory operations;
+  private final WatchEventCache watchEvents = new WatchEventCache();
+  private final EngineProxy proxy = new EngineProxy();
+  private final BrowserTerminal terminals;
 
   /** Creates the API for a node. */
-  public NativeApi(Vertx vertx, Operations ops) {
+  public NativeApi(Vertx vertx, Operations.Factory operations) {
     this.vertx = vertx;
-    this.ops = ops;
-    this.sources =
-        new ApiRoute.Sources(new WatchEventCache(), new EngineProxy(), new BrowserTerminal(vertx));
+    this.operations = operations;
+    this.terminals = new BrowserTerminal(vertx);
   }
 
   /** Closes the connections that are being relayed. */
   @Override
   public void close() {
-    sources.proxy().close();
+    proxy.close();
   }
 
   /** Returns all routes. */
@@ -64,10 +69,9 @@ public final class NativeApi implements AutoCloseable {
     routes.addAll(ObjectRoutes.all());
     routes.addAll(ContainerRoutes.all());
     routes.addAll(UsageRoutes.all());
-    routes.add(new ApiRoute.Read("/events", EventViews::of));
-    routes.add(new ApiRoute.Stream(HttpMethod.GET, "/watch", WatchStream::open));
-    routes.add(
-        new ApiRoute.Stream(HttpMethod.GET, "/logs", (_, context) -> LogEvents.open(context)));
+    routes.add(new Read("/events", EventViews::of));
+    routes.add(new Stream(GET, "/watch", WatchStream::open));
+    routes.add(new Stream(GET, "/logs", LogEvents::open));
     return List.copyOf(routes);
   }
 
@@ -83,19 +87,18 @@ public final class NativeApi implements AutoCloseable {
           api.route(route.method(), route.path().replaceAll("\\{(\\w+)}", ":$1"))
               .failureHandler(NativeApi::handleFailure);
       switch (route) {
-        case ApiRoute.Read read -> mounted.handler(context -> read(context, read.view()));
-        case ApiRoute.Command command ->
+        case Read read -> mounted.handler(context -> read(context, read.view()));
+        case Command command ->
             mounted
                 .handler(BodyHandler.create(false).setBodyLimit(command.maxBodyBytes()))
                 .handler(context -> execute(context, command.action()));
-        case ApiRoute.Stream stream -> {
+        case Stream stream -> {
           if (stream.maxBodyBytes() > 0) {
             mounted.handler(BodyHandler.create(false).setBodyLimit(stream.maxBodyBytes()));
           }
           mounted
               .handler(NativeApi::requireSameOrigin)
-              .handler(
-                  context -> stream.handler().accept(sources, new RequestContext(context, ops)));
+              .handler(context -> stream.handler().accept(request(context)));
         }
       }
     }
@@ -117,18 +120,23 @@ public final class NativeApi implements AutoCloseable {
       String message =
           "cross-origin WebSocket requests are not allowed; if you use a proxy, it must forward the"
               + " Host header";
-      fail(context, new ApiException(403, ErrorResponse.of(ErrorResponse.REJECTED, message)));
+      fail(context, new ApiException(403, ErrorResponse.REJECTED, message));
     }
   }
 
   private static void noSuchRoute(RoutingContext context) {
     String message =
         "no such route: " + context.request().method() + " " + context.request().path();
-    fail(context, new ApiException(404, ErrorResponse.of(ErrorResponse.NO_SUCH_ROUTE, message)));
+    fail(context, new ApiException(404, ErrorResponse.NO_SUCH_ROUTE, message));
+  }
+
+  private RequestContext request(RoutingContext context) {
+    Operations ops = operations.forPrincipal(Authentication.principalOf(context.request()));
+    return new RequestContext(context, ops, watchEvents, proxy, terminals);
   }
 
   private void read(RoutingContext context, ApiRoute.View view) {
-    RequestContext request = new RequestContext(context, ops);
+    RequestContext request = request(context);
     onWorker(request::reader)
         .compose(reader -> readState(reader, request))
         .compose(state ->
@@ -157,7 +165,7 @@ public final class NativeApi implements AutoCloseable {
   }
 
   private void execute(RoutingContext context, ApiRoute.Action action) {
-    RequestContext requestContext = new RequestContext(context, ops);
+    RequestContext requestContext = request(context);
     onWorker(() -> action.handle(requestContext))
         .compose(stage -> Future.fromCompletionStage(stage, vertx.getOrCreateContext()))
         .compose(result -> onWorker(() -> ApiCodec.encode(result)))
@@ -177,10 +185,7 @@ public final class NativeApi implements AutoCloseable {
     Throwable failure = context.failure();
     if (context.statusCode() == HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE.code()) {
       String message = "request body is too large for this route";
-      fail(
-          context,
-          new ApiException(
-              context.statusCode(), ErrorResponse.of(ErrorResponse.TOO_LARGE, message)));
+      fail(context, new ApiException(context.statusCode(), ErrorResponse.TOO_LARGE, message));
     } else if (failure == null) {
       fail(context, ApiException.invalid("request rejected with status " + context.statusCode()));
     } else {

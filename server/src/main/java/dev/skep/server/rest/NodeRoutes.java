@@ -1,12 +1,16 @@
 package dev.skep.server.rest;
 
+import static io.vertx.core.http.HttpMethod.DELETE;
+import static io.vertx.core.http.HttpMethod.PATCH;
+
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.node.NodeUpdate;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.server.ops.view.NodeViews;
-import io.vertx.core.http.HttpMethod;
+import dev.skep.server.rest.ApiRoute.Command;
+import dev.skep.server.rest.ApiRoute.Read;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -17,34 +21,31 @@ final class NodeRoutes {
 
   static List<ApiRoute> all() {
     return List.of(
-        new ApiRoute.Read(
+        new Read(
             "/nodes", (state, context) -> NodeViews.all(state, context.self(), context.alarms())),
-        new ApiRoute.Read(
+        new Read(
             "/nodes/{ref}",
             (state, context) ->
                 NodeViews.detail(
                     state, node(state, context, context.ref()), context.self(), context.alarms())),
-        ApiRoute.Command.of(HttpMethod.PATCH, "/nodes/{ref}", NodeRoutes::update),
-        ApiRoute.Command.of(
-            HttpMethod.DELETE,
+        new Command(PATCH, "/nodes/{ref}", NodeRoutes::update),
+        new Command(
+            DELETE,
             "/nodes/{ref}",
-            context ->
-                context
-                    .ops()
-                    .nodes()
-                    .remove(
-                        context.principal(),
-                        context.nodeRef(context.ref()),
-                        context.isSet("force"))));
+            context -> context.ops().nodes().remove(nodeRef(context), context.isSet("force"))));
   }
 
   /** Resolves a node reference from a request to a node. */
   static Node node(ClusterState state, RequestContext context, String ref) {
-    return ObjectLookup.node(state, context.nodeRef(ref));
+    return ObjectLookup.node(state, context.ops().swarm().resolveSelf(ref));
+  }
+
+  private static String nodeRef(RequestContext context) {
+    return context.ops().swarm().resolveSelf(context.ref());
   }
 
   private static CompletionStage<?> update(RequestContext context) {
-    String ref = context.nodeRef(context.ref());
+
     NodeView.Patch patch = context.body(NodeView.Patch.class);
     NodeUpdate update =
         new NodeUpdate(
@@ -52,6 +53,6 @@ final class NodeRoutes {
             Optional.ofNullable(patch.availability()).map(EnumParser::parseAvailability),
             patch.labelsAdd(),
             patch.labelsRemove());
-    return context.ops().nodes().update(context.principal(), ref, update);
+    return context.ops().nodes().update(nodeRef(context), update);
   }
 }

@@ -1,5 +1,8 @@
 package dev.skep.server.rest;
 
+import static io.vertx.core.http.HttpMethod.DELETE;
+import static io.vertx.core.http.HttpMethod.POST;
+
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.model.Cluster;
@@ -15,7 +18,8 @@ import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.api.wire.rest.RegistryView;
 import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.view.ObjectViews;
-import io.vertx.core.http.HttpMethod;
+import dev.skep.server.rest.ApiRoute.Command;
+import dev.skep.server.rest.ApiRoute.Read;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
@@ -28,54 +32,50 @@ final class ObjectRoutes {
 
   static List<ApiRoute> all() {
     return List.of(
-        new ApiRoute.Read("/cluster", (state, context) -> ObjectViews.of(cluster(state))),
-        new ApiRoute.Read(
+        new Read("/cluster", (state, context) -> ObjectViews.of(cluster(state))),
+        new Read(
             "/networks",
             (state, context) ->
                 ObjectViews.all(
                     state, Kind.NETWORK, Network.class, found -> ObjectViews.of(state, found))),
-        new ApiRoute.Read(
+        new Read(
             "/networks/{ref}",
             (state, context) -> ObjectViews.of(state, ObjectLookup.network(state, context.ref()))),
-        ApiRoute.Command.of(HttpMethod.POST, "/networks", ObjectRoutes::createNetwork),
+        new Command(POST, "/networks", ObjectRoutes::createNetwork),
         remove("/networks/{ref}", Kind.NETWORK),
-        new ApiRoute.Read(
+        new Read(
             "/secrets",
             (state, context) -> ObjectViews.all(state, Kind.SECRET, Secret.class, ObjectViews::of)),
-        new ApiRoute.Read(
+        new Read(
             "/secrets/{ref}",
             (state, context) -> ObjectViews.of(ObjectLookup.secret(state, context.ref()))),
-        new ApiRoute.Read(
+        new Read(
             "/configs",
             (state, context) -> ObjectViews.all(state, Kind.CONFIG, Config.class, ObjectViews::of)),
-        new ApiRoute.Read(
+        new Read(
             "/configs/{ref}",
             (state, context) -> context.reader().view(ObjectLookup.config(state, context.ref()))),
-        new ApiRoute.Read("/policies", ObjectRoutes::policies),
-        new ApiRoute.Read(
+        new Read("/policies", ObjectRoutes::policies),
+        new Read(
             "/policies/{ref}",
             (state, context) ->
                 context.reader().view(state, ObjectLookup.policy(state, context.ref()))),
-        new ApiRoute.Read(
+        new Read(
             "/notifications",
             (state, context) ->
                 ObjectViews.all(state, Kind.NOTIFICATION, Notification.class, ObjectViews::of)),
-        new ApiRoute.Read(
+        new Read(
             "/notifications/{ref}",
             (state, context) -> ObjectViews.of(ObjectLookup.notification(state, context.ref()))),
-        new ApiRoute.Read("/registries", (state, context) -> ObjectViews.logins(state)),
-        ApiRoute.Command.of(
-            HttpMethod.POST,
+        new Read("/registries", (state, context) -> ObjectViews.logins(state)),
+        new Command(
+            POST,
             "/registries",
-            context ->
-                context
-                    .ops()
-                    .resources()
-                    .logIn(context.principal(), context.body(RegistryView.Login.class))),
-        ApiRoute.Command.of(
-            HttpMethod.DELETE,
+            context -> context.ops().resources().logIn(context.body(RegistryView.Login.class))),
+        new Command(
+            DELETE,
             "/registries/{ref}",
-            context -> context.ops().resources().logOut(context.principal(), context.ref())),
+            context -> context.ops().resources().logOut(context.ref())),
         create("/secrets", Kind.SECRET),
         create("/configs", Kind.CONFIG),
         remove("/secrets/{ref}", Kind.SECRET),
@@ -83,23 +83,20 @@ final class ObjectRoutes {
   }
 
   private static ApiRoute create(String path, Kind kind) {
-    return new ApiRoute.Command(
-        HttpMethod.POST,
+    return new Command(
+        POST,
         path,
         MAX_PAYLOAD_BYTES,
         context ->
             context
                 .ops()
                 .resources()
-                .createPayload(
-                    context.principal(), kind, context.body(PayloadView.CreateRequest.class)));
+                .createPayload(kind, context.body(PayloadView.CreateRequest.class)));
   }
 
   private static ApiRoute remove(String path, Kind kind) {
-    return ApiRoute.Command.of(
-        HttpMethod.DELETE,
-        path,
-        context -> context.ops().resources().remove(context.principal(), kind, context.ref()));
+    return new Command(
+        DELETE, path, context -> context.ops().resources().remove(kind, context.ref()));
   }
 
   private static CompletionStage<?> createNetwork(RequestContext context) {
@@ -115,7 +112,7 @@ final class ObjectRoutes {
             body.gateways(),
             body.ranges());
     DesiredNetwork desired = new DesiredNetwork(body.name(), body.labels(), false, spec);
-    return context.ops().resources().createNetwork(context.principal(), desired);
+    return context.ops().resources().createNetwork(desired);
   }
 
   private static Object policies(ClusterState state, RequestContext context) {

@@ -4,10 +4,10 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ChangeOutcome;
 import dev.skep.api.model.Service;
 import dev.skep.api.wire.codec.ApiCodec;
-import dev.skep.server.http.Authentication;
+import dev.skep.server.engineproxy.BrowserTerminal;
+import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.Operations;
-import dev.skep.server.ops.Principal;
 import dev.skep.store.atomix.ManagerAlarm;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
@@ -16,31 +16,21 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** An API request, together with the dependencies that a route needs to handle it. */
-final class RequestContext {
-  private final RoutingContext context;
-  private final Operations ops;
-
-  RequestContext(RoutingContext context, Operations ops) {
-    this.context = context;
-    this.ops = ops;
-  }
-
-  RoutingContext routing() {
-    return context;
-  }
-
-  Operations ops() {
-    return ops;
-  }
-
-  Principal principal() {
-    return Authentication.principalOf(context.request());
-  }
+/**
+ * An API request, together with the dependencies that a route needs to handle it.
+ *
+ * @param ops the operations, which run on behalf of the client
+ */
+record RequestContext(
+    RoutingContext routing,
+    Operations ops,
+    WatchEventCache watchEvents,
+    EngineProxy proxy,
+    BrowserTerminal terminals) {
 
   /** Returns read access to the cluster. Fails if this node is not an active manager. */
   ClusterReader reader() {
-    return ops.reads().open(principal());
+    return ops.reads().open();
   }
 
   /** Returns the object name or ID from the request path. */
@@ -48,32 +38,29 @@ final class RequestContext {
     return pathParam("ref");
   }
 
-  /** Returns the value of a path parameter. */
-  String pathParam(String name) {
-    return context.pathParam(name);
+  /** Returns the name of the stack or apply set from the request path. */
+  String name() {
+    return pathParam("name");
   }
 
-  /**
-   * Resolves a node reference, replacing {@code self} with the ID of the node that serves the
-   * request.
-   */
-  String nodeRef(String text) {
-    return text.equals("self") ? self().map(Id::toString).orElse(text) : text;
+  /** Returns the value of a path parameter. */
+  String pathParam(String name) {
+    return routing.pathParam(name);
   }
 
   /** Returns this node's ID. */
   Optional<Id> self() {
-    return ops.swarm().status(principal()).node();
+    return ops.swarm().status().node();
   }
 
   /** Returns the manager alarms known to this node. */
   List<ManagerAlarm> alarms() {
-    return ops.swarm().status(principal()).alarms();
+    return ops.swarm().status().alarms();
   }
 
   /** Returns the value of a query parameter, or empty if it is missing or has no value. */
   Optional<String> queryParam(String name) {
-    @Nullable String value = context.request().getParam(name);
+    @Nullable String value = routing.request().getParam(name);
     return Optional.ofNullable(value).filter(text -> !text.isEmpty());
   }
 
@@ -114,7 +101,7 @@ final class RequestContext {
 
   /** Decodes the JSON request body into a record. */
   <T extends Record> T body(Class<T> type) {
-    @Nullable String text = context.body().asString();
+    @Nullable String text = routing.body().asString();
     try {
       return ApiCodec.decode(text == null || text.isBlank() ? "{}" : text, type);
     } catch (IllegalArgumentException e) {

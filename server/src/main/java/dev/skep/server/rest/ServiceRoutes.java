@@ -1,5 +1,9 @@
 package dev.skep.server.rest;
 
+import static io.vertx.core.http.HttpMethod.DELETE;
+import static io.vertx.core.http.HttpMethod.PATCH;
+import static io.vertx.core.http.HttpMethod.POST;
+
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
@@ -8,8 +12,10 @@ import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.server.ops.view.ServiceViews;
 import dev.skep.server.ops.view.StackViews;
 import dev.skep.server.ops.view.TaskViews;
-import io.vertx.core.http.HttpMethod;
+import dev.skep.server.rest.ApiRoute.Command;
+import dev.skep.server.rest.ApiRoute.Read;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
 /** API routes for services and tasks. */
@@ -21,59 +27,43 @@ final class ServiceRoutes {
 
   static List<ApiRoute> all() {
     return List.of(
-        new ApiRoute.Read("/services", ServiceRoutes::list),
-        new ApiRoute.Command(
-            HttpMethod.POST,
+        new Read("/services", ServiceRoutes::list),
+        new Command(
+            POST,
             "/services",
             MAX_SERVICE_BYTES,
             context ->
-                context
-                    .ops()
-                    .services()
-                    .create(context.principal(), context.body(ServiceView.CreateRequest.class))),
-        new ApiRoute.Command(
-            HttpMethod.PATCH,
-            "/services/{ref}",
-            MAX_SERVICE_BYTES,
-            context ->
-                context
-                    .ops()
-                    .services()
-                    .update(
-                        context.principal(),
-                        context.ref(),
-                        context.body(ServiceView.UpdateRequest.class))),
-        new ApiRoute.Read(
+                context.ops().services().create(context.body(ServiceView.CreateRequest.class))),
+        new Command(PATCH, "/services/{ref}", MAX_SERVICE_BYTES, ServiceRoutes::update),
+        new Read(
             "/services/{ref}",
             (state, context) ->
                 ServiceViews.detail(state, service(state, context), context.changeOutcome())),
-        new ApiRoute.Read(
+        new Read(
             "/services/{ref}/tasks",
             (state, context) ->
                 TaskViews.all(state, state.tasksOfService(service(state, context).id()))),
-        ApiRoute.Command.of(
-            HttpMethod.POST,
-            "/services/{ref}/scale",
-            context ->
-                context
-                    .ops()
-                    .services()
-                    .scale(
-                        context.principal(),
-                        context.ref(),
-                        context.body(ServiceView.ScaleRequest.class).replicas())),
-        ApiRoute.Command.of(
-            HttpMethod.POST,
+        new Command(POST, "/services/{ref}/scale", ServiceRoutes::scale),
+        new Command(
+            POST,
             "/services/{ref}/rollback",
-            context -> context.ops().services().rollback(context.principal(), context.ref())),
-        ApiRoute.Command.of(
-            HttpMethod.DELETE,
-            "/services/{ref}",
-            context -> context.ops().services().remove(context.principal(), context.ref())),
-        new ApiRoute.Read("/tasks", ServiceRoutes::tasks),
-        new ApiRoute.Read(
+            context -> context.ops().services().rollback(context.ref())),
+        new Command(
+            DELETE, "/services/{ref}", context -> context.ops().services().remove(context.ref())),
+        new Read("/tasks", ServiceRoutes::tasks),
+        new Read(
             "/tasks/{ref}",
-            (state, context) -> TaskViews.single(state, task(state, context.ref()))));
+            (state, context) -> new TaskViews(state).of(task(state, context.ref()))));
+  }
+
+  private static CompletionStage<?> update(RequestContext context) {
+    ServiceView.UpdateRequest body = context.body(ServiceView.UpdateRequest.class);
+    return context.ops().services().update(context.ref(), body);
+  }
+
+  private static CompletionStage<?> scale(RequestContext context) {
+    long replicas = context.body(ServiceView.ScaleRequest.class).replicas();
+    return context.ops().services().scale(context.ref(), replicas);
   }
 
   private static Service service(ClusterState state, RequestContext context) {

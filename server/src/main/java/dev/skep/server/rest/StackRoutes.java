@@ -1,5 +1,8 @@
 package dev.skep.server.rest;
 
+import static io.vertx.core.http.HttpMethod.DELETE;
+import static io.vertx.core.http.HttpMethod.POST;
+
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
@@ -8,7 +11,8 @@ import dev.skep.api.wire.rest.StackView;
 import dev.skep.server.ops.view.ServiceViews;
 import dev.skep.server.ops.view.StackViews;
 import dev.skep.server.ops.view.TaskViews;
-import io.vertx.core.http.HttpMethod;
+import dev.skep.server.rest.ApiRoute.Command;
+import dev.skep.server.rest.ApiRoute.Read;
 import java.util.List;
 
 /** API routes for stacks. */
@@ -24,48 +28,36 @@ final class StackRoutes {
 
   static List<ApiRoute> all() {
     return List.of(
-        new ApiRoute.Read("/stacks", (state, context) -> StackViews.all(state)),
-        new ApiRoute.Read(
+        new Read("/stacks", (state, context) -> StackViews.all(state)),
+        new Read(
             "/stacks/{name}", (state, context) -> StackViews.detail(state, stack(state, context))),
-        new ApiRoute.Command(
-            HttpMethod.POST,
+        new Command(
+            POST,
             "/stacks/{name}",
             MAX_APPLY_BYTES,
             context ->
-                context
-                    .ops()
-                    .stacks()
-                    .apply(
-                        context.principal(),
-                        context.pathParam("name"),
-                        context.body(ApplyRequest.class))),
-        ApiRoute.Command.of(
-            HttpMethod.DELETE,
-            "/stacks/{name}",
-            context ->
-                context.ops().stacks().remove(context.principal(), context.pathParam("name"))),
-        new ApiRoute.Read(
+                context.ops().stacks().apply(context.name(), context.body(ApplyRequest.class))),
+        new Command(
+            DELETE, "/stacks/{name}", context -> context.ops().stacks().remove(context.name())),
+        new Read(
             "/stacks/{name}/revisions",
             (state, context) -> StackViews.revisions(stack(state, context))),
-        ApiRoute.Command.of(
-            HttpMethod.POST,
+        new Command(
+            POST,
             "/stacks/{name}/rollback",
             context ->
                 context
                     .ops()
                     .stacks()
-                    .rollback(
-                        context.principal(),
-                        context.pathParam("name"),
-                        context.body(StackView.RollbackRequest.class))),
-        new ApiRoute.Read(
+                    .rollback(context.name(), context.body(StackView.RollbackRequest.class))),
+        new Read(
             "/stacks/{name}/services",
             (state, context) ->
                 ServiceViews.all(
                     state,
                     StackViews.belongsTo(stack(state, context).meta().name()),
                     context.changeOutcome())),
-        new ApiRoute.Read(
+        new Read(
             "/stacks/{name}/tasks",
             (state, context) ->
                 TaskViews.all(
@@ -73,6 +65,6 @@ final class StackRoutes {
   }
 
   private static Stack stack(ClusterState state, RequestContext context) {
-    return ObjectLookup.stack(state, context.pathParam("name"));
+    return ObjectLookup.stack(state, context.name());
   }
 }

@@ -1,5 +1,8 @@
 package dev.skep.server.rest;
 
+import static io.vertx.core.http.HttpMethod.GET;
+import static io.vertx.core.http.HttpMethod.POST;
+
 import dev.skep.api.model.Cluster;
 import dev.skep.api.wire.rest.JoinToken;
 import dev.skep.api.wire.rest.SwarmInitRequest;
@@ -9,7 +12,7 @@ import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.ops.view.NodeViews;
-import io.vertx.core.http.HttpMethod;
+import dev.skep.server.rest.ApiRoute.Command;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -21,21 +24,20 @@ final class SwarmRoutes {
 
   static List<ApiRoute> all() {
     return List.of(
-        ApiRoute.Command.of(
-            HttpMethod.GET,
+        new Command(
+            GET,
             "/info",
             context ->
-                CompletableFuture.completedStage(
-                    context.ops().swarm().info(context.principal(), NodeInfo::error))),
-        ApiRoute.Command.of(HttpMethod.POST, "/swarm/init", SwarmRoutes::init),
-        ApiRoute.Command.of(HttpMethod.POST, "/swarm/join", SwarmRoutes::join),
-        ApiRoute.Command.of(HttpMethod.POST, "/swarm/leave", SwarmRoutes::leave),
-        ApiRoute.Command.of(
-            HttpMethod.GET,
+                CompletableFuture.completedStage(context.ops().swarm().info(NodeInfo::error))),
+        new Command(POST, "/swarm/init", SwarmRoutes::init),
+        new Command(POST, "/swarm/join", SwarmRoutes::join),
+        new Command(POST, "/swarm/leave", SwarmRoutes::leave),
+        new Command(
+            GET,
             "/swarm/join-token",
             context -> token(context, context.queryParam("role").orElse("worker"), false)),
-        ApiRoute.Command.of(
-            HttpMethod.POST,
+        new Command(
+            POST,
             "/swarm/join-token",
             context -> token(context, context.body(JoinToken.RotateRequest.class).role(), true)));
   }
@@ -54,7 +56,7 @@ final class SwarmRoutes {
     return context
         .ops()
         .swarm()
-        .init(context.principal(), request)
+        .init(request)
         .thenCompose(node ->
             token(context, "worker", false)
                 .thenApply(token -> new SwarmInitRequest.Response(node.toString(), token)));
@@ -84,17 +86,17 @@ final class SwarmRoutes {
     return context
         .ops()
         .swarm()
-        .join(context.principal(), request)
+        .join(request)
         .thenApply(role -> new SwarmJoinRequest.Response(NodeViews.apiName(role)));
   }
 
   private static CompletionStage<?> leave(RequestContext context) {
     boolean force = context.body(SwarmLeaveRequest.class).force();
-    return context.ops().swarm().leave(context.principal(), force).thenApply(ignored -> Map.of());
+    return context.ops().swarm().leave(force).thenApply(ignored -> Map.of());
   }
 
   private static CompletionStage<JoinToken> token(
       RequestContext context, String role, boolean rotate) {
-    return context.ops().swarm().joinToken(context.principal(), EnumParser.parseRole(role), rotate);
+    return context.ops().swarm().joinToken(EnumParser.parseRole(role), rotate);
   }
 }

@@ -1,9 +1,12 @@
 package dev.skep.server.rest;
 
-import io.vertx.core.http.HttpMethod;
+import static io.vertx.core.http.HttpMethod.GET;
+
+import dev.skep.server.rest.ApiRoute.Command;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /** API routes for the resource usage of nodes and tasks. */
 final class UsageRoutes {
@@ -11,34 +14,23 @@ final class UsageRoutes {
 
   static List<ApiRoute> all() {
     return List.of(
-        get(
-            "/usage",
-            context ->
-                context
-                    .ops()
-                    .usage()
-                    .ofCluster(
-                        context.principal(),
-                        !context.queryParam("tasks").equals(Optional.of("false")))),
-        get(
-            "/tasks/{ref}/usage",
-            context -> context.ops().usage().ofTask(context.principal(), context.ref())),
-        get(
+        new Command(GET, "/usage", UsageRoutes::clusterUsage),
+        new Command(
+            GET, "/tasks/{ref}/usage", context -> context.ops().usage().ofTask(context.ref())),
+        new Command(
+            GET,
             "/node/usage",
-            context ->
-                CompletableFuture.completedStage(
-                    context.ops().usage().ofLocalNode(context.principal()))),
-        get(
+            context -> CompletableFuture.completedStage(context.ops().usage().ofLocalNode())),
+        new Command(
+            GET,
             "/node/usage/{task}",
             context ->
                 CompletableFuture.completedStage(
-                    context
-                        .ops()
-                        .usage()
-                        .ofLocalTask(context.principal(), context.pathParam("task")))));
+                    context.ops().usage().ofLocalTask(context.pathParam("task")))));
   }
 
-  private static ApiRoute get(String path, ApiRoute.Action action) {
-    return ApiRoute.Command.of(HttpMethod.GET, path, action);
+  private static CompletionStage<?> clusterUsage(RequestContext context) {
+    boolean withTasks = !context.queryParam("tasks").equals(Optional.of("false"));
+    return context.ops().usage().ofCluster(withTasks);
   }
 }

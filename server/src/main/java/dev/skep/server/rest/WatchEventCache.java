@@ -2,7 +2,6 @@ package dev.skep.server.rest;
 
 import dev.skep.api.Id;
 import dev.skep.api.store.CommitResult;
-import dev.skep.api.wire.rest.WatchEntry;
 import dev.skep.server.ops.view.WatchEntries;
 import dev.skep.server.ops.watch.SseEncoder;
 import io.vertx.core.buffer.Buffer;
@@ -46,16 +45,12 @@ final class WatchEventCache {
     return text;
   }
 
-  @SuppressWarnings("ReferenceEquality") // An earlier entry can equal the last one.
   private static Buffer encode(CommitResult committed) {
-    List<WatchEntry> entries = WatchEntries.of(committed);
-    StringBuilder text = new StringBuilder(entries.isEmpty() ? SseEncoder.COMMENT : "");
-    for (WatchEntry entry : entries) {
-      if (entry == entries.getLast()) {
-        text.append("id: ").append(committed.revision()).append('\n');
-      }
-      text.append(SseEncoder.encode("change", entry));
-    }
-    return Buffer.buffer(text.toString());
+    List<String> events =
+        WatchEntries.of(committed).stream()
+            .map(entry -> SseEncoder.encode("change", entry))
+            .toList();
+    return Buffer.buffer(
+        events.isEmpty() ? SseEncoder.COMMENT : SseEncoder.join(events, committed.revision()));
   }
 }

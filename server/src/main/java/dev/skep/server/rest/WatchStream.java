@@ -38,12 +38,6 @@ final class WatchStream {
    */
   private static final int MAX_PENDING = 2_000;
 
-  /**
-   * Interval between keep-alive messages, which let each side detect a lost connection on an idle
-   * stream.
-   */
-  private static final long PING_INTERVAL_MILLIS = 15_000;
-
   private static final int MAX_WRITE_BYTES = 64 * 1024;
 
   private static final String LAST_EVENT_ID = "Last-Event-ID";
@@ -64,7 +58,7 @@ final class WatchStream {
   }
 
   /** Responds to a request with a watch stream. */
-  static void open(ApiRoute.Sources sources, RequestContext context) {
+  static void open(RequestContext context) {
     HttpServerRequest request = context.routing().request();
     ClusterReader reader = context.reader();
     Revision after = after(request).orElseGet(() -> reader.state().revision());
@@ -75,7 +69,7 @@ final class WatchStream {
           if (objects) {
             reader.watchObjects(after, sink);
           } else {
-            startStream(context.routing().vertx(), sources.watchEvents(), reader, after, sink);
+            startStream(context.routing().vertx(), context.watchEvents(), reader, after, sink);
           }
         });
   }
@@ -84,13 +78,15 @@ final class WatchStream {
       Vertx vertx, WatchEventCache cache, ClusterReader reader, Revision after, EventSink sink) {
     WatchStream stream = new WatchStream(vertx.getOrCreateContext(), sink, cache);
     Subscription subscription = reader.watch(after, stream::onCommit);
-    long ping = vertx.setPeriodic(PING_INTERVAL_MILLIS, timer -> stream.ping());
+
     sink.onDrain(stream::drain);
-    sink.onClose(() -> {
-      stream.ended = true;
-      vertx.cancelTimer(ping);
-      subscription.close();
-    });
+    EventStreams.keepAlive(
+        vertx,
+        sink,
+        () -> {
+          stream.ended = true;
+          subscription.close();
+        });
     subscription
         .completion()
         .whenComplete((end, failure) -> stream.loop.runOnContext(ignored -> stream.end(failure)));
@@ -131,12 +127,6 @@ final class WatchStream {
         return;
       }
       sink.write(text);
-    }
-  }
-
-  private void ping() {
-    if (!ended) {
-      sink.write(Buffer.buffer(SseEncoder.COMMENT));
     }
   }
 

@@ -72,7 +72,7 @@ final class DashboardFixture implements AutoCloseable {
     api =
         new NativeApi(
             vertx,
-            Operations.of(
+            Operations.factory(
                 vertx, manager, ImageLookup.none(), logs, endpoints, InstantSource.system()));
     router = api.router();
     router.get(NativeApi.PREFIX + "/usage").order(OVERRIDE_ROUTE_ORDER).handler(this::usage);

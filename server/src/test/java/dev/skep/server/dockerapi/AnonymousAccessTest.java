@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.server.dashboard.DashboardFiles;
 import dev.skep.server.httpclient.BufferedResponse;
 import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.Principal;
 import dev.skep.server.prometheus.MetricsHandler;
 import dev.skep.server.prometheus.ScrapeTargets;
 import dev.skep.server.rest.InMemoryManager;
@@ -30,9 +31,13 @@ class AnonymousAccessTest {
 
   @BeforeEach
   void start() {
-    Operations ops = manager.operations(vertx);
+    Operations.Factory ops = manager.operations(vertx);
     Router router = new NativeApi(vertx, ops).router();
-    new MetricsHandler(vertx, new PrometheusRegistry(), ScrapeTargets.of(vertx, ops)).addTo(router);
+    new MetricsHandler(
+            vertx,
+            new PrometheusRegistry(),
+            ScrapeTargets.of(vertx, ops.forPrincipal(Principal.METRICS)))
+        .addTo(router);
     new DashboardFiles().addTo(router);
     new DockerApi(vertx, ops, Optional.empty()).addTo(router);
     port =

@@ -75,8 +75,8 @@ final class DockerClient implements AutoCloseable {
                         new IllegalStateException("node is unreachable")),
             InstantSource.system());
     EngineAddressResolver local = _ -> CompletableFuture.completedStage(address);
-    Operations ops =
-        Operations.of(
+    Operations.Factory ops =
+        Operations.factory(
             vertx,
             manager,
             ImageLookup.none(),

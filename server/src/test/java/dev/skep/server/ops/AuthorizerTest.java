@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class AuthorizerTest {
   private final Vertx vertx = Vertx.vertx();
   private final InMemoryManager manager = new InMemoryManager();
-  private final Operations ops = manager.operations(vertx);
+  private final Operations.Factory ops = manager.operations(vertx);
 
   @AfterEach
   void stop() {
@@ -34,19 +34,19 @@ class AuthorizerTest {
     for (Permission permission : Permission.values()) {
       assertDenied(() -> Authorizer.require(Principal.ANONYMOUS, permission));
     }
-    assertDenied(() -> ops.reads().open(Principal.ANONYMOUS));
+    assertDenied(() -> ops.forPrincipal(Principal.ANONYMOUS).reads().open());
   }
 
   @Test
   void monitorCanOnlyRead() {
     manager.init(InitRequest.defaults()).toCompletableFuture().join();
-    Principal monitor = Principal.METRICS;
+    Operations monitor = ops.forPrincipal(Principal.METRICS);
 
-    assertThat(ops.reads().open(monitor).state().nodes()).hasSize(2);
-    assertDenied(() -> ops.services().remove(monitor, "web"));
-    assertDenied(() -> ops.swarm().leave(monitor, true));
-    assertDenied(() -> ops.swarm().joinToken(monitor, Node.Role.WORKER, false));
-    assertDenied(() -> ops.containers().locate(monitor, "task"));
-    assertDenied(() -> ops.containers().localEngine(monitor));
+    assertThat(monitor.reads().open().state().nodes()).hasSize(2);
+    assertDenied(() -> monitor.services().remove("web"));
+    assertDenied(() -> monitor.swarm().leave(true));
+    assertDenied(() -> monitor.swarm().joinToken(Node.Role.WORKER, false));
+    assertDenied(() -> monitor.containers().locate("task"));
+    assertDenied(() -> monitor.containers().localEngine());
   }
 }

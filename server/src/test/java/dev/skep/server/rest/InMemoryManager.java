@@ -131,14 +131,14 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   }
 
   /** Returns the operations of this manager, which cannot reach any engine or other daemon. */
-  public Operations operations(Vertx vertx) {
+  public Operations.Factory operations(Vertx vertx) {
     return operations(vertx, ImageLookup.none(), noLogs(vertx), UNREACHABLE);
   }
 
   /** Returns the operations of this manager, with the given daemon addresses. */
-  public Operations operations(
+  public Operations.Factory operations(
       Vertx vertx, ImageLookup images, ClusterLogs logs, EngineAddressResolver daemons) {
-    return Operations.of(
+    return Operations.factory(
         vertx,
         this,
         images,

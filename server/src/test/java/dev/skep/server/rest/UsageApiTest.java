@@ -58,8 +58,8 @@ class UsageApiTest {
   @BeforeEach
   void start() {
     NodeEndpoints endpoints = new NodeEndpoints(this::daemon, this::daemon, Optional.empty());
-    Operations ops =
-        Operations.of(
+    Operations.Factory ops =
+        Operations.factory(
             vertx,
             manager,
             ImageLookup.none(),

@@ -31,7 +31,8 @@ public final class TaskViews {
   /** Caches the rollout attempts for each service's current spec, keyed by service ID. */
   private final Map<Id, RolloutAttempts> attempts = new HashMap<>();
 
-  TaskViews(ClusterState state) {
+  /** Creates the views for a state. An instance caches results and is not thread-safe. */
+  public TaskViews(ClusterState state) {
     this.state = state;
   }
 
@@ -41,16 +42,13 @@ public final class TaskViews {
     return tasks.sorted(ORDER).map(views::of).toList();
   }
 
-  public static TaskView single(ClusterState state, Task task) {
-    return new TaskViews(state).of(task);
-  }
-
   /** Returns a task's display name: {@code service.slot}. */
   public static String name(ClusterState state, Task task) {
     return task.shortName(ObjectViews.name(state, Kind.SERVICE, task.service()));
   }
 
-  TaskView of(Task task) {
+  /** Returns the view of a task. */
+  public TaskView of(Task task) {
     Optional<Service> service = state.service(task.service());
     Task.Status status = task.status();
     Task.@Nullable ContainerStatus container = status.container();
@@ -73,9 +71,14 @@ public final class TaskViews {
         ports(status),
         container == null ? "" : container.id().toString(),
         container == null ? 0 : container.exitCode(),
-        service.map(s -> attempts(s).includes(task)).orElse(false),
+        isUpToDate(task),
         task.meta().createdAt(),
         status.misconfigured());
+  }
+
+  /** Returns whether a task matches the current spec of its service. */
+  public boolean isUpToDate(Task task) {
+    return state.service(task.service()).filter(it -> attempts(it).includes(task)).isPresent();
   }
 
   private RolloutAttempts attempts(Service service) {

@@ -2,11 +2,11 @@ package dev.skep.server.ops.watch;
 
 import dev.skep.api.state.Revision;
 import dev.skep.api.wire.rest.ViewChange;
-import dev.skep.api.wire.rest.WatchEntry;
 import dev.skep.server.ops.view.ViewChanges;
 import dev.skep.server.ops.view.WatchEntries;
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.Deflater;
 
@@ -21,19 +21,16 @@ import java.util.zip.Deflater;
 public record EncodedChangeBatch(Revision lastRevision, Buffer text, Buffer compressed) {
   private static final int BLOCK_BYTES = 16 * 1024;
 
-  @SuppressWarnings("ReferenceEquality") // An earlier event can equal the last one.
   static EncodedChangeBatch of(ChangeBatch batch) {
     List<ViewChange> objects = ViewChanges.of(batch.state(), batch.objects());
-    List<WatchEntry> events = batch.events().stream().map(WatchEntries::of).toList();
-    String id = "id: " + batch.lastRevision() + '\n';
-    StringBuilder text = new StringBuilder();
+    List<String> events = new ArrayList<>();
     if (!objects.isEmpty()) {
-      text.append(events.isEmpty() ? id : "").append(SseEncoder.encode("objects", objects));
+      events.add(SseEncoder.encode("objects", objects));
     }
-    for (WatchEntry event : events) {
-      text.append(event == events.getLast() ? id : "").append(SseEncoder.encode("change", event));
-    }
-    byte[] bytes = text.toString().getBytes(StandardCharsets.UTF_8);
+    batch
+        .events()
+        .forEach(event -> events.add(SseEncoder.encode("change", WatchEntries.of(event))));
+    byte[] bytes = SseEncoder.join(events, batch.lastRevision()).getBytes(StandardCharsets.UTF_8);
     return new EncodedChangeBatch(batch.lastRevision(), Buffer.buffer(bytes), deflate(bytes));
   }
 
@@ -42,8 +39,7 @@ public record EncodedChangeBatch(Revision lastRevision, Buffer text, Buffer comp
    * regardless of earlier messages.
    */
   private static Buffer deflate(byte[] text) {
-    Deflater deflater = new Deflater(Deflater.DEFAULT_COMPRESSION, true);
-    try {
+    try (Deflater deflater = new Deflater(Deflater.DEFAULT_COMPRESSION, true)) {
       deflater.setInput(text);
       deflater.finish();
       Buffer compressed = Buffer.buffer();
@@ -52,8 +48,6 @@ public record EncodedChangeBatch(Revision lastRevision, Buffer text, Buffer comp
         compressed.appendBytes(block, 0, deflater.deflate(block));
       }
       return compressed;
-    } finally {
-      deflater.end();
     }
   }
 }

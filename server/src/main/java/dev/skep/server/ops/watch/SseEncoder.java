@@ -1,8 +1,10 @@
 package dev.skep.server.ops.watch;
 
+import dev.skep.api.state.Revision;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.rest.ErrorResponse;
+import java.util.List;
 import java.util.Map;
 
 /** Encodes server-sent events (SSE). */
@@ -15,6 +17,20 @@ public final class SseEncoder {
   /** Encodes an event that has no ID. */
   public static String encode(String type, Object data) {
     return "event: " + type + "\ndata: " + ApiCodec.encode(data) + "\n\n";
+  }
+
+  /**
+   * Joins encoded events and gives the last one the revision as its ID, so that a client resumes
+   * only after it has received all of them.
+   */
+  public static String join(List<String> events, Revision revision) {
+    return events.isEmpty()
+        ? ""
+        : String.join("", events.subList(0, events.size() - 1))
+            + "id: "
+            + revision
+            + "\n"
+            + events.getLast();
   }
 
   /**
