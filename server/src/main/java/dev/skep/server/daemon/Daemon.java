@@ -1,5 +1,6 @@
 package dev.skep.server.daemon;
 
+import dev.skep.api.util.Futures;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.NodeEnvironment;
 import dev.skep.server.cluster.membership.lifecycle.NodeDaemon;
@@ -14,7 +15,6 @@ import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.Principal;
 import dev.skep.server.ops.containers.HostTunnelTarget;
-import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.prometheus.MetricsHandler;
 import dev.skep.server.prometheus.NodeMetrics;
@@ -36,10 +36,10 @@ import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -87,11 +87,11 @@ final class Daemon implements AutoCloseable {
       Vertx vertx = vertx(rejections);
       resources.push(() -> await(vertx.close().toCompletionStage()));
       PrometheusRegistry metrics = new PrometheusRegistry();
-      RuntimeFactory runtimes = RuntimeFactory.of(settings, networks, metrics);
+      HostRuntime runtime = HostRuntime.of(settings, networks, metrics);
+      resources.push(runtime.images());
       EngineAddress daemonAddress =
           EngineAddress.parse("unix://" + settings.socket().toAbsolutePath());
-      EngineMonitor engineMonitor =
-          new EngineMonitor(runtimes.probe(), RuntimeFactory.unknownHost());
+      EngineMonitor engineMonitor = new EngineMonitor(runtime.probe(), HostRuntime.unknownHost());
       resources.push(engineMonitor);
       NodeDaemon node =
           new NodeDaemon(
@@ -101,8 +101,8 @@ final class Daemon implements AutoCloseable {
                   settings.listen(),
                   settings.raftListen(),
                   engineMonitor,
-                  runtimes.agents(),
-                  new HostTunnelTarget(runtimes.engineAddress(), daemonAddress),
+                  runtime.agents(),
+                  new HostTunnelTarget(runtime.engineAddress(), daemonAddress),
                   this::serve,
                   rejections,
                   metrics,
@@ -113,7 +113,7 @@ final class Daemon implements AutoCloseable {
       NodeSockets engines =
           new NodeSockets(
               node,
-              runtimes.engineAddress(),
+              runtime.engineAddress(),
               settings.socket().resolveSibling("engines"),
               loops,
               NodeTunnels::toEngine);
@@ -126,26 +126,24 @@ final class Daemon implements AutoCloseable {
               loops,
               NodeTunnels::toDaemon);
       resources.push(daemons);
-      ImageLookup images = runtimes.images();
-      resources.push(images);
-      ClusterLogs logs = new ClusterLogs(vertx, engines::addressOf, InstantSource.system());
-      NodeEndpoints endpoints =
-          new NodeEndpoints(engines::addressOf, daemons::addressOf, runtimes.engineAddress());
+
+      ClusterLogs logs = new ClusterLogs(vertx, engines, InstantSource.system());
+      NodeEndpoints endpoints = new NodeEndpoints(engines, daemons, runtime.engineAddress());
       Operations.Factory ops =
-          Operations.factory(vertx, node, images, logs, endpoints, InstantSource.system());
+          Operations.factory(
+              vertx, node, runtime.images(), logs, endpoints, InstantSource.system());
       NativeApi rest = new NativeApi(vertx, ops);
       resources.push(rest);
       this.router = rest.router();
       Operations monitor = ops.forPrincipal(Principal.METRICS);
-      resources.push(
-          new NodeMetrics(
-              metrics, monitor, settings.dataDir(), engineMonitor::imageDisk, Skepd.VERSION));
+      NodeMetrics.register(
+          metrics, monitor, settings.dataDir(), engineMonitor::imageDisk, Skepd.VERSION);
       MetricsHandler metricsHandler =
           new MetricsHandler(vertx, metrics, ScrapeTargets.of(vertx, monitor));
       metricsHandler.addTo(router);
 
       new DashboardFiles().addTo(router);
-      DockerApi docker = new DockerApi(vertx, ops, runtimes.engineAddress());
+      DockerApi docker = new DockerApi(vertx, ops, runtime.engineAddress());
       resources.push(docker);
       docker.addTo(router);
       resume(node);
@@ -203,7 +201,7 @@ final class Daemon implements AutoCloseable {
       await(UnixListener.listen(vertx, settings.socket(), router).toCompletionStage());
     } catch (ExecutionException e) {
       throw StartupException.failure(
-          "cannot listen on " + settings.socket() + ": " + causeMessage(e));
+          "cannot listen on " + settings.socket() + ": " + Futures.unwrap(e).getMessage());
     } catch (TimeoutException | InterruptedException e) {
       throw StartupException.failure("cannot listen on " + settings.socket() + ": timed out");
     }
@@ -222,12 +220,7 @@ final class Daemon implements AutoCloseable {
     }
   }
 
-  private static String causeMessage(ExecutionException failure) {
-    @Nullable Throwable cause = failure.getCause();
-    return String.valueOf(cause == null ? failure.getMessage() : cause.getMessage());
-  }
-
-  private static <T> T await(java.util.concurrent.CompletionStage<T> stage)
+  private static <T> T await(CompletionStage<T> stage)
       throws ExecutionException, InterruptedException, TimeoutException {
     return stage.toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }

@@ -1,6 +1,7 @@
 package dev.skep.server.daemon;
 
 import dev.skep.api.util.AtomicFile;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -12,23 +13,20 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
-/** An exclusive lock on the data directory, held for the lifetime of the process. */
-final class DataDirectory implements AutoCloseable {
+/** Locks the data directory for the lifetime of the process. */
+final class DataDirectory {
   private static final String LOCK_FILE = "lock";
 
-  private final FileChannel channel;
-
-  private DataDirectory(FileChannel channel) {
-    this.channel = channel;
-  }
+  private DataDirectory() {}
 
   /**
    * Creates the directory if necessary and locks it. The kernel releases the lock when the process
    * exits for any reason.
    *
+   * @return the lock, which is released when it is closed
    * @throws StartupException if the directory is not writable or another process holds the lock
    */
-  static DataDirectory lock(Path path) throws StartupException {
+  static Closeable lock(Path path) throws StartupException {
     Path file = path.resolve(LOCK_FILE);
     try {
       AtomicFile.directory(path);
@@ -47,7 +45,7 @@ final class DataDirectory implements AutoCloseable {
       channel.truncate(0);
       String pid = String.valueOf(ProcessHandle.current().pid());
       channel.write(ByteBuffer.wrap(pid.getBytes(StandardCharsets.US_ASCII)), 0);
-      return new DataDirectory(channel);
+      return channel;
     } catch (IOException e) {
       throw StartupException.failure(
           "cannot write to the data directory "
@@ -73,15 +71,6 @@ final class DataDirectory implements AutoCloseable {
       return pid.isEmpty() ? "" : " (process " + pid + ")";
     } catch (IOException e) {
       return "";
-    }
-  }
-
-  @Override
-  public void close() {
-    try {
-      channel.close();
-    } catch (IOException e) {
-      throw new java.io.UncheckedIOException("cannot unlock the data directory", e);
     }
   }
 }

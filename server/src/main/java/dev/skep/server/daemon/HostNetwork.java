@@ -106,23 +106,16 @@ record HostNetwork(
 
   /** Returns a host network for simulated containers, which need no kernel configuration. */
   static HostNetwork simulated() {
-    return new HostNetwork(
-        new SimulatedDataPlane(),
-        DockerRuntime::defaultMtu,
-        List::of,
-        true,
-        ignored -> {},
-        List::of);
+    return withoutKernel(true);
   }
 
   /** Returns a host network that does not modify the kernel's configuration. */
   static HostNetwork none() {
+    return withoutKernel(false);
+  }
+
+  private static HostNetwork withoutKernel(boolean enabled) {
     return new HostNetwork(
-        new SimulatedDataPlane(),
-        DockerRuntime::defaultMtu,
-        List::of,
-        false,
-        ignored -> {},
-        List::of);
+        new SimulatedDataPlane(), DockerRuntime::defaultMtu, List::of, enabled, _ -> {}, List::of);
   }
 }

@@ -9,11 +9,9 @@ import io.vertx.ext.web.RoutingContext;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -38,8 +36,6 @@ public final class DashboardFiles {
           "css", "text/css; charset=utf-8",
           "js", "text/javascript; charset=utf-8",
           "svg", "image/svg+xml");
-
-  private static final int ETAG_LENGTH = 16;
 
   private final Map<String, Optional<Asset>> files = new ConcurrentHashMap<>();
 
@@ -87,18 +83,10 @@ public final class DashboardFiles {
       byte[] bytes = content.readAllBytes();
       String type =
           CONTENT_TYPES.getOrDefault(name.substring(name.lastIndexOf('.') + 1), "text/plain");
-      return Optional.of(new Asset(Buffer.buffer(bytes), type, etag(bytes)));
+      String etag = "\"" + UUID.nameUUIDFromBytes(bytes) + "\"";
+      return Optional.of(new Asset(Buffer.buffer(bytes), type, etag));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read dashboard file " + name, e);
-    }
-  }
-
-  private static String etag(byte[] content) {
-    try {
-      byte[] digest = MessageDigest.getInstance("SHA-256").digest(content);
-      return '"' + HexFormat.of().formatHex(digest).substring(0, ETAG_LENGTH) + '"';
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("SHA-256 is not available in this JDK", e);
     }
   }
 }

@@ -1,6 +1,14 @@
 package dev.skep.server.engineproxy;
 
+import dev.skep.server.cluster.tunnel.HalfCloseReadHandle;
+import dev.skep.server.cluster.tunnel.TunnelTarget;
+import dev.skep.server.cluster.tunnel.UnreachableException;
 import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.vertx.core.http.HttpMethod;
@@ -10,6 +18,8 @@ import java.net.SocketAddress;
 import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /**
  * The address of a Docker Engine API endpoint.
@@ -70,6 +80,41 @@ public record EngineAddress(String text, SocketAddress socket) {
         .setMethod(method)
         .setURI(uri)
         .putHeader("Content-Type", "application/json");
+  }
+
+  /** Connects a tunnel to this address. See {@link TunnelTarget#connect} for the contract. */
+  public CompletionStage<Channel> connect(EventLoop loop) {
+    return connectTunnel(
+        bootstrap()
+            .handler(
+                new ChannelInitializer<>() {
+                  @Override
+                  protected void initChannel(Channel channel) {
+                    HalfCloseReadHandle.install(channel);
+                  }
+                }),
+        loop,
+        "cannot connect to " + text + ": check that the daemon is running on that node");
+  }
+
+  /**
+   * Opens a connection that is not reading yet, for use in a tunnel.
+   *
+   * @param problem the message of the {@link UnreachableException} if the connection fails
+   */
+  public static CompletionStage<Channel> connectTunnel(
+      Bootstrap bootstrap, EventLoop loop, String problem) {
+    CompletableFuture<Channel> result = new CompletableFuture<>();
+    ChannelFuture connectFuture =
+        bootstrap.group(loop).option(ChannelOption.AUTO_READ, false).connect();
+    connectFuture.addListener(done -> {
+      if (done.isSuccess()) {
+        result.complete(connectFuture.channel());
+      } else {
+        result.completeExceptionally(new UnreachableException(problem));
+      }
+    });
+    return result;
   }
 
   /** Returns a Netty bootstrap for connecting to this address. */

@@ -106,22 +106,17 @@ public final class EngineProxy implements AutoCloseable {
       return;
     }
     disableIdleTimeout(client);
-    connect(
-        address.get(),
-        request,
-        new UpstreamInitializer(address.get(), request, uri, requirements, client));
-  }
-
-  private void connect(
-      EngineAddress address, HttpServerRequest request, UpstreamInitializer initializer) {
-    ChannelFuture connectFuture = initializer.bootstrap().connect();
+    ChannelFuture connectFuture =
+        new UpstreamInitializer(address.get(), request, uri, requirements, client)
+            .bootstrap()
+            .connect();
     Channel channel = connectFuture.channel();
     connections.add(channel);
     request.response().closeHandler(closed -> channel.close());
     connectFuture.addListener(done -> {
       if (!done.isSuccess()) {
         UnavailableResponse.send(
-            request, "engine unavailable at " + address.text() + ": start the Docker Engine");
+            request, "engine unavailable at " + address.get().text() + ": start the Docker Engine");
       }
     });
   }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * first use, and their connections are reverse tunnels that the node opens. See {@link
  * dev.skep.server.cluster.tunnel}.
  */
-public final class NodeSockets implements AutoCloseable {
+public final class NodeSockets implements EngineAddressResolver, AutoCloseable {
   private final NodeLifecycle lifecycle;
   private final Optional<EngineAddress> localAddress;
   private final Path directory;
@@ -57,10 +57,7 @@ public final class NodeSockets implements AutoCloseable {
     this.opener = opener;
   }
 
-  /**
-   * Returns the local address for reaching a node. Fails in the same cases as {@link
-   * EngineAddressResolver#addressOf}.
-   */
+  @Override
   public CompletionStage<EngineAddress> addressOf(Id node) {
     try {
       ClusterState state = lifecycle.cluster().store().state();

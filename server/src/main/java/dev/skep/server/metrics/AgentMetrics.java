@@ -62,35 +62,21 @@ public final class AgentMetrics implements AutoCloseable {
   public AgentMetrics(PrometheusRegistry registry) {
     this.group = new MetricGroup(registry);
     this.startDuration =
-        group.add(
-            Histogram.builder()
-                .name("skep_task_start_duration_seconds")
-                .help(
-                    "Time to start a task's container after it was requested,"
-                        + " including image pulls.")
-                .classicOnly()
-                .classicUpperBounds(START_DURATION_BUCKETS)
-                .withoutExemplars()
-                .build());
+        group.histogram(
+            "skep_task_start_duration_seconds",
+            "Time to start a task's container after it was requested," + " including image pulls.",
+            START_DURATION_BUCKETS);
     this.failures =
-        group.add(
-            Counter.builder()
-                .name("skep_task_failures_total")
-                .help("Number of tasks that failed or were rejected on this node.")
-                .labelNames("service")
-                .withoutExemplars()
-                .build());
+        group.counter(
+            "skep_task_failures_total",
+            "Number of tasks that failed or were rejected on this node.",
+            "service");
     this.repairs =
-        group.add(
-            Counter.builder()
-                .name("skep_network_repairs_total")
-                .help(
-                    "Number of network objects on this node that were restored after an external"
-                        + " change.")
-                .labelNames("part")
-                .withoutExemplars()
-                .build());
-    InstrumentedDataPlane.CATEGORIES.forEach(repairs::initLabelValues);
+        group.counter(
+            "skep_network_repairs_total",
+            "Number of network objects on this node that were restored after an external"
+                + " change.",
+            "part");
   }
 
   /**
@@ -160,8 +146,7 @@ public final class AgentMetrics implements AutoCloseable {
 
   /** Wraps a data plane so that its repairs are counted. */
   public DataPlane instrument(DataPlane dataPlane) {
-    return new InstrumentedDataPlane(
-        dataPlane, (part, repaired) -> repairs.labelValues(part).inc(repaired));
+    return new InstrumentedDataPlane(dataPlane, repairs);
   }
 
   @Override

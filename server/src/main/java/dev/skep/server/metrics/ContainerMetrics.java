@@ -9,9 +9,9 @@ import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSna
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -30,12 +30,7 @@ final class ContainerMetrics {
    *
    * @param slot the slot number; 0 for the task of a global service
    */
-  private record SlotKey(String service, int slot) implements Comparable<SlotKey> {
-    @Override
-    public int compareTo(SlotKey other) {
-      int byService = service.compareTo(other.service);
-      return byService == 0 ? Integer.compare(slot, other.slot) : byService;
-    }
+  private record SlotKey(String service, int slot) {
 
     Labels labels() {
       return Labels.of("service", service, "slot", String.valueOf(slot));
@@ -48,7 +43,7 @@ final class ContainerMetrics {
 
   /** Converts a node's resource usage counters to metrics. */
   static List<MetricSnapshot> of(NodeCounters counters, Collection<AssignedTask> tasks) {
-    Map<SlotKey, ContainerCounters> counts = new TreeMap<>();
+    Map<SlotKey, ContainerCounters> counts = new HashMap<>();
     for (AssignedTask task : tasks) {
       @Nullable ContainerCounters count = counters.tasks().get(task.id());
       if (count != null) {

@@ -2,6 +2,7 @@ package dev.skep.server.metrics;
 
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.net.DataPlane;
+import io.prometheus.metrics.core.metrics.Counter;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -15,27 +16,17 @@ final class InstrumentedDataPlane implements DataPlane {
   private static final String NEIGHBORS = "neighbors";
   private static final String VIRTUAL_SERVICES = "virtual_services";
 
-  /** The categories of repairs; see {@link DataPlane.Drift}. */
-  static final List<String> CATEGORIES = List.of(LINKS, NEIGHBORS, VIRTUAL_SERVICES);
-
   private final DataPlane dataPlane;
-  private final Listener listener;
+  private final Counter repairs;
   private volatile @Nullable NodeNetworks lastApplied;
 
-  /** Receives the number of repairs after each reconciliation. */
-  @FunctionalInterface
-  interface Listener {
-    /**
-     * Called with the number of repaired objects in one category.
-     *
-     * @param category one of {@link #CATEGORIES}
-     */
-    void onRepaired(String category, int count);
-  }
-
-  InstrumentedDataPlane(DataPlane dataPlane, Listener listener) {
+  /**
+   * Creates a wrapper that counts repairs with one label value per part of {@link DataPlane.Drift}.
+   */
+  InstrumentedDataPlane(DataPlane dataPlane, Counter repairs) {
     this.dataPlane = dataPlane;
-    this.listener = listener;
+    this.repairs = repairs;
+    List.of(LINKS, NEIGHBORS, VIRTUAL_SERVICES).forEach(repairs::initLabelValues);
   }
 
   @Override
@@ -47,9 +38,9 @@ final class InstrumentedDataPlane implements DataPlane {
         .whenComplete((drift, failure) -> {
           lastApplied = failure == null ? desired : null;
           if (failure == null && unchanged) {
-            listener.onRepaired(LINKS, drift.links());
-            listener.onRepaired(NEIGHBORS, drift.neighbors());
-            listener.onRepaired(VIRTUAL_SERVICES, drift.virtualServices());
+            repairs.labelValues(LINKS).inc(drift.links());
+            repairs.labelValues(NEIGHBORS).inc(drift.neighbors());
+            repairs.labelValues(VIRTUAL_SERVICES).inc(drift.virtualServices());
           }
         });
   }

@@ -6,32 +6,39 @@ import dev.skep.api.state.Transaction;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
+import dev.skep.api.store.StoreException;
 import dev.skep.api.store.Subscription;
+import dev.skep.api.util.Futures;
+import io.prometheus.metrics.core.metrics.Counter;
+import io.prometheus.metrics.core.metrics.Histogram;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Wraps a store to report the duration and result of each commit. */
-record InstrumentedStore(Store store, Listener listener) implements Store {
-  /** Receives the result of every commit that this manager requests. */
-  @FunctionalInterface
-  interface Listener {
-    /**
-     * Called when a commit completes.
-     *
-     * @param nanos the time from the request to its completion, in nanoseconds
-     * @param failure the failure, or null if the commit was applied
-     */
-    void onCompleted(long nanos, @Nullable Throwable failure);
-  }
+/** Wraps a store to record the duration and result of each commit. */
+record InstrumentedStore(Store store, Histogram duration, Counter commits) implements Store {
 
   @Override
   public CompletionStage<CommitResult> commit(Transaction transaction) {
     long startNanos = System.nanoTime();
     return store
         .commit(transaction)
-        .whenComplete(
-            (result, failure) -> listener.onCompleted(System.nanoTime() - startNanos, failure));
+        .whenComplete((_, failure) -> {
+          duration.observe((System.nanoTime() - startNanos) / 1e9);
+          commits.labelValues(resultLabel(failure)).inc();
+        });
+  }
+
+  private static String resultLabel(@Nullable Throwable failure) {
+    return switch (failure == null ? null : Futures.unwrap(failure)) {
+      case null -> "applied";
+      case StoreException.Conflict _ -> "conflict";
+      case StoreException.Rejected _ -> "rejected";
+      case StoreException.NotLeader _ -> "not_leader";
+      case StoreException.NoQuorum _ -> "no_quorum";
+      case StoreException.OutcomeUnknown _ -> "unknown";
+      default -> "failed";
+    };
   }
 
   @Override

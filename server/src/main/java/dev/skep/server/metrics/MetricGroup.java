@@ -1,5 +1,7 @@
 package dev.skep.server.metrics;
 
+import io.prometheus.metrics.core.metrics.Counter;
+import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.model.registry.Collector;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -25,6 +27,24 @@ public final class MetricGroup implements AutoCloseable {
     registry.register(instrument);
     removals.push(() -> registry.unregister(instrument));
     return instrument;
+  }
+
+  /** Registers a counter. */
+  Counter counter(String name, String help, String... labels) {
+    return add(
+        Counter.builder().name(name).help(help).labelNames(labels).withoutExemplars().build());
+  }
+
+  /** Registers a histogram with the given upper bounds of its buckets. */
+  Histogram histogram(String name, String help, double[] buckets) {
+    return add(
+        Histogram.builder()
+            .name(name)
+            .help(help)
+            .classicOnly()
+            .classicUpperBounds(buckets)
+            .withoutExemplars()
+            .build());
   }
 
   /**

@@ -3,8 +3,6 @@ package dev.skep.server.metrics;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.store.Store;
-import dev.skep.api.store.StoreException;
-import dev.skep.api.util.Futures;
 import dev.skep.store.atomix.AtomixStore;
 import dev.skep.store.atomix.raft.MemberStatus;
 import dev.skep.store.atomix.raft.PeerReachability;
@@ -18,7 +16,6 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
 
 /** Metrics about a manager's store: commits, Raft log replication and the quorum margin. */
 public final class StoreMetrics implements AutoCloseable {
@@ -46,45 +43,21 @@ public final class StoreMetrics implements AutoCloseable {
     this.store = store;
     this.group = new MetricGroup(registry);
     this.duration =
-        group.add(
-            Histogram.builder()
-                .name("skep_store_commit_duration_seconds")
-                .help("Duration of the commits requested by this manager.")
-                .classicOnly()
-                .classicUpperBounds(COMMIT_DURATION_BUCKETS)
-                .withoutExemplars()
-                .build());
+        group.histogram(
+            "skep_store_commit_duration_seconds",
+            "Duration of the commits requested by this manager.",
+            COMMIT_DURATION_BUCKETS);
     this.commits =
-        group.add(
-            Counter.builder()
-                .name("skep_store_commits_total")
-                .help("Number of commits requested by this manager, by result.")
-                .labelNames("result")
-                .withoutExemplars()
-                .build());
+        group.counter(
+            "skep_store_commits_total",
+            "Number of commits requested by this manager, by result.",
+            "result");
     group.addCallback(this::collect);
   }
 
   /** Returns the store, wrapped so that all commits are measured. */
   public Store instrumentedStore() {
-    return new InstrumentedStore(store, this::recordCommit);
-  }
-
-  private void recordCommit(long nanos, @Nullable Throwable failure) {
-    duration.observe(nanos / 1e9);
-    commits.labelValues(resultLabel(failure)).inc();
-  }
-
-  private static String resultLabel(@Nullable Throwable failure) {
-    return switch (failure == null ? null : Futures.unwrap(failure)) {
-      case null -> "applied";
-      case StoreException.Conflict _ -> "conflict";
-      case StoreException.Rejected _ -> "rejected";
-      case StoreException.NotLeader _ -> "not_leader";
-      case StoreException.NoQuorum _ -> "no_quorum";
-      case StoreException.OutcomeUnknown _ -> "unknown";
-      default -> "failed";
-    };
+    return new InstrumentedStore(store, duration, commits);
   }
 
   private List<GaugeSnapshot> collect() {

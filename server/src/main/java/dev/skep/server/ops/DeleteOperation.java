@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
  * cleanup to the nodes. In contrast, skep responds only after the last task that uses the resource
  * has terminated.
  */
-final class DeleteOperation {
+record DeleteOperation(ChangeRequest change, Kind kind, String ref, AdmissionFunction operation) {
   /**
    * How long to wait for tasks to stop. This is longer than the default stop grace period and
    * shorter than client timeouts.
@@ -33,20 +33,11 @@ final class DeleteOperation {
   private static final Executor POLL_DELAY =
       CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
 
-  private final ChangeRequest change;
-  private final Kind kind;
-  private final String ref;
-  private final AdmissionFunction operation;
-  private final long startedNanos = System.nanoTime();
-
-  DeleteOperation(ChangeRequest change, Kind kind, String ref, AdmissionFunction operation) {
-    this.change = change;
-    this.kind = kind;
-    this.ref = ref;
-    this.operation = operation;
+  CompletionStage<Void> remove() {
+    return remove(System.nanoTime() + TASK_STOP_TIMEOUT.toNanos());
   }
 
-  CompletionStage<Void> remove() {
+  private CompletionStage<Void> remove(long deadlineNanos) {
     return change
         .submit(operation)
         .thenCompose(result -> removeStackIfEmpty(result.committed()))
@@ -54,8 +45,9 @@ final class DeleteOperation {
           if (!isBlockedByStoppingTasks(failure)) {
             return CompletableFuture.failedStage(failure);
           }
-          return isWithinTimeout()
-              ? CompletableFuture.runAsync(() -> {}, POLL_DELAY).thenCompose(_ -> remove())
+          return System.nanoTime() - deadlineNanos < 0
+              ? CompletableFuture.runAsync(() -> {}, POLL_DELAY)
+                  .thenCompose(_ -> remove(deadlineNanos))
               : deferRemoval();
         });
   }
@@ -90,9 +82,5 @@ final class DeleteOperation {
     Throwable cause = Futures.unwrap(failure);
     return cause instanceof RejectedException rejected
         && rejected.rejection() instanceof Rejection.Temporary;
-  }
-
-  private boolean isWithinTimeout() {
-    return System.nanoTime() - startedNanos < TASK_STOP_TIMEOUT.toNanos();
   }
 }

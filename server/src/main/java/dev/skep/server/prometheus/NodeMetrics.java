@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Exports metrics about the host and the daemon. The leader also exports cluster metrics. */
-public final class NodeMetrics implements AutoCloseable {
+public final class NodeMetrics {
   private static final String STATUS_LINE = "VmRSS:";
   private static final long BYTES_PER_KIB = 1024;
 
@@ -29,27 +29,29 @@ public final class NodeMetrics implements AutoCloseable {
   private final Path data;
   private final Supplier<Optional<DiskUsage>> images;
   private final String version;
-  private final MetricGroup group;
+
+  private NodeMetrics(
+      Operations ops, Path data, Supplier<Optional<DiskUsage>> images, String version) {
+    this.ops = ops;
+    this.data = data;
+    this.images = images;
+    this.version = version;
+  }
 
   /**
-   * Registers the metrics of a host.
+   * Registers the metrics of a host for the lifetime of the registry.
    *
    * @param data the data directory, whose filesystem holds the store
    * @param images supplies the filesystem of the engine's images, if known; must not block
    * @param version the version of the daemon
    */
-  public NodeMetrics(
+  public static void register(
       PrometheusRegistry registry,
       Operations ops,
       Path data,
       Supplier<Optional<DiskUsage>> images,
       String version) {
-    this.ops = ops;
-    this.data = data;
-    this.images = images;
-    this.version = version;
-    this.group = new MetricGroup(registry);
-    group.addCallback(this::collect);
+    new MetricGroup(registry).addCallback(new NodeMetrics(ops, data, images, version)::collect);
   }
 
   private List<MetricSnapshot> collect() {
@@ -63,7 +65,7 @@ public final class NodeMetrics implements AutoCloseable {
     return Stream.of(
         new GaugeBuilder(
                 "skep_build_info",
-                "A metric with a constant value of 1, labeled with the daemon's" + " version.",
+                "A metric with a constant value of 1, labeled with the daemon's version.",
                 "version")
             .addSeries(1, version)
             .snapshot(),
@@ -124,12 +126,8 @@ public final class NodeMetrics implements AutoCloseable {
 
   private Stream<GaugeSnapshot> clusterMetrics() {
     return ops.swarm().status().leader()
-        ? ops.reads().stateIfAvailable().map(ClusterMetrics::of).orElse(List.of()).stream()
+        ? ops.reads().stateIfAvailable().stream()
+            .flatMap(state -> ClusterMetrics.of(state).stream())
         : Stream.empty();
-  }
-
-  @Override
-  public void close() {
-    group.close();
   }
 }

@@ -3,6 +3,7 @@ package dev.skep.server.daemon;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.Closeable;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -14,7 +15,7 @@ class DataDirectoryTest {
   void createsDirectoryAccessibleOnlyByOwner(@TempDir Path parent) throws Exception {
     Path path = parent.resolve("a/b");
 
-    try (DataDirectory locked = DataDirectory.lock(path)) {
+    try (Closeable locked = DataDirectory.lock(path)) {
       assertThat(locked).isNotNull();
       assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(path)))
           .isEqualTo("rwx------");
@@ -23,14 +24,14 @@ class DataDirectoryTest {
 
   @Test
   void secondDaemonCannotLockSameDirectory(@TempDir Path path) throws Exception {
-    try (DataDirectory first = DataDirectory.lock(path)) {
+    try (Closeable first = DataDirectory.lock(path)) {
       assertThat(first).isNotNull();
       assertThatThrownBy(() -> DataDirectory.lock(path))
           .isInstanceOf(StartupException.class)
           .hasMessageContaining("another skepd (process " + ProcessHandle.current().pid() + ")")
           .hasMessageContaining(path.toString());
     }
-    try (DataDirectory again = DataDirectory.lock(path)) {
+    try (Closeable again = DataDirectory.lock(path)) {
       assertThat(again).isNotNull();
     }
   }

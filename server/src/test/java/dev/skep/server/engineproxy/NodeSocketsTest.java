@@ -16,6 +16,7 @@ import dev.skep.server.cluster.pki.TestCertificateAuthority;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.cluster.tunnel.ReverseTunnelConnector;
 import dev.skep.server.cluster.tunnel.UnreachableException;
+import dev.skep.server.ops.containers.HostTunnelTarget;
 import dev.skep.server.rest.InMemoryManager;
 import io.netty.channel.EventLoopGroup;
 import io.vertx.core.Vertx;
@@ -82,7 +83,7 @@ class NodeSocketsTest {
     return new ReverseTunnelConnector(
         loops,
         authority.tls(id, Role.WORKER),
-        (connectMessage, loop) -> new EngineTunnelTarget(engine).connect(loop));
+        new HostTunnelTarget(engine, EngineAddress.parse("unix:///nonexistent")));
   }
 
   private boolean requestTunnel(TunnelRequest tunnelRequest) {

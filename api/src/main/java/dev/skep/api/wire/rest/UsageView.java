@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import java.time.Instant;
 import java.util.List;
@@ -29,6 +30,7 @@ public record UsageView(List<Node> nodes, List<UnresponsiveNode> missing) {
    * @param memoryTotalBytes the host's total memory
    * @param tasks the usage of the tasks that run on the node
    */
+  @Withers
   public record Node(
       String node,
       String name,
@@ -37,7 +39,8 @@ public record UsageView(List<Node> nodes, List<UnresponsiveNode> missing) {
       double cpu,
       long memoryBytes,
       long memoryTotalBytes,
-      List<Task> tasks) {
+      List<Task> tasks)
+      implements UsageViewNodeBuilder.With {
     public Node {
       tasks = Immutable.list(tasks);
     }

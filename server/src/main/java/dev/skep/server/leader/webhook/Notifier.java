@@ -49,7 +49,7 @@ public final class Notifier implements AutoCloseable {
 
   private final ClusterAccess access;
   private final BooleanSupplier isLeader;
-  private final Function<WebhookMessage, CompletionStage<DeliveryResult>> client;
+  private final WebhookClient client;
   private final InstantSource clock;
   private final ScheduledExecutorService executor =
       Executors.newSingleThreadScheduledExecutor(
@@ -66,7 +66,7 @@ public final class Notifier implements AutoCloseable {
       ClusterAccess access, BooleanSupplier isLeader, WebhookClient client, InstantSource clock) {
     this.access = access;
     this.isLeader = isLeader;
-    this.client = client::send;
+    this.client = client;
     this.clock = clock;
   }
 
@@ -138,7 +138,7 @@ public final class Notifier implements AutoCloseable {
   private CompletionStage<DeliveryResult> send(
       ClusterState state, Notification notification, Event event) {
     try {
-      return client.apply(
+      return client.send(
           WebhookMessage.of(
               notification.spec(), event, name -> secret(state, name), clock.instant()));
     } catch (RuntimeException e) {

@@ -40,6 +40,10 @@ record WebhookMessage(
    */
   private static final Pattern PUBLIC_ORIGIN = Pattern.compile("https?://[^/?#{@]+(?=[/?#]|$)");
 
+  /** Matches the line breaks at the start and at the end of a string, in linear time. */
+  private static final Pattern OUTER_LINE_BREAKS =
+      Pattern.compile("\\A[\r\n]+|(?<![\r\n])[\r\n]++\\z");
+
   /**
    * Builds the message by expanding the notification's placeholders, and signs it.
    *
@@ -98,22 +102,10 @@ record WebhookMessage(
     try {
       ByteBuffer bytes = ByteBuffer.wrap(content.toArray());
       String text = StandardCharsets.UTF_8.newDecoder().decode(bytes).toString();
-      int from = 0;
-      int to = text.length();
-      while (from < to && isLineBreak(text.charAt(from))) {
-        from++;
-      }
-      while (from < to && isLineBreak(text.charAt(to - 1))) {
-        to--;
-      }
-      return Optional.of(text.substring(from, to));
+      return Optional.of(OUTER_LINE_BREAKS.matcher(text).replaceAll(""));
     } catch (CharacterCodingException e) {
       return Optional.empty();
     }
-  }
-
-  private static boolean isLineBreak(char character) {
-    return character == '\n' || character == '\r';
   }
 
   private static String header(String name, String value, Function<String, Bytes> secrets) {

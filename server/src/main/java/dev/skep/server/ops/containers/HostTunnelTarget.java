@@ -10,12 +10,9 @@ import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.server.cluster.tunnel.TunnelTarget;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
-import dev.skep.server.engineproxy.EngineTunnelTarget;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.io.IOException;
@@ -26,7 +23,6 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 
 /**
  * Connects tunnels to the local engine, the local daemon, or a port in a local container. Container
@@ -34,7 +30,6 @@ import java.util.concurrent.Executor;
  * published and can be bound to 127.0.0.1.
  */
 public final class HostTunnelTarget implements TunnelTarget {
-  private static final Executor BLOCKING_EXECUTOR = work -> Thread.ofVirtual().start(work);
 
   private final Optional<EngineAddress> engine;
   private final EngineAddress daemon;
@@ -53,16 +48,17 @@ public final class HostTunnelTarget implements TunnelTarget {
   @Override
   public CompletionStage<Channel> connect(TunnelCommand order, EventLoop loop) {
     return switch (order) {
-      case ConnectEngine _ -> new EngineTunnelTarget(engine).connect(loop);
-      case ConnectDaemon _ -> new EngineTunnelTarget(Optional.of(daemon)).connect(loop);
-      case ConnectPort portOrder when engine.isPresent() -> connect(portOrder.port(), loop);
-      case ConnectPort _ -> new EngineTunnelTarget(engine).connect(loop);
+      case ConnectDaemon _ -> daemon.connect(loop);
+      case TunnelCommand _ when engine.isEmpty() ->
+          CompletableFuture.failedStage(new UnreachableException("the node has no Docker Engine"));
+      case ConnectEngine _ -> engine.get().connect(loop);
+      case ConnectPort portOrder -> connect(portOrder.port(), loop);
     };
   }
 
   private CompletionStage<Channel> connect(ContainerPort port, EventLoop loop) {
     return EngineExecClient.containerPid(engine.get(), port.container())
-        .thenApplyAsync(HostTunnelTarget::openSocketInNamespace, BLOCKING_EXECUTOR)
+        .thenApplyAsync(HostTunnelTarget::openSocketInNamespace, Thread::startVirtualThread)
         .thenCompose(socket -> connect(socket, port.port(), loop));
   }
 
@@ -85,23 +81,12 @@ public final class HostTunnelTarget implements TunnelTarget {
 
   @SuppressWarnings("AddressSelection") // The address is a literal, not a hostname.
   private static CompletionStage<Channel> connect(SocketChannel socket, int port, EventLoop loop) {
-    CompletableFuture<Channel> result = new CompletableFuture<>();
-    ChannelFuture connectFuture =
+    Bootstrap bootstrap =
         new Bootstrap()
-            .group(loop)
             .channelFactory(() -> new NioSocketChannel(socket))
-            .option(ChannelOption.AUTO_READ, false)
             .handler(new ChannelInboundHandlerAdapter())
-            .connect(new InetSocketAddress("127.0.0.1", port));
-    connectFuture.addListener(done -> {
-      if (done.isSuccess()) {
-        result.complete(connectFuture.channel());
-      } else {
-        result.completeExceptionally(
-            new UnreachableException(
-                "no process is listening on port " + port + " in the container"));
-      }
-    });
-    return result;
+            .remoteAddress(new InetSocketAddress("127.0.0.1", port));
+    return EngineAddress.connectTunnel(
+        bootstrap, loop, "no process is listening on port " + port + " in the container");
   }
 }

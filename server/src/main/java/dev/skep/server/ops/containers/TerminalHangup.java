@@ -32,16 +32,12 @@ public final class TerminalHangup {
   /** Sent after SIGHUP, because a stopped process cannot handle signals until it is resumed. */
   private static final int SIGCONT = 18;
 
+  private static final Path PROC = Path.of("/proc");
+
   private final Vertx vertx;
-  private final Path proc;
 
   public TerminalHangup(Vertx vertx) {
-    this(vertx, Path.of("/proc"));
-  }
-
-  TerminalHangup(Vertx vertx, Path proc) {
     this.vertx = vertx;
-    this.proc = proc;
   }
 
   /**
@@ -72,7 +68,7 @@ public final class TerminalHangup {
 
   private static void logFailure(Throwable failure) {
     LOG.warn(
-        "failed to clean up a disconnected terminal; its processes may still be" + " running: {}",
+        "failed to clean up a disconnected terminal; its processes may still be running: {}",
         failure.getMessage());
   }
 
@@ -100,7 +96,7 @@ public final class TerminalHangup {
     List<ContainerProcess> found = new ArrayList<>(first.stream().toList());
     int group = first.map(ContainerProcess::foregroundGroup).orElse(0);
     if (group > 0) {
-      try (DirectoryStream<Path> entries = Files.newDirectoryStream(proc, "[0-9]*")) {
+      try (DirectoryStream<Path> entries = Files.newDirectoryStream(PROC, "[0-9]*")) {
         for (Path entry : entries) {
           readProcess(Integer.parseInt(entry.getFileName().toString()), command)
               .filter(process -> process.group() == group && !found.contains(process))
@@ -115,7 +111,7 @@ public final class TerminalHangup {
 
   /** Reads a process from /proc. Returns empty if it does not belong to the container. */
   private Optional<ContainerProcess> readProcess(int pid, ExecProcess command) {
-    Path directory = proc.resolve(String.valueOf(pid));
+    Path directory = PROC.resolve(String.valueOf(pid));
     try {
       return Files.readString(directory.resolve("cgroup")).contains(command.containerId())
           ? ContainerProcess.parse(Files.readString(directory.resolve("stat")))

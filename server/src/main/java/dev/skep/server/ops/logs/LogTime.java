@@ -1,5 +1,6 @@
 package dev.skep.server.ops.logs;
 
+import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -27,8 +28,7 @@ public final class LogTime {
 
   /** Converts nanoseconds since the epoch to an instant. */
   public static Instant toInstant(long nanos) {
-    return Instant.ofEpochSecond(
-        Math.floorDiv(nanos, NANOS_PER_SECOND), Math.floorMod(nanos, NANOS_PER_SECOND));
+    return Instant.EPOCH.plusNanos(nanos);
   }
 
   /** Formats a timestamp in the engine's format. */
@@ -47,8 +47,7 @@ public final class LogTime {
     }
     try {
       Instant time =
-          OffsetDateTime.parse(
-                  new String(data, from, to - from, java.nio.charset.StandardCharsets.US_ASCII))
+          OffsetDateTime.parse(new String(data, from, to - from, StandardCharsets.US_ASCII))
               .toInstant();
       return OptionalLong.of(time.getEpochSecond() * NANOS_PER_SECOND + time.getNano());
     } catch (DateTimeException e) {

@@ -6,14 +6,13 @@ import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
 
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.util.Futures;
 import dev.skep.api.value.ContainerId;
-import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineAddressResolver;
 import io.vertx.core.Context;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /** The state of one task's log within a log session. */
 final class TaskLog implements ContainerLogStream.Listener {
@@ -79,22 +78,15 @@ final class TaskLog implements ContainerLogStream.Listener {
   void open(Context loop, EngineAddressResolver engines, ContainerId container) {
     engines
         .addressOf(task.node())
-        .whenComplete(
-            (socket, failure) -> loop.runOnContext(_ -> sendRequest(container, socket, failure)));
-  }
-
-  private void sendRequest(
-      ContainerId container, @Nullable EngineAddress socket, @Nullable Throwable failure) {
-    if (socket == null) {
-      onEnd(Optional.of(new ContainerLogStream.ReadFailure(0, false, message(failure))));
-    } else if (open) {
-      log.open(socket, query.path(container));
-    }
-  }
-
-  private static String message(@Nullable Throwable failure) {
-    Throwable cause = failure == null ? null : failure.getCause();
-    return failure == null ? "" : String.valueOf((cause == null ? failure : cause).getMessage());
+        .whenComplete((engine, failure) ->
+            loop.runOnContext(_ -> {
+              if (failure != null) {
+                String message = String.valueOf(Futures.unwrap(failure).getMessage());
+                onEnd(Optional.of(new ContainerLogStream.ReadFailure(0, false, message)));
+              } else if (open) {
+                log.open(engine, query.path(container));
+              }
+            }));
   }
 
   LoggedTask task() {

@@ -40,19 +40,7 @@ public final class UsageViews {
   /** Returns a copy of the view without the per-task resource usage. */
   public static UsageView withoutTasks(UsageView all) {
     return new UsageView(
-        all.nodes().stream()
-            .map(node ->
-                new UsageView.Node(
-                    node.node(),
-                    node.name(),
-                    node.at(),
-                    node.cores(),
-                    node.cpu(),
-                    node.memoryBytes(),
-                    node.memoryTotalBytes(),
-                    List.of()))
-            .toList(),
-        all.missing());
+        all.nodes().stream().map(node -> node.withTasks(List.of())).toList(), all.missing());
   }
 
   private static UsageView.Task task(Map.Entry<Id, NodeUsage.TaskUsage> entry) {
@@ -73,15 +61,10 @@ public final class UsageViews {
   static UsageView.Node sanitize(ClusterState state, Node node, UsageView.Node reported) {
     Set<String> tasks =
         state.tasksOnNode(node.id()).map(task -> task.id().toString()).collect(Collectors.toSet());
-    return new UsageView.Node(
-        node.id().toString(),
-        node.description().hostname(),
-        reported.at(),
-        reported.cores(),
-        reported.cpu(),
-        reported.memoryBytes(),
-        reported.memoryTotalBytes(),
-        reported.tasks().stream().filter(task -> tasks.contains(task.task())).toList());
+    return reported
+        .withNode(node.id().toString())
+        .withName(node.description().hostname())
+        .withTasks(reported.tasks().stream().filter(task -> tasks.contains(task.task())).toList());
   }
 
   /** Returns the API view of a task's resource usage over the last hour. */

@@ -72,8 +72,7 @@ public final class ObjectViews {
             .map(login -> new RegistryView(login.registry().host(), "", "", login.storedAt()));
     Stream<RegistryView> serviceLogins =
         state
-            .services()
-            .filter(service -> !service.isRemoving())
+            .activeServices()
             .flatMap(service ->
                 service.logins().stream()
                     .map(login ->

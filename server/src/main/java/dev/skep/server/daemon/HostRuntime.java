@@ -1,0 +1,151 @@
+package dev.skep.server.daemon;
+
+import dev.skep.agent.Agent;
+import dev.skep.agent.docker.DockerImageResolver;
+import dev.skep.agent.docker.DockerRuntime;
+import dev.skep.agent.fencing.BootClock;
+import dev.skep.agent.fencing.LeaseManager;
+import dev.skep.agent.runtime.ContainerRuntime;
+import dev.skep.agent.runtime.SimulatedRuntime;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.server.cluster.membership.NodeAgent;
+import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.metrics.AgentMetrics;
+import dev.skep.server.ops.images.DigestResolver;
+import dev.skep.server.ops.images.ImageLookup;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The components that run containers on this host.
+ *
+ * @param probe a runtime for querying host information, whether or not the host is a cluster member
+ * @param agents creates the agents that use this runtime
+ * @param images resolves image tags to digests
+ * @param engineAddress the address of this host's container engine, or empty if there is no engine
+ */
+record HostRuntime(
+    ContainerRuntime probe,
+    NodeAgent.Factory agents,
+    ImageLookup images,
+    Optional<EngineAddress> engineAddress) {
+  /** A placeholder node ID for the probe runtime, which never creates containers. */
+  private static final Id PROBE_NODE_ID = new Id(0, 0);
+
+  private static final long NANOS_PER_CPU = 1_000_000_000L;
+
+  /** The container engine version that a simulated host reports. */
+  private static final String SIMULATED_ENGINE_VERSION = "0.1.0";
+
+  /**
+   * The memory, in bytes, that a simulated host advertises regardless of the real host's memory.
+   */
+  private static final long SIMULATED_MEMORY = 8L << 30;
+
+  /**
+   * Returns the runtime that is selected in the settings.
+   *
+   * @param networks creates the kernel networking for real containers
+   * @param metrics the registry in which agents record their metrics
+   */
+  static HostRuntime of(
+      Settings settings, HostNetwork.Factory networks, PrometheusRegistry metrics) {
+    return settings.simulated() ? simulated(metrics) : docker(settings, networks, metrics);
+  }
+
+  /** Runs containers on a Docker Engine. */
+  private static HostRuntime docker(
+      Settings settings, HostNetwork.Factory networks, PrometheusRegistry metrics) {
+    NodeAgent.Factory agents =
+        (node, assignments, dataPath, reportsAvailable) -> {
+          HostNetwork network = networks.open(dataPath.address());
+          return new LocalAgent(
+              Agent.Settings.defaults().withImageGcThreshold(settings.imageLimit()),
+              dockerRuntime(settings, node, network),
+              true,
+              assignments,
+              LeaseManager.withWatchdogIn(settings.dataDir().resolve("watchdog")),
+              network,
+              dataPath,
+              new AgentMetrics(metrics),
+              reportsAvailable);
+        };
+    return new HostRuntime(
+        dockerRuntime(settings, PROBE_NODE_ID, HostNetwork.none()),
+        agents,
+        new DigestResolver(
+            new DockerImageResolver(settings.engine(), DigestResolver.QUERY_TIMEOUT),
+            InstantSource.system()),
+        Optional.of(EngineAddress.parse(settings.engine())));
+  }
+
+  private static ContainerRuntime dockerRuntime(Settings settings, Id node, HostNetwork network) {
+    return new DockerRuntime(
+        new DockerRuntime.Settings(node, settings.engine(), settings.dataDir(), Skepd.VERSION),
+        network.mtu());
+  }
+
+  /** Simulates containers in memory. They disappear when the process exits. */
+  private static HostRuntime simulated(PrometheusRegistry metrics) {
+    SimulatedRuntime runtime = new SimulatedRuntime(simulatedHost());
+    NodeAgent.Factory agents =
+        (node, assignments, dataPath, reportsAvailable) ->
+            new LocalAgent(
+                Agent.Settings.defaults(),
+                runtime,
+                false,
+                assignments,
+                LeaseManager.withoutWatchdog(BootClock.system()),
+                HostNetwork.simulated(),
+                dataPath,
+                new AgentMetrics(metrics),
+                reportsAvailable);
+    return new HostRuntime(runtime, agents, ImageLookup.none(), Optional.empty());
+  }
+
+  private static Node.Description simulatedHost() {
+    Runtime jvm = Runtime.getRuntime();
+    return new Node.Description(
+        // Simulated nodes that share a machine need distinct names.
+        System.getenv().getOrDefault("SKEPD_SIMULATED_HOSTNAME", hostname()),
+        "linux",
+        architecture(),
+        jvm.availableProcessors() * NANOS_PER_CPU,
+        SIMULATED_MEMORY,
+        Map.of(),
+        SIMULATED_ENGINE_VERSION,
+        Map.of(),
+        List.of(),
+        "simulated",
+        Skepd.VERSION,
+        "",
+        List.of());
+  }
+
+  /**
+   * Returns the node description to report until the container engine responds for the first time.
+   */
+  static Node.Description unknownHost() {
+    return Node.Description.unknown(hostname());
+  }
+
+  private static String architecture() {
+    String machine = System.getProperty("os.arch", "");
+    return machine.equals("amd64") ? "x86_64" : machine;
+  }
+
+  private static String hostname() {
+    try {
+      return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+    } catch (IOException e) {
+      return "localhost";
+    }
+  }
+}
