@@ -16,6 +16,7 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,9 @@ final class MergedEvents {
   private static final int MAX_BUFFERED_EVENTS = 10_000;
 
   private static final BigDecimal NANOS_PER_SECOND = BigDecimal.valueOf(1_000_000_000);
+
+  /** Limits the digits and excludes exponents, because huge decimals take minutes to convert. */
+  private static final Pattern UNIX_TIME = Pattern.compile("[-+]?\\d{1,16}(\\.\\d{1,30})?");
 
   private final Context loop;
   private final HttpServerResponse response;
@@ -74,15 +78,12 @@ final class MergedEvents {
     if (text.isEmpty()) {
       return Optional.empty();
     }
-    try {
-      BigDecimal seconds = new BigDecimal(text);
-      long whole = seconds.longValue();
-      BigDecimal fraction = seconds.subtract(BigDecimal.valueOf(whole));
-      return Optional.of(
-          Instant.ofEpochSecond(whole, fraction.multiply(NANOS_PER_SECOND).longValue()));
-    } catch (ArithmeticException | NumberFormatException | java.time.DateTimeException e) {
+    if (!UNIX_TIME.matcher(text).matches()) {
       throw DockerException.invalid("invalid time: " + text);
     }
+    BigDecimal seconds = new BigDecimal(text);
+    long nanos = seconds.remainder(BigDecimal.ONE).multiply(NANOS_PER_SECOND).longValue();
+    return Optional.of(Instant.ofEpochSecond(seconds.longValue(), nanos));
   }
 
   /** Starts streaming, after the engine has accepted the request. */

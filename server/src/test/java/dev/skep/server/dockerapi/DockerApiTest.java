@@ -395,6 +395,13 @@ class DockerApiTest {
   }
 
   @Test
+  void rejectsTimesWithAnExponent() {
+    // Expanding a large exponent would block the event loop for minutes.
+    assertThat(docker.get("/events?since=1e5").status()).isEqualTo(400);
+    assertThat(docker.get("/events?since=1e100000000").status()).isEqualTo(400);
+  }
+
+  @Test
   void hidesEngineSwarmModeNetworks() {
     docker.setEngineNetworks(
         """
