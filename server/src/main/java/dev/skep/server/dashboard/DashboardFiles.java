@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +36,8 @@ public final class DashboardFiles {
           "js", "text/javascript; charset=utf-8",
           "svg", "image/svg+xml");
 
-  private final Map<String, Optional<Asset>> files = new ConcurrentHashMap<>();
+  /** Caches only the files that exist, so that requests for other names cannot grow it. */
+  private final Map<String, Asset> files = new ConcurrentHashMap<>();
 
   private record Asset(Buffer content, String type, String etag) {}
 
@@ -55,7 +55,7 @@ public final class DashboardFiles {
 
   private void send(RoutingContext context, String name) {
     HttpServerResponse response = context.response();
-    @Nullable Asset file = files.computeIfAbsent(name, DashboardFiles::read).orElse(null);
+    @Nullable Asset file = files.computeIfAbsent(name, DashboardFiles::read);
     if (file == null) {
       response.setStatusCode(HttpResponseStatus.NOT_FOUND.code()).end();
       return;
@@ -74,17 +74,17 @@ public final class DashboardFiles {
     }
   }
 
-  private static Optional<Asset> read(String name) {
+  private static @Nullable Asset read(String name) {
     String path = name.equals("preact.js") ? PREACT_BUNDLE : name;
     try (@Nullable InputStream content = DashboardFiles.class.getResourceAsStream(path)) {
       if (content == null) {
-        return Optional.empty();
+        return null;
       }
       byte[] bytes = content.readAllBytes();
       String type =
           CONTENT_TYPES.getOrDefault(name.substring(name.lastIndexOf('.') + 1), "text/plain");
       String etag = "\"" + UUID.nameUUIDFromBytes(bytes) + "\"";
-      return Optional.of(new Asset(Buffer.buffer(bytes), type, etag));
+      return new Asset(Buffer.buffer(bytes), type, etag);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read dashboard file " + name, e);
     }
