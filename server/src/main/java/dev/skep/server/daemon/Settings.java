@@ -2,6 +2,7 @@ package dev.skep.server.daemon;
 
 import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.server.cluster.dispatcher.HostPort;
+import dev.skep.server.engineproxy.EngineAddress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -148,6 +149,9 @@ record Settings(
     if (!runtime.equals("docker") && !runtime.equals("simulated")) {
       throw StartupException.usage("runtime must be docker or simulated, not " + runtime);
     }
+    if (runtime.equals("docker")) {
+      checkEngine(value(values, Setting.ENGINE));
+    }
     String level = value(values, Setting.LOG_LEVEL).toLowerCase(Locale.ROOT);
     if (!LEVELS.contains(level)) {
       throw StartupException.usage(
@@ -165,6 +169,14 @@ record Settings(
             : Optional.of(address(values, Setting.METRICS_ADDR, DEFAULT_METRICS_PORT)),
         parsePercent(value(values, Setting.IMAGE_LIMIT)),
         level);
+  }
+
+  private static void checkEngine(String address) throws StartupException {
+    try {
+      EngineAddress.parse(address);
+    } catch (IllegalArgumentException e) {
+      throw StartupException.usage("engine must be unix://PATH or tcp://HOST:PORT, not " + address);
+    }
   }
 
   private static int parsePercent(String value) throws StartupException {

@@ -39,7 +39,7 @@ public record EngineAddress(String text, SocketAddress socket) {
    */
   public static EngineAddress parse(String text) {
     URI uri = URI.create(text);
-    return switch (uri.getScheme()) {
+    return switch (uri.isOpaque() ? null : uri.getScheme()) {
       case "unix" -> new EngineAddress(text, UnixDomainSocketAddress.of(uri.getPath()));
       case "tcp" ->
           new EngineAddress(

@@ -174,8 +174,7 @@ public final class ServiceOperations {
   public CompletionStage<Id> createFromSpec(
       ImageAuth auth, Function<ClusterState, ServiceSpec> spec) {
     return submit(
-            auth,
-            (state, request) -> ServiceAdmission.create(state, request, spec.apply(state)))
+            auth, (state, request) -> ServiceAdmission.create(state, request, spec.apply(state)))
         .thenApply(result -> ChangeRequest.createdId(result, Kind.SERVICE));
   }
 

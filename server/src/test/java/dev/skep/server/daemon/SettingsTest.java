@@ -69,6 +69,11 @@ class SettingsTest {
     assertRejected("log-level must be one of", "--log-level", "loud");
     assertRejected("image-limit must be a percentage", "--image-limit", "100");
     assertRejected("listen-addr must be HOST or HOST:PORT", "--listen-addr", "a:b:");
+    assertRejected(
+        "engine must be unix://PATH or tcp://HOST:PORT, not /run/docker.sock",
+        "--engine",
+        "/run/docker.sock");
+    assertRejected("engine must be unix://PATH or tcp://HOST:PORT", "--engine", "unix:docker.sock");
     assertRejected("cannot read /nonexistent", "--config", "/nonexistent");
     Path file = Files.writeString(directory.resolve("skepd.yml"), "datadir: /x\n");
     assertRejected(
