@@ -65,26 +65,22 @@ public final class StatusOutbox {
     }
   }
 
-  /** Requeues all unacknowledged reports, for example after an acknowledgment timeout. */
-  public void requeueUnacknowledged() {
-    synchronized (this) {
-      Map<Id, Task.Status> newer = new LinkedHashMap<>(pending);
-      pending.clear();
-      inFlight.forEach((task, report) -> pending.put(task, report.status()));
-      pending.putAll(newer);
-      inFlight.clear();
-    }
-    wakeSenderIfPending();
-  }
-
   /**
    * Starts a new session. Sequence numbers restart at 1, and unacknowledged reports are sent again.
    */
   public void newSession() {
     synchronized (this) {
       lastNumber = 0;
+      Map<Id, Task.Status> newer = new LinkedHashMap<>(pending);
+      pending.clear();
+      inFlight.forEach((task, report) -> pending.put(task, report.status()));
+      pending.putAll(newer);
+      inFlight.clear();
+      if (pending.isEmpty()) {
+        return;
+      }
     }
-    requeueUnacknowledged();
+    onAvailable.run();
   }
 
   void put(Id task, Task.Status status) {
@@ -116,15 +112,5 @@ public final class StatusOutbox {
   /** Wakes the session because a message other than a status report is ready to send. */
   void wakeSender() {
     onAvailable.run();
-  }
-
-  private void wakeSenderIfPending() {
-    boolean hasPending;
-    synchronized (this) {
-      hasPending = !pending.isEmpty();
-    }
-    if (hasPending) {
-      onAvailable.run();
-    }
   }
 }

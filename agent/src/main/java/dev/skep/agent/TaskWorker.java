@@ -250,10 +250,8 @@ final class TaskWorker {
       case TaskAction.Kill ignored -> taskExecutor.runtime().kill(record.handle());
       case TaskAction.RemoveFiles ignored -> taskExecutor.runtime().removeFiles(record.handle());
       case TaskAction.Remove ignored -> taskExecutor.runtime().remove(record.handle());
-      case TaskAction.StopTracking ignored ->
-          throw new IllegalStateException("the forget action cannot be executed on the runtime");
-      case TaskAction.Idle ignored ->
-          throw new IllegalStateException("the idle action cannot be executed on the runtime");
+      case TaskAction.StopTracking _, TaskAction.Idle _ ->
+          throw new IllegalStateException(action + " cannot be executed on the runtime");
     }
     record.completeAction(action, scheduler.now());
   }

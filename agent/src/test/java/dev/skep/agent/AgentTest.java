@@ -6,11 +6,10 @@ import static dev.skep.agent.Tasks.task;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.skep.agent.FaultyRuntime.Behavior;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.SimulatedDataPlane;
-import dev.skep.agent.runtime.SimulatedRuntime;
-import dev.skep.agent.runtime.SimulatedRuntime.Behavior;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.ObservedContainer.Health;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
@@ -161,10 +160,8 @@ class AgentTest {
   @Test
   void pullDoesNotBlockOtherTasksAndIsCanceledOnShutdown() {
     Behavior endlessPull = new Behavior("", "", false, false, true);
-    SimulatedRuntime runtime =
-        new SimulatedRuntime(
-            SimulatedRuntime.host("host1", 1, 1, "test"),
-            task -> task.equals(TWO) ? Behavior.DEFAULT : endlessPull);
+    FaultyRuntime runtime =
+        new FaultyRuntime(task -> task.equals(TWO) ? Behavior.DEFAULT : endlessPull);
     InstantSource clock = InstantSource.system();
     Agent.Settings oneAtATime =
         new Agent.Settings(Duration.ofMinutes(1), Duration.ofMinutes(1), 1, 1, 0);

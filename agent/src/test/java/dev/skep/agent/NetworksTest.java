@@ -7,8 +7,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.agent.AssignmentCache.CachedState;
-import dev.skep.agent.runtime.SimulatedRuntime;
-import dev.skep.agent.runtime.SimulatedRuntime.Behavior;
+import dev.skep.agent.FaultyRuntime.Behavior;
 import dev.skep.api.model.ContainerSpec.Dns;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NetworkEdit;
@@ -138,9 +137,7 @@ class NetworksTest {
     before.agent.assign(fullAssignment(task));
     before.agent.close();
 
-    SimulatedNode after =
-        new SimulatedNode(
-            new SimulatedRuntime(SimulatedRuntime.host("host1", 1, 1, "test")), cache);
+    SimulatedNode after = new SimulatedNode(any -> Behavior.DEFAULT, cache);
     assertThat(after.dataPlane.preloaded().map(NodeNetworks::overlays))
         .as("DNS records are loaded immediately")
         .contains(List.of(FRONT));

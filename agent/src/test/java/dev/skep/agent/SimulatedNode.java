@@ -1,9 +1,7 @@
 package dev.skep.agent;
 
+import dev.skep.agent.FaultyRuntime.Behavior;
 import dev.skep.agent.fencing.LeaseManager;
-import dev.skep.agent.runtime.SimulatedDataPlane;
-import dev.skep.agent.runtime.SimulatedRuntime;
-import dev.skep.agent.runtime.SimulatedRuntime.Behavior;
 import dev.skep.api.model.Task;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage.TaskReport;
@@ -22,8 +20,8 @@ import java.util.function.Function;
  * clock.
  */
 final class SimulatedNode {
-  final SimulatedRuntime runtime;
-  final SimulatedDataPlane dataPlane = new SimulatedDataPlane();
+  final FaultyRuntime runtime;
+  final FakeDataPlane dataPlane = new FakeDataPlane();
   Agent agent;
 
   private final Map<dev.skep.api.Id, List<String>> history = new HashMap<>();
@@ -38,14 +36,7 @@ final class SimulatedNode {
   }
 
   SimulatedNode(Function<AssignedTask, Behavior> behaviors, AssignmentCache cache) {
-    this(
-        new SimulatedRuntime(
-            SimulatedRuntime.host("host1", 2_000_000_000L, 1L << 30, "test"), behaviors),
-        cache);
-  }
-
-  SimulatedNode(SimulatedRuntime runtime, AssignmentCache cache) {
-    this.runtime = runtime;
+    this.runtime = new FaultyRuntime(behaviors);
     this.agent = newAgent(cache);
   }
 

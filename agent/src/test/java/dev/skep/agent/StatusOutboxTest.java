@@ -50,18 +50,8 @@ class StatusOutboxTest {
 
     assertThat(poll()).containsExactly("2 one running");
     outbox.acknowledge(2);
-    outbox.requeueUnacknowledged();
+    outbox.newSession();
     assertThat(poll()).isEmpty();
-  }
-
-  @Test
-  void resendsUnacknowledgedStatusWithinSameSession() {
-    put(ONE, TaskState.RUNNING);
-    poll();
-
-    outbox.requeueUnacknowledged();
-
-    assertThat(poll()).containsExactly("2 one running");
   }
 
   @Test
@@ -70,9 +60,9 @@ class StatusOutboxTest {
     put(TWO, TaskState.RUNNING);
     poll();
     outbox.drop(ONE);
-    outbox.requeueUnacknowledged();
+    outbox.newSession();
 
-    assertThat(poll()).containsExactly("2 two running");
+    assertThat(poll()).containsExactly("1 two running");
   }
 
   @Test
@@ -93,12 +83,12 @@ class StatusOutboxTest {
 
     outbox.putIfAbsent(ONE, Status.of(TaskState.STARTING, ""));
     assertThat(poll()).isEmpty();
-    outbox.requeueUnacknowledged();
-    assertThat(poll()).containsExactly("2 one running");
+    outbox.newSession();
+    assertThat(poll()).containsExactly("1 one running");
 
-    outbox.acknowledge(2);
+    outbox.acknowledge(1);
     outbox.putIfAbsent(ONE, Status.of(TaskState.RUNNING, ""));
-    assertThat(poll()).containsExactly("3 one running");
+    assertThat(poll()).containsExactly("2 one running");
   }
 
   private void put(Id task, TaskState state) {

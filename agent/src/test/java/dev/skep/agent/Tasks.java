@@ -7,6 +7,7 @@ import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.ContainerSpecBuilder;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Network;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.value.Cidr;
@@ -24,6 +25,11 @@ import java.util.stream.Stream;
 /** Factory methods for the tasks and assignments used in tests. */
 public final class Tasks {
   public static final Id NODE = new Id(7, 7);
+  public static final Node.Description HOST =
+      Node.Description.unknown("host1")
+          .withOs("linux")
+          .withArchitecture("x86_64")
+          .withRuntime("simulated");
   private static final Id SERVICE = new Id(1, 1);
 
   private Tasks() {}

@@ -1,5 +1,6 @@
 package dev.skep.agent.docker;
 
+import dev.skep.agent.fencing.BootClock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -14,9 +15,6 @@ import java.util.UUID;
  * restarting the kernel, such as system containers.
  */
 final class BootEpoch {
-  /** The kernel file that contains a unique ID for the current boot; see random(4). */
-  private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
-
   private BootEpoch() {}
 
   /**
@@ -33,7 +31,7 @@ final class BootEpoch {
       } catch (FileAlreadyExistsException e) {
         // A previous agent process already created the marker during this boot.
       }
-      return Files.readString(BOOT_ID).strip() + ":" + Files.readString(markerFile);
+      return BootClock.bootId() + ":" + Files.readString(markerFile);
     } catch (IOException e) {
       throw new UncheckedIOException(
           "cannot use runtime directory " + directory + "; it should be under /run", e);

@@ -47,12 +47,6 @@ final class ContainerRequest {
   private final String engineVersion;
   private final HostConfig hostConfig;
 
-  /** Creates the request for a task that is not attached to any cluster network. */
-  ContainerRequest(AssignedTask task, Id node, Node.Description host, List<TaskFile> files)
-      throws RuntimeFailure.Rejected {
-    this(task, node, host, files, Endpoints.none());
-  }
-
   /**
    * Creates the request for a task.
    *

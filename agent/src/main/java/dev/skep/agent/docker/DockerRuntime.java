@@ -51,6 +51,9 @@ public final class DockerRuntime implements ContainerRuntime {
    */
   private static final String ALREADY_CONNECTED = "already exists in network";
 
+  /** The Ethernet MTU of 1500 bytes minus 50 bytes of VXLAN overhead (RFC 7348). */
+  private static final int DEFAULT_MTU = 1_450;
+
   private final Settings settings;
   private final DockerEngine engine;
   private final TaskFiles files;
@@ -88,15 +91,6 @@ public final class DockerRuntime implements ContainerRuntime {
   /**
    * Creates a runtime. The engine does not have to be running yet.
    *
-   * @throws java.io.UncheckedIOException if the directory cannot be used
-   */
-  public DockerRuntime(Settings settings) {
-    this(settings, DockerRuntime::defaultMtu);
-  }
-
-  /**
-   * Creates a runtime. The engine does not have to be running yet.
-   *
    * @param mtu returns the MTU of a network, in bytes
    * @throws java.io.UncheckedIOException if the directory cannot be used
    */
@@ -113,7 +107,7 @@ public final class DockerRuntime implements ContainerRuntime {
    * in standard Ethernet frames between nodes.
    */
   public static int defaultMtu(Overlay network) {
-    return OverlayBridge.mtu(network);
+    return network.mtu() == 0 ? DEFAULT_MTU : network.mtu();
   }
 
   @Override
@@ -285,7 +279,9 @@ public final class DockerRuntime implements ContainerRuntime {
       if (EngineInfo.needsVersionCheck(container)) {
         EngineInfo.check(container, version());
       }
-      volumes = new ContainerRequest(task, settings.node(), node, List.of()).declaredVolumes();
+      volumes =
+          new ContainerRequest(task, settings.node(), node, List.of(), Endpoints.none())
+              .declaredVolumes();
     } catch (RuntimeFailure.Rejected e) {
       throw e.asConfigError();
     }

@@ -33,19 +33,13 @@ final class Mounts {
   private static final int MIN_SUBPATH_VERSION = 26;
 
   private static final Map<String, BindPropagation> PROPAGATIONS =
-      Map.of(
-          "private",
-          BindPropagation.PRIVATE,
-          "rprivate",
-          BindPropagation.R_PRIVATE,
-          "shared",
-          BindPropagation.SHARED,
-          "rshared",
-          BindPropagation.R_SHARED,
-          "slave",
-          BindPropagation.SLAVE,
-          "rslave",
-          BindPropagation.R_SLAVE);
+      Map.ofEntries(
+          Map.entry("private", BindPropagation.PRIVATE),
+          Map.entry("rprivate", BindPropagation.R_PRIVATE),
+          Map.entry("shared", BindPropagation.SHARED),
+          Map.entry("rshared", BindPropagation.R_SHARED),
+          Map.entry("slave", BindPropagation.SLAVE),
+          Map.entry("rslave", BindPropagation.R_SLAVE));
 
   private Mounts() {}
 

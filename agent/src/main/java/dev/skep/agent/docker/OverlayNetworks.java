@@ -13,6 +13,7 @@ import dev.skep.api.value.Cidr;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.AssignedTask.NetworkAddress;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.net.DeviceNames;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -32,6 +33,9 @@ import org.slf4j.LoggerFactory;
  * Manages the engine bridge networks that implement the cluster's networks on this node. Only
  * networks with this node's label are modified. Calls are serialized, so that no network is created
  * twice.
+ *
+ * <p>The engine creates each bridge and attaches containers to it. The data plane looks up the
+ * bridge by name and connects it to the other hosts through a VXLAN tunnel.
  */
 final class OverlayNetworks implements AutoCloseable {
   /** The engine network label that holds the ID of the corresponding cluster network. */
@@ -179,7 +183,7 @@ final class OverlayNetworks implements AutoCloseable {
 
   private static boolean conflictsWith(Network existing, Overlay desired) {
     return NetworkNames.conflictsWith(existing, desired)
-        || OverlayBridge.name(desired)
+        || DeviceNames.bridge(desired.vni())
             .equals(orEmpty(existing.getOptions()).get(BRIDGE_NAME_OPTION))
         || subnets(existing).stream()
             .flatMap(config -> Cidr.tryParse(orEmpty(config.getSubnet())).stream())
@@ -256,7 +260,7 @@ final class OverlayNetworks implements AutoCloseable {
     var options =
         Map.of(
             BRIDGE_NAME_OPTION,
-            OverlayBridge.name(overlay),
+            DeviceNames.bridge(overlay.vni()),
             OverlayOptions.MTU,
             String.valueOf(mtu.applyAsInt(overlay)));
     var labels = Map.of(Labels.NODE, node.toString(), NETWORK_LABEL, overlay.id().toString());
@@ -278,7 +282,7 @@ final class OverlayNetworks implements AutoCloseable {
           + " with a different subnet";
     }
     return "if another engine network uses this name or the bridge "
-        + OverlayBridge.name(overlay)
+        + DeviceNames.bridge(overlay.vni())
         + ", remove it (see docker network ls)";
   }
 

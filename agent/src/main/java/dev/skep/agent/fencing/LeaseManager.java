@@ -54,7 +54,7 @@ public final class LeaseManager {
   private long lastContactAt;
   private long lastRequestNumber;
 
-  private LeaseManager(BootClock clock, Watchdog watchdog) {
+  LeaseManager(BootClock clock, Watchdog watchdog) {
     this.clock = clock;
     this.watchdog = watchdog;
     Content known = watchdog.readLeases();
@@ -81,10 +81,6 @@ public final class LeaseManager {
    */
   public static LeaseManager withoutWatchdog(BootClock clock) {
     return new LeaseManager(clock, Watchdog.none());
-  }
-
-  static LeaseManager create(BootClock clock, Watchdog watchdog) {
-    return new LeaseManager(clock, watchdog);
   }
 
   /**

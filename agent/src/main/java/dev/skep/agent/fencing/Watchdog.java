@@ -1,7 +1,6 @@
 package dev.skep.agent.fencing;
 
 import java.io.IOException;
-import java.util.List;
 
 /** The agent's interface to the watchdog that enforces lease expiry. */
 interface Watchdog {
@@ -30,7 +29,7 @@ interface Watchdog {
     return new Watchdog() {
       @Override
       public LeaseFile.Content readLeases() {
-        return new LeaseFile.Content(0, List.of());
+        return LeaseFile.Content.empty();
       }
 
       @Override

@@ -6,6 +6,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Node;
+import dev.skep.api.util.AtomicFile;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,7 +14,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -70,15 +70,7 @@ public final class TaskFiles {
 
   /** Removes a task's files, if it has any. */
   public void remove(Id task) throws IOException {
-    Path directory = directory(task);
-    if (!Files.exists(directory)) {
-      return;
-    }
-    try (Stream<Path> tree = Files.walk(directory)) {
-      for (Path path : tree.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
-      }
-    }
+    AtomicFile.deleteTree(directory(task));
   }
 
   /** Returns the IDs of the tasks that have files. */

@@ -1,72 +1,18 @@
 package dev.skep.agent.runtime;
 
-import dev.skep.api.Id;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.net.DataPlane;
-import dev.skep.net.PartialSyncException;
-import java.io.IOException;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A data plane that reports success without changing the kernel. It is used for hosts with
  * simulated containers and for clusters without networking.
  */
 public final class SimulatedDataPlane implements DataPlane {
-  private volatile @Nullable NodeNetworks applied;
-  private volatile @Nullable NodeNetworks preloaded;
-  private volatile String failure = "";
-  private volatile Map<Id, String> rejected = Map.of();
-
   @Override
   public CompletionStage<Drift> reconcile(NodeNetworks desired) {
-    if (!failure.isEmpty()) {
-      return CompletableFuture.failedFuture(new IllegalStateException(failure));
-    }
-    applied = desired;
-    if (!rejected.isEmpty()) {
-      return CompletableFuture.failedFuture(
-          new PartialSyncException(
-              rejected.values().iterator().next(), rejected, new IOException()));
-    }
     return CompletableFuture.completedFuture(new Drift(0, 0, 0));
-  }
-
-  @Override
-  public void restore(NodeNetworks cached) {
-    preloaded = cached;
-  }
-
-  /**
-   * Returns the cached networks that were loaded to serve DNS before the first reconciliation, or
-   * empty if none were loaded.
-   */
-  public Optional<NodeNetworks> preloaded() {
-    return Optional.ofNullable(preloaded);
-  }
-
-  /**
-   * Returns the networks that a real data plane would have applied, or empty before the first
-   * reconciliation.
-   */
-  public Optional<NodeNetworks> applied() {
-    return Optional.ofNullable(applied);
-  }
-
-  /** Causes subsequent reconciliations to reject the given networks with the given reasons. */
-  public void reject(Map<Id, String> networks) {
-    rejected = networks;
-  }
-
-  /**
-   * Makes every reconciliation fail with the given reason. An empty string restores normal
-   * behavior.
-   */
-  public void fail(String reason) {
-    failure = reason;
   }
 
   @Override

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.agent.Tasks;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.agent.runtime.SimulatedRuntime;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ContainerSpecBuilder;
@@ -212,7 +211,6 @@ class ContainerRequestTest {
   }
 
   private static ContainerRequest request(AssignedTask task) throws RuntimeFailure.Rejected {
-    return new ContainerRequest(
-        task, Tasks.NODE, SimulatedRuntime.host("host1", 1, 1, "test"), List.of());
+    return new ContainerRequest(task, Tasks.NODE, Tasks.HOST, List.of(), Endpoints.none());
   }
 }

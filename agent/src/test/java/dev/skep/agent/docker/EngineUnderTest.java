@@ -85,7 +85,8 @@ final class EngineUnderTest implements AutoCloseable {
       runtime =
           new DockerRuntime(
               new DockerRuntime.Settings(
-                  Tasks.NODE, "unix://" + socket, directory, "test", procDirectory.get()));
+                  Tasks.NODE, "unix://" + socket, directory, "test", procDirectory.get()),
+              DockerRuntime::defaultMtu);
       agent =
           new Agent(
               new Agent.Settings(resyncInterval, Duration.ofMillis(200), 8, 3, 0),

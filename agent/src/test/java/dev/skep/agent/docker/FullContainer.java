@@ -3,7 +3,6 @@ package dev.skep.agent.docker;
 import dev.skep.agent.Tasks;
 import dev.skep.agent.files.TaskFiles.TaskFile;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.agent.runtime.SimulatedRuntime;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ContainerSpecBuilder;
@@ -41,7 +40,7 @@ final class FullContainer {
     return new ContainerRequest(
         task,
         Tasks.NODE,
-        SimulatedRuntime.host("host1", 1, 1, "test"),
+        Tasks.HOST,
         List.of(new TaskFile(Path.of("/run/skep/key"), "/run/secrets/key")),
         Endpoints.of(task, List.of(networks), Overlay::name));
   }

@@ -27,7 +27,7 @@ class LeaseManagerTest {
   private LeaseManager leases = leases();
 
   private LeaseManager leases() {
-    return LeaseManager.create(
+    return new LeaseManager(
         () -> now,
         new Watchdog() {
           @Override

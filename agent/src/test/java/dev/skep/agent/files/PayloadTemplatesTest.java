@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import dev.skep.agent.Tasks;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.agent.runtime.SimulatedRuntime;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Node;
@@ -21,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests template expansion in secrets and configs. */
 class PayloadTemplatesTest {
-  private static final Node.Description HOST = SimulatedRuntime.host("host1", 1, 1, "test");
+  private static final Node.Description HOST = Tasks.HOST;
   private static final FileReference CONFIG = file("conf", "/etc/conf", "0", "0", 0444);
 
   private static final AssignedTask TASK =

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.agent.Tasks;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.agent.runtime.SimulatedRuntime;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Node;
@@ -17,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class PlaceholderExpanderTest {
-  private static final Node.Description HOST = SimulatedRuntime.host("host1", 1, 1, "test");
+  private static final Node.Description HOST = Tasks.HOST;
 
   @ParameterizedTest
   @CsvSource(

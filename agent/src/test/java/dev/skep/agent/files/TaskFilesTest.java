@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.skep.agent.Tasks;
 import dev.skep.agent.files.TaskFiles.TaskFile;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.agent.runtime.SimulatedRuntime;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.Node;
 import dev.skep.api.wire.agent.AssignedTask;
@@ -25,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 class TaskFilesTest {
   private static final Path SHARED_MEMORY = Path.of("/dev/shm");
-  private static final Node.Description HOST = SimulatedRuntime.host("host1", 1, 1, "test");
+  private static final Node.Description HOST = Tasks.HOST;
 
   private Path directory = SHARED_MEMORY;
   private TaskFiles files = new TaskFiles(SHARED_MEMORY);

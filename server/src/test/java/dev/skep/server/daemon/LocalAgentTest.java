@@ -8,6 +8,7 @@ import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.SimulatedRuntime;
 import dev.skep.api.Id;
 import dev.skep.api.model.Network;
+import dev.skep.api.model.Node;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.wire.agent.NetworkEdit;
 import dev.skep.api.wire.agent.NetworkStateLine;
@@ -72,7 +73,7 @@ class LocalAgentTest {
     LocalAgent agent =
         new LocalAgent(
             Agent.Settings.defaults(),
-            new SimulatedRuntime(SimulatedRuntime.host("host1", 1, 1, "test")),
+            new SimulatedRuntime(Node.Description.unknown("host1")),
             true,
             directory.resolve("assignments"),
             LeaseManager.withoutWatchdog(() -> 0),

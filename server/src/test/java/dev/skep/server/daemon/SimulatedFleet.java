@@ -1,6 +1,5 @@
 package dev.skep.server.daemon;
 
-import dev.skep.agent.runtime.SimulatedRuntime;
 import dev.skep.api.model.Node;
 import dev.skep.api.wire.agent.SessionMessage.TunnelCommand;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
@@ -65,7 +64,13 @@ final class SimulatedFleet implements AutoCloseable {
   }
 
   private static Node.Description description(int number) {
-    return SimulatedRuntime.host("node-" + number, NANO_CPUS, MEMORY, "");
+    return Node.Description.unknown("node-" + number)
+        .withOs("linux")
+        .withArchitecture("x86_64")
+        .withNanoCpus(NANO_CPUS)
+        .withMemoryBytes(MEMORY)
+        .withPlugins(List.of("Log/json-file", "Network/bridge", "Network/overlay", "Volume/local"))
+        .withRuntime("simulated");
   }
 
   private SessionClient join(HostPort manager, SwarmJoinToken token, Node.Description description)

@@ -1,0 +1,287 @@
+package dev.skep.agent;
+
+import dev.skep.agent.runtime.ContainerHandle;
+import dev.skep.agent.runtime.ContainerRuntime;
+import dev.skep.agent.runtime.ContainerSummary;
+import dev.skep.agent.runtime.ImageStore;
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.runtime.SimulatedRuntime;
+import dev.skep.agent.task.ObservedContainer;
+import dev.skep.agent.task.ObservedContainer.Exited;
+import dev.skep.agent.task.ObservedContainer.Health;
+import dev.skep.agent.task.ObservedContainer.Running;
+import dev.skep.api.Bytes;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.Function;
+
+/** Adds fault injection to a {@link SimulatedRuntime}. */
+final class FaultyRuntime implements ContainerRuntime {
+  private final SimulatedRuntime delegate = new SimulatedRuntime(Tasks.HOST);
+  private final Function<AssignedTask, Behavior> behaviors;
+  private final Map<Id, AssignedTask> tasks = new ConcurrentHashMap<>();
+  private final Map<Id, Integer> exitCodes = new ConcurrentHashMap<>();
+  private final Map<Id, Health> healthResults = new ConcurrentHashMap<>();
+  private final Map<Id, Integer> restarts = new ConcurrentHashMap<>();
+  private final List<Watcher> watchers = new CopyOnWriteArrayList<>();
+  private volatile Map<Id, String> delayed = Map.of();
+  private volatile boolean unavailable;
+  private volatile boolean droppingEvents;
+
+  /**
+   * The simulated behavior of a task's container.
+   *
+   * @param createError the error returned on creation, or an empty string for success
+   * @param startError the error returned on start, or an empty string for success
+   * @param healthCheck whether the container has a health check, whose result is set with {@link
+   *     #health}
+   * @param ignoresStopSignal whether the container keeps running until it is killed
+   * @param endlessPull whether the image pull never completes
+   */
+  record Behavior(
+      String createError,
+      String startError,
+      boolean healthCheck,
+      boolean ignoresStopSignal,
+      boolean endlessPull) {
+    /** The default behavior, in which every operation succeeds. */
+    static final Behavior DEFAULT = new Behavior("", "", false, false, false);
+  }
+
+  FaultyRuntime(Function<AssignedTask, Behavior> behaviors) {
+    this.behaviors = behaviors;
+    delegate.watch(
+        new Watcher() {
+          @Override
+          public void onChanged(Id task) {
+            notifyChanged(task);
+          }
+
+          @Override
+          public void onStarted(Id task) {
+            watchers.forEach(watcher -> watcher.onStarted(task));
+          }
+
+          @Override
+          public void onEventsLost() {
+            watchers.forEach(Watcher::onEventsLost);
+          }
+        });
+  }
+
+  /** Simulates a task's container exiting on its own. */
+  void exit(Id task, int exitCode) {
+    if (delegate.observe(handle(task)) instanceof Running) {
+      exitCodes.put(task, exitCode);
+      delegate.kill(handle(task));
+    }
+  }
+
+  /** Sets the health check result of a running container. */
+  void health(Id task, Health result) {
+    healthResults.put(task, result);
+    notifyChanged(task);
+  }
+
+  /** Simulates another client removing a task's container. */
+  void removeExternally(Id task) {
+    delegate.remove(handle(task));
+    notifyChanged(task);
+  }
+
+  /** Simulates another client restarting a running container, which gives it a new process ID. */
+  void restart(Id task) {
+    restarts.merge(task, 1, Integer::sum);
+    notifyChanged(task);
+  }
+
+  /** Adds a running container that has no assignment. */
+  void addOrphan(AssignedTask task) {
+    tasks.put(task.id(), task);
+    delegate.create(task, Map.of());
+    delegate.start(ContainerHandle.of(task));
+  }
+
+  /** Starts or ends an engine outage. Containers keep running during the outage. */
+  void setOutage(boolean enabled) {
+    unavailable = enabled;
+    if (!enabled) {
+      watchers.forEach(Watcher::onEventsLost);
+    }
+  }
+
+  /** Starts or stops dropping events. When delivery resumes, watchers are notified of the loss. */
+  void setDropEvents(boolean enabled) {
+    droppingEvents = enabled;
+    if (!enabled) {
+      watchers.forEach(Watcher::onEventsLost);
+    }
+  }
+
+  /** Simulates a temporary failure to create the given networks, with the given reasons. */
+  void delayNetworks(Map<Id, String> networks) {
+    delayed = Map.copyOf(networks);
+  }
+
+  @Override
+  public Node.Description describe() throws RuntimeFailure {
+    return available().describe();
+  }
+
+  @Override
+  public Node.Description describeHost() {
+    return delegate.describeHost();
+  }
+
+  @Override
+  public List<String> foreignClusterAddresses() {
+    return delegate.foreignClusterAddresses();
+  }
+
+  @Override
+  public String epoch() {
+    return delegate.epoch();
+  }
+
+  @Override
+  public List<ContainerSummary> list() throws RuntimeFailure {
+    return available().list();
+  }
+
+  @Override
+  public ObservedContainer observe(ContainerHandle handle) throws RuntimeFailure {
+    Id task = handle.task();
+    Health health = healthResults.getOrDefault(task, Health.NONE);
+    return switch (available().observe(handle)) {
+      case Running running ->
+          new Running(
+              running.container(),
+              running.pid() + restarts.getOrDefault(task, 0),
+              health,
+              running.ports());
+      case Exited exited ->
+          new Exited(
+              exited.container(),
+              exitCodes.getOrDefault(task, exited.exitCode()),
+              health,
+              "",
+              null);
+      case ObservedContainer other -> other;
+    };
+  }
+
+  @Override
+  public NetworkResult ensureNetworks(List<Overlay> networks) throws RuntimeFailure {
+    List<Overlay> created = available().ensureNetworks(networks).available();
+    return new NetworkResult(
+        created.stream().filter(network -> !delayed.containsKey(network.id())).toList(), delayed);
+  }
+
+  @Override
+  public boolean hasImage(AssignedTask task) throws RuntimeFailure {
+    return available().hasImage(task) && !behaviors.apply(task).endlessPull();
+  }
+
+  @Override
+  public void pullImage(AssignedTask task, Optional<Bytes> credentials)
+      throws RuntimeFailure, InterruptedException {
+    available().pullImage(task, credentials);
+    if (behaviors.apply(task).endlessPull()) {
+      new CountDownLatch(1).await();
+    }
+  }
+
+  @Override
+  public Optional<ImageStore> images() {
+    return delegate.images();
+  }
+
+  @Override
+  public ObservedContainer create(AssignedTask task, Map<String, Bytes> payloads)
+      throws RuntimeFailure {
+    if (!hasImage(task)) {
+      throw new RuntimeFailure.Rejected("No such image: " + task.spec().container().image());
+    }
+    Behavior behavior = behaviors.apply(task);
+    if (!behavior.createError().isEmpty()) {
+      throw new RuntimeFailure.Rejected(behavior.createError());
+    }
+    tasks.put(task.id(), task);
+    exitCodes.remove(task.id());
+    healthResults.put(task.id(), behavior.healthCheck() ? Health.STARTING : Health.NONE);
+    return delegate.create(task, payloads);
+  }
+
+  @Override
+  public void start(ContainerHandle handle) throws RuntimeFailure {
+    String error = behavior(handle).startError();
+    if (!error.isEmpty()) {
+      throw new RuntimeFailure.Rejected(error);
+    }
+    available().start(handle);
+  }
+
+  @Override
+  public void signal(ContainerHandle handle) throws RuntimeFailure {
+    if (!behavior(handle).ignoresStopSignal()) {
+      available().signal(handle);
+    }
+  }
+
+  @Override
+  public void kill(ContainerHandle handle) throws RuntimeFailure {
+    available().kill(handle);
+  }
+
+  @Override
+  public void remove(ContainerHandle handle) throws RuntimeFailure {
+    available().remove(handle);
+  }
+
+  @Override
+  public void removeFiles(ContainerHandle handle) {
+    delegate.removeFiles(handle);
+  }
+
+  @Override
+  public Watch watch(Watcher watcher) {
+    watchers.add(watcher);
+    return () -> watchers.remove(watcher);
+  }
+
+  @Override
+  public void close() {
+    delegate.close();
+  }
+
+  private SimulatedRuntime available() throws RuntimeFailure {
+    if (unavailable) {
+      throw new RuntimeFailure.Unavailable(
+          "engine unavailable at simulated://host1: end the simulated outage");
+    }
+    return delegate;
+  }
+
+  private ContainerHandle handle(Id task) {
+    return ContainerHandle.of(Objects.requireNonNull(tasks.get(task)));
+  }
+
+  private Behavior behavior(ContainerHandle handle) {
+    return behaviors.apply(tasks.get(handle.task()));
+  }
+
+  private void notifyChanged(Id task) {
+    if (!droppingEvents) {
+      watchers.forEach(watcher -> watcher.onChanged(task));
+    }
+  }
+}
