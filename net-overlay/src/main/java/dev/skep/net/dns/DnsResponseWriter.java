@@ -3,6 +3,7 @@ package dev.skep.net.dns;
 import dev.skep.api.value.Ipv4;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.dns.DnsRecord;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import java.util.List;
@@ -34,7 +35,6 @@ final class DnsResponseWriter {
   /** Compression pointer to the name in the question section (RFC 1035 §4.1.4). */
   private static final int QUESTION_NAME_POINTER = 0xc000 | DnsMessage.HEADER_BYTES;
 
-  private static final int CLASS_IN = 1;
   private static final int EDNS_BYTES = 11;
   private static final int A_RECORD_BYTES = 16;
 
@@ -42,7 +42,7 @@ final class DnsResponseWriter {
 
   /** Creates a response with the given response code and no records. */
   static ByteBuf of(DnsMessage query, DnsResponseCode code) {
-    return message(query, code.intValue(), 0, 0);
+    return message(query, code.intValue(), 0);
   }
 
   /** Creates a response with a PTR record. */
@@ -58,7 +58,7 @@ final class DnsResponseWriter {
 
   /** Creates an authoritative negative response (NODATA or NXDOMAIN). */
   static ByteBuf negative(DnsMessage query, DnsResponseCode code) {
-    return message(query, DnsMessage.AUTHORITATIVE | code.intValue(), 0, 0);
+    return message(query, DnsMessage.AUTHORITATIVE | code.intValue(), 0);
   }
 
   /**
@@ -82,7 +82,7 @@ final class DnsResponseWriter {
 
   /** Creates an empty response with the TC flag set, so that the client retries over TCP. */
   static ByteBuf truncated(DnsMessage query) {
-    return message(query, DnsMessage.TRUNCATED, 0, 0);
+    return message(query, DnsMessage.TRUNCATED, 0);
   }
 
   /** Creates a BADVERS response for an unsupported EDNS version (RFC 6891 §6.1.3). */
@@ -90,11 +90,11 @@ final class DnsResponseWriter {
     // The upper eight bits of the response code go in the OPT record, and the lower four in the
     // header.
     int code = DnsResponseCode.BADVERS_OR_BADSIG.intValue();
-    return message(query, code & 0xf, 0, code >> 4);
+    return message(query, code & 0xf, code >> 4);
   }
 
-  private static ByteBuf message(DnsMessage query, int flags, int answerCount, int extendedCode) {
-    return appendEdns(query, writeHeaderAndQuestion(query, flags, answerCount), extendedCode);
+  private static ByteBuf message(DnsMessage query, int flags, int extendedCode) {
+    return appendEdns(query, writeHeaderAndQuestion(query, flags, 0), extendedCode);
   }
 
   private static ByteBuf writeHeaderAndQuestion(DnsMessage query, int flags, int answerCount) {
@@ -117,7 +117,7 @@ final class DnsResponseWriter {
   private static void writeRecordHeader(ByteBuf out, DnsRecordType type) {
     out.writeShort(QUESTION_NAME_POINTER)
         .writeShort(type.intValue())
-        .writeShort(CLASS_IN)
+        .writeShort(DnsRecord.CLASS_IN)
         .writeInt(TTL_SECONDS);
   }
 

@@ -48,7 +48,6 @@ public final class DnsServer implements AutoCloseable {
    * The listening and forwarding settings of the DNS server.
    *
    * @param port the port to listen on; 53 except in tests
-   * @param sockets opens the listening sockets
    * @param upstreams returns the upstream servers for a container's address, in the order in which
    *     to try them. It is called for each forwarded query, always on the same thread.
    * @param upstreamTimeout how long to wait for one upstream server before trying the next
@@ -56,7 +55,6 @@ public final class DnsServer implements AutoCloseable {
    */
   public record Settings(
       int port,
-      DnsSockets sockets,
       Function<Ipv4, List<InetSocketAddress>> upstreams,
       Duration upstreamTimeout,
       RandomGenerator random) {
@@ -74,12 +72,7 @@ public final class DnsServer implements AutoCloseable {
      */
     public static Settings forLocalHost() {
       ResolvConf host = new ResolvConf(ResolvConf.HOST_PATH);
-      return new Settings(
-          PORT,
-          DnsSockets.CURRENT_NAMESPACE,
-          client -> host.get(),
-          UPSTREAM_TIMEOUT,
-          new SecureRandom());
+      return new Settings(PORT, client -> host.get(), UPSTREAM_TIMEOUT, new SecureRandom());
     }
   }
 
@@ -133,9 +126,9 @@ public final class DnsServer implements AutoCloseable {
    */
   public synchronized void update(NodeNetworks networks) throws IOException {
     if (loop.isShuttingDown()) {
-      return; // Sockets opened after shutdown would stay bound to the gateway addresses until the
-      // process
+      // Sockets opened after shutdown would stay bound to the gateway addresses until the process
       // exits.
+      return;
     }
     records = DnsRecords.of(networks);
     Map<InetSocketAddress, String> desired = gateways(networks);
@@ -184,8 +177,7 @@ public final class DnsServer implements AutoCloseable {
       return;
     }
     try {
-      listeners.put(
-          address, Listener.open(loop, settings.sockets(), address, responder, connectionQuota));
+      listeners.put(address, Listener.open(loop, address, responder, connectionQuota));
     } catch (IOException e) {
       throw new IOException(
           ("cannot serve DNS on network %s: %s port %d: %s; check that the address exists and that"

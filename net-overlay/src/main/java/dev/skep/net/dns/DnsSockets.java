@@ -8,24 +8,21 @@ import java.nio.channels.DatagramChannel;
 import java.nio.channels.ServerSocketChannel;
 
 /**
- * Opens the listening sockets of the DNS server. A socket stays in the network namespace in which
- * it was opened, regardless of which thread uses it later. Listening in another namespace therefore
- * only requires a different implementation of this interface.
+ * Opens the listening sockets of the DNS server.
  *
  * <p>A service may publish port 53, in which case {@link dev.skep.net.ports.PublishedPorts} binds
  * it on all addresses. SO_REUSEPORT allows processes of the same user to share the port, and the
  * kernel prefers the socket with the more specific address.
  */
-public interface DnsSockets {
-  /** Opens sockets in the network namespace of this process. */
-  DnsSockets CURRENT_NAMESPACE = new DnsSockets() {};
+final class DnsSockets {
+  private DnsSockets() {}
 
   /**
    * Opens and binds a UDP socket.
    *
    * @throws IOException if the address does not exist or is already in use
    */
-  default DatagramChannel openUdp(InetSocketAddress address) throws IOException {
+  static DatagramChannel openUdp(InetSocketAddress address) throws IOException {
     DatagramChannel socket = DatagramChannel.open(StandardProtocolFamily.INET);
     try {
       return socket.setOption(StandardSocketOptions.SO_REUSEPORT, true).bind(address);
@@ -40,7 +37,7 @@ public interface DnsSockets {
    *
    * @throws IOException if the address does not exist or is already in use
    */
-  default ServerSocketChannel openTcp(InetSocketAddress address) throws IOException {
+  static ServerSocketChannel openTcp(InetSocketAddress address) throws IOException {
     ServerSocketChannel socket = ServerSocketChannel.open(StandardProtocolFamily.INET);
     try {
       // SO_REUSEADDR allows binding while connections of a previous process are still closing.

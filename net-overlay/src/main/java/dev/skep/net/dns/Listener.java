@@ -54,15 +54,14 @@ record Listener(Channel udpChannel, Channel tcpChannel) {
    */
   static Listener open(
       EventLoopGroup loop,
-      DnsSockets sockets,
       InetSocketAddress address,
       Responder responder,
       ClientQuota connectionQuota)
       throws IOException {
-    DatagramChannel udp = sockets.openUdp(address);
+    DatagramChannel udp = DnsSockets.openUdp(address);
     ServerSocketChannel tcp;
     try {
-      tcp = sockets.openTcp(address);
+      tcp = DnsSockets.openTcp(address);
     } catch (IOException | RuntimeException e) {
       udp.close();
       throw e;

@@ -2,6 +2,7 @@ package dev.skep.net.dns;
 
 import dev.skep.api.value.Ipv4;
 import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.dns.DnsRecord;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import java.util.ArrayList;
@@ -19,8 +20,6 @@ import java.util.random.RandomGenerator;
  *     shuffling spreads the load across tasks.
  */
 record Responder(Supplier<DnsRecords> records, Forwarder forwarder, RandomGenerator random) {
-  private static final int CLASS_IN = 1;
-
   /**
    * Sends exactly one response to a query, either immediately or asynchronously.
    *
@@ -35,7 +34,7 @@ record Responder(Supplier<DnsRecords> records, Forwarder forwarder, RandomGenera
       reply.accept(DnsResponseWriter.of(message, DnsResponseCode.FORMERR));
     } else if (message.edns() != null && message.edns().version() != 0) {
       reply.accept(DnsResponseWriter.badVersion(message));
-    } else if (message.dnsClass() != CLASS_IN || isZoneTransfer(question.type())) {
+    } else if (message.dnsClass() != DnsRecord.CLASS_IN || isZoneTransfer(question.type())) {
       reply.accept(DnsResponseWriter.of(message, DnsResponseCode.REFUSED));
     } else {
       switch (records.get().resolve(question, client)) {

@@ -85,10 +85,9 @@ public record NetworkNamespace(Path path) {
         try {
           return task.get();
         } catch (InterruptedException e) {
-          interrupted =
-              true; // Keep waiting, so that the kernel is not left partially configured. The action
-          // takes
+          // Keep waiting, so that the kernel is not left partially configured. The action takes
           // only milliseconds.
+          interrupted = true;
         }
       }
     } catch (ExecutionException e) {

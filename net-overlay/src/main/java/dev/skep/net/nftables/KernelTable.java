@@ -93,9 +93,8 @@ public record KernelTable(
   /** Parses the output of {@code nft list} and returns the IPv4 tables by name. */
   public static Map<String, KernelTable> parse(String output) {
     Map<String, KernelTable> tables = new TreeMap<>();
-    KernelTable table =
-        new KernelTable(); // This initial table absorbs content that precedes the first IPv4 table,
-    // and is discarded.
+    // This initial table absorbs content that precedes the first IPv4 table, and is discarded.
+    KernelTable table = new KernelTable();
     List<String> block = new ArrayList<>();
     for (String line : output.split("\n")) {
       Matcher start = TABLE.matcher(line);

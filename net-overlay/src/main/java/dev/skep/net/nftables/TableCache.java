@@ -29,9 +29,8 @@ public final class TableCache {
     long current = currentGeneration();
     if (current == UNKNOWN || current != generation) {
       cached = nftables.table(name);
-      generation =
-          current; // This generation was read before the table, so a concurrent change causes
-      // another reload.
+      // This generation was read before the table, so a concurrent change causes another reload.
+      generation = current;
     }
     return cached;
   }
@@ -55,9 +54,9 @@ public final class TableCache {
     try {
       String ignored = nftables.run(edit.commands());
       if (generation != UNKNOWN) {
-        generation++; // Count only this transaction. If there was another one, the kernel's
-        // generation is higher
+        // Count only this transaction. If there was another one, the kernel's generation is higher
         // and the table is reread.
+        generation++;
       }
       cached = Optional.of(KernelTable.of(desired));
     } catch (NftablesException e) {

@@ -76,7 +76,7 @@ final class FwmarkRules {
                 LoadBalancerRules.backendSet(LoadBalancerRules.backends(overlay)))
             .with("mark-packets", markChain())
             .with("forward", LoadBalancerRules.forwardChain())
-            .with("postrouting", postroutingChain(overlay.loadBalancer()));
+            .with("postrouting", LoadBalancerRules.postroutingChain("meta mark != 0", overlay));
     return new LoadBalancerConfig(rules, services);
   }
 
@@ -119,19 +119,5 @@ final class FwmarkRules {
             "iifname \"%s\" meta mark set meta l4proto . th dport map @%s"
                 .formatted(LoadBalancerPlan.INGRESS_DEVICE, PUBLISHED),
             "meta l4proto { tcp, udp, sctp } meta mark set ip daddr map @" + ADDRESSES));
-  }
-
-  /**
-   * Builds the postrouting chain, which applies SNAT. Without it, tasks would reply directly to the
-   * client and bypass the load balancer.
-   */
-  private static Chain postroutingChain(Ipv4 loadBalancerAddress) {
-    return new Chain(
-        "type nat hook postrouting priority 100",
-        List.of(
-            "oifname \""
-                + LoadBalancerPlan.OVERLAY_DEVICE
-                + "\" meta mark != 0 snat to "
-                + loadBalancerAddress));
   }
 }

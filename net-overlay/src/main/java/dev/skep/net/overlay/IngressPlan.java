@@ -32,8 +32,8 @@ final class IngressPlan {
       NamespaceState node, Optional<List<Rule>> dockerUserRules, Collection<Segment> segments) {
     Optional<Segment> published = segments.stream().filter(Segment::hasPublishedPorts).findFirst();
     if (published.filter(segment -> isIngressDeviceMissing(segment, node)).isPresent()) {
-      return List
-          .of(); // The ingress device is still being created, or the bridge does not exist yet.
+      // The ingress device is still being created, or the bridge does not exist yet.
+      return List.of();
     }
     List<KernelOperation> operations = new ArrayList<>();
     published.ifPresent(segment ->

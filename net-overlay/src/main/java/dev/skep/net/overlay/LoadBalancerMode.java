@@ -10,19 +10,9 @@ import java.util.Optional;
  */
 public enum LoadBalancerMode {
   /** Uses IPVS, the kernel's load balancer, as Docker Swarm does. */
-  IPVS("IPVS") {
-    @Override
-    LoadBalancerConfig buildConfig(Overlay overlay, Optional<Segment> previous) {
-      return FwmarkRules.buildConfig(overlay);
-    }
-  },
+  IPVS("IPVS"),
   /** Uses only nftables rules, for kernels without IPVS. */
-  NFTABLES("nftables (this kernel does not support IPVS)") {
-    @Override
-    LoadBalancerConfig buildConfig(Overlay overlay, Optional<Segment> previous) {
-      return new LoadBalancerConfig(LoadBalancerRules.of(overlay, previous), Map.of());
-    }
-  };
+  NFTABLES("nftables (this kernel does not support IPVS)");
 
   private final String description;
 
@@ -40,5 +30,10 @@ public enum LoadBalancerMode {
    *
    * @param previous the previous state of the network, from which unchanged parts are reused
    */
-  abstract LoadBalancerConfig buildConfig(Overlay overlay, Optional<Segment> previous);
+  LoadBalancerConfig buildConfig(Overlay overlay, Optional<Segment> previous) {
+    return switch (this) {
+      case IPVS -> FwmarkRules.buildConfig(overlay);
+      case NFTABLES -> new LoadBalancerConfig(LoadBalancerRules.of(overlay, previous), Map.of());
+    };
+  }
 }

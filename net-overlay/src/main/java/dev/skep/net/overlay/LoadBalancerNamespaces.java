@@ -45,9 +45,8 @@ final class LoadBalancerNamespaces {
   }
 
   NetworkNamespace create(int vni) {
-    rules.remove(
-        vni); // The ruleset generation restarts in a new namespace, so the cached table must be
-    // dropped.
+    // The ruleset generation restarts in a new namespace, so the cached table must be dropped.
+    rules.remove(vni);
     return directory.create(Integer.toString(vni));
   }
 

@@ -52,25 +52,16 @@ final class LoadBalancerPlan {
    * thread. See Documentation/networking/ipvs-sysctl.rst in the kernel sources.
    */
   static final Map<String, String> SYSCTLS =
-      Map.of(
-          "net/ipv4/ip_forward",
-          "1",
-          "net/ipv4/conf/all/send_redirects",
-          "0",
-          "net/ipv4/conf/" + OVERLAY_DEVICE + "/send_redirects",
-          "0",
-          "net/ipv4/conf/all/rp_filter",
-          "0",
-          "net/ipv4/conf/" + OVERLAY_DEVICE + "/rp_filter",
-          "0",
-          "net/netfilter/nf_conntrack_tcp_timeout_time_wait",
-          "1",
-          "net/ipv4/vs/conntrack",
-          "1",
-          "net/ipv4/vs/expire_nodest_conn",
-          "1",
-          "net/ipv4/vs/run_estimation",
-          "0");
+      Map.ofEntries(
+          Map.entry("net/ipv4/ip_forward", "1"),
+          Map.entry("net/ipv4/conf/all/send_redirects", "0"),
+          Map.entry("net/ipv4/conf/" + OVERLAY_DEVICE + "/send_redirects", "0"),
+          Map.entry("net/ipv4/conf/all/rp_filter", "0"),
+          Map.entry("net/ipv4/conf/" + OVERLAY_DEVICE + "/rp_filter", "0"),
+          Map.entry("net/netfilter/nf_conntrack_tcp_timeout_time_wait", "1"),
+          Map.entry("net/ipv4/vs/conntrack", "1"),
+          Map.entry("net/ipv4/vs/expire_nodest_conn", "1"),
+          Map.entry("net/ipv4/vs/run_estimation", "0"));
 
   private final NamespaceState actualState;
   private final Optional<IpvsPlan> ipvsPlan;
@@ -98,10 +89,8 @@ final class LoadBalancerPlan {
     Optional<Link> device =
         actualState.link(OVERLAY_DEVICE).filter(link -> macAddress.equals(link.macAddress()));
     if (device.isEmpty()) {
-      return List.of(
-          new KernelOperation.RemoveLoadBalancer(
-              desired.vni())); // The next reconciliation pass detects the missing namespace and
-      // recreates it.
+      // The next reconciliation pass detects the missing namespace and recreates it.
+      return List.of(new KernelOperation.RemoveLoadBalancer(desired.vni()));
     }
     List<KernelOperation> operations = new ArrayList<>();
     List<NetlinkRequest> devices = new ArrayList<>();
@@ -194,11 +183,7 @@ final class LoadBalancerPlan {
   }
 
   private void addAddresses(List<NetlinkRequest> requests, Link device) {
-    Set<InterfaceAddress> addresses =
-        desired.loadBalancerAddresses().stream()
-            .map(address ->
-                new InterfaceAddress(device.index(), address.address(), address.prefix()))
-            .collect(Collectors.toSet());
+    Set<InterfaceAddress> addresses = desired.loadBalancerAddresses(device);
     List<InterfaceAddress> actual = actualState.addresses(device);
     actual.stream()
         .filter(address -> !addresses.contains(address))

@@ -89,7 +89,7 @@ final class LoadBalancerRules {
         .with(BACKENDS, backendSet(backends(overlay)))
         .with("prerouting", preroutingChain())
         .with("forward", forwardChain())
-        .with("postrouting", postroutingChain(overlay.loadBalancer()));
+        .with("postrouting", postroutingChain("ct status dnat", overlay));
   }
 
   private static String name(Service service) {
@@ -185,14 +185,14 @@ final class LoadBalancerRules {
   /**
    * Builds the postrouting chain, which applies SNAT. Without it, tasks would reply directly to the
    * client and bypass the load balancer.
+   *
+   * @param match the nft expression that selects load-balanced packets
    */
-  private static Chain postroutingChain(Ipv4 loadBalancerAddress) {
+  static Chain postroutingChain(String match, Overlay overlay) {
     return new Chain(
         "type nat hook postrouting priority 100",
         List.of(
-            "oifname \""
-                + LoadBalancerPlan.OVERLAY_DEVICE
-                + "\" ct status dnat snat to "
-                + loadBalancerAddress));
+            "oifname \"%s\" %s snat to %s"
+                .formatted(LoadBalancerPlan.OVERLAY_DEVICE, match, overlay.loadBalancer())));
   }
 }

@@ -112,8 +112,8 @@ record NodePlan(NamespaceState node, Set<Integer> loadBalancerVnis) {
     Optional<Link> tunnel = node.link(DeviceNames.tunnel(desired.vni()));
     Map<Ipv4, InetAddress> remotes = desired.remoteHosts();
     if (tunnel.isEmpty() || remotes.isEmpty()) {
-      return List
-          .of(); // Without remote endpoints, the VXLAN device is deleted along with its entries.
+      // Without remote endpoints, the VXLAN device is deleted along with its entries.
+      return List.of();
     }
     Set<MacAddress> remainingMacs =
         remotes.keySet().stream().map(MacAddress::of).collect(Collectors.toSet());

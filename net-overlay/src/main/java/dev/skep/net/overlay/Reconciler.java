@@ -126,11 +126,9 @@ final class Reconciler {
                     }
                   }));
     } catch (RuntimeException e) {
-      report.recordFailure(
-          segment,
-          e); // This can happen when the process runs out of file descriptors. Continue with the
-      // other
+      // This can happen when the process runs out of file descriptors. Continue with the other
       // networks.
+      report.recordFailure(segment, e);
     }
   }
 

@@ -6,6 +6,7 @@ import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Endpoint;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
 import dev.skep.net.netlink.Link;
 import dev.skep.net.nftables.Table;
 import java.net.InetAddress;
@@ -27,9 +28,6 @@ import java.util.stream.Stream;
  */
 record Segment(
     Overlay overlay, Link.Tunnel tunnel, int mtu, LoadBalancerConfig loadBalancerConfig) {
-  /** An address of the load balancer and its prefix length. */
-  record Address(Ipv4 address, int prefix) {}
-
   static Segment of(Overlay overlay, Link.Tunnel tunnel, int mtu, LoadBalancerMode mode) {
     return new Segment(overlay, tunnel, mtu, mode.buildConfig(overlay, Optional.empty()));
   }
@@ -95,7 +93,7 @@ record Segment(
    * Returns the addresses to assign to the load balancer: its own address and the services' virtual
    * IPs.
    */
-  Set<Address> loadBalancerAddresses() {
+  Set<InterfaceAddress> loadBalancerAddresses(Link device) {
     int prefix =
         overlay.subnets().stream()
             .map(Network.Subnet::range)
@@ -103,12 +101,12 @@ record Segment(
             .mapToInt(Cidr::prefix)
             .findFirst()
             .orElse(Integer.SIZE);
-    Stream<Address> virtualIps =
+    Stream<InterfaceAddress> virtualIps =
         overlay.services().stream()
             .flatMap(service -> Stream.ofNullable(service.address()))
-            .map(address -> new Address(address, Integer.SIZE));
-    return Stream.concat(Stream.of(new Address(overlay.loadBalancer(), prefix)), virtualIps)
-        .collect(Collectors.toSet());
+            .map(address -> new InterfaceAddress(device.index(), address, Integer.SIZE));
+    InterfaceAddress own = new InterfaceAddress(device.index(), overlay.loadBalancer(), prefix);
+    return Stream.concat(Stream.of(own), virtualIps).collect(Collectors.toSet());
   }
 
   /** Returns whether any service on this network publishes a port on the node's addresses. */

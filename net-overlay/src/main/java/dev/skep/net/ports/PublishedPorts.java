@@ -69,9 +69,8 @@ public final class PublishedPorts implements DataPlane {
   @Override
   public synchronized CompletionStage<Drift> reconcile(NodeNetworks desired) {
     if (closed) {
-      return kernel.reconcile(
-          desired); // The closed data plane rejects the call. Ports bound now would never be
-      // released.
+      // The closed data plane rejects the call. Ports bound now would never be released.
+      return kernel.reconcile(desired);
     }
     Set<Node.Port> ports =
         desired.overlays().stream()

@@ -51,7 +51,6 @@ final class DnsServerMain {
         new DnsServer(
             new DnsServer.Settings(
                 53,
-                DnsSockets.CURRENT_NAMESPACE,
                 client -> List.of(upstream.address()),
                 Duration.ofSeconds(1),
                 RandomGenerator.getDefault()));

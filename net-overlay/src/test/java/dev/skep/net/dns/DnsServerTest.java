@@ -103,11 +103,7 @@ class DnsServerTest {
     return closeAfterTest(
         new DnsServer(
             new DnsServer.Settings(
-                PORT,
-                DnsSockets.CURRENT_NAMESPACE,
-                client -> List.of(upstreams),
-                Duration.ofSeconds(1),
-                new Random(1))));
+                PORT, client -> List.of(upstreams), Duration.ofSeconds(1), new Random(1))));
   }
 
   private DnsServer server(InetSocketAddress... upstreams) throws IOException {
