@@ -27,7 +27,6 @@ import dev.skep.server.cluster.membership.NodeLifecycle;
 import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.store.ClusterAccess;
-import dev.skep.server.cluster.store.StoreAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddressResolver;
@@ -75,7 +74,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private final Store store = new InMemoryStore(SELF, clock, thread);
   private final EnvelopeCipher envelope =
       new EnvelopeCipher(ClusterKey.generate(RandomGenerator.getDefault()), RANDOM);
-  private final ClusterAccess access = new StoreAccess(store, envelope, clock, RANDOM);
+  private final ClusterAccess access = new ClusterAccess(store, envelope, clock, RANDOM);
   private final ControllerDriver driver;
   private final NodeTunnels tunnels;
   private final String selfHostname;

@@ -239,14 +239,14 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   /** Returns the version of an assignment that should be sent to the node now. */
-  AssignedTask effectiveAssignment(ClusterState state, AssignedTask task) {
-    return drainTracker.effectiveAssignment(state, task, InitialMessages.lease(state));
+  private AssignedTask effectiveAssignment(ClusterState state, AssignedTask task) {
+    return drainTracker.effectiveAssignment(state, task, state.settings().lease());
   }
 
   private void sendMarked() {
     try {
       drainTracker.release(store.state()::task).forEach((task, node) -> sessions.mark(node, task));
-      if (sessions.sendMarked(store::state, decryptPayload)) {
+      if (sessions.sendMarked(store::state)) {
         sendTask.request();
       }
     } catch (RuntimeException e) {
@@ -260,7 +260,7 @@ public final class Dispatcher implements AutoCloseable {
   private void check() {
     try {
       ClusterState state = store.state();
-      Duration lease = InitialMessages.lease(state);
+      Duration lease = state.settings().lease();
       connections.forEach(connection -> connection.closeIfTimedOut(lease));
       if (isLeader) {
         sendTask.request();
@@ -331,11 +331,9 @@ public final class Dispatcher implements AutoCloseable {
     Id node = hello.node();
     sessions.open(connection).ifPresent(previous -> previous.close(SessionCloseCode.REPLACED));
     observed.onSessionOpened(
-        node,
-        connection.channel().remoteAddress(),
-        hello.description(),
-        InitialMessages.lease(state));
-    connection.open();
+        node, connection.channel().remoteAddress(), hello.description(), state.settings().lease());
+    connection.open(
+        new NodeSession(connection.channel(), this::effectiveAssignment, decryptPayload));
     connection.channel().send(InitialMessages.welcome(state));
     sessions.mark(connection);
     sendTask.request();
@@ -344,7 +342,7 @@ public final class Dispatcher implements AutoCloseable {
 
   void onHeartbeat(Id node, Heartbeat heartbeat) {
     if (isLeader) {
-      if (observed.recordHeartbeat(node, heartbeat, InitialMessages.lease(store.state()))) {
+      if (observed.recordHeartbeat(node, heartbeat, store.state().settings().lease())) {
         sendTask.request();
       }
       observeTask.request();

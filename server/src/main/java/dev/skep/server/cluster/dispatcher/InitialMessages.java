@@ -7,14 +7,12 @@ import dev.skep.api.store.Leadership;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.agent.SessionMessage.Redirect;
 import dev.skep.api.wire.agent.SessionMessage.Welcome;
-import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Pure functions that build the messages a manager sends to a node before any assignments. */
-final class InitialMessages {
+public final class InitialMessages {
   private InitialMessages() {}
 
   static Welcome welcome(ClusterState state) {
@@ -23,28 +21,20 @@ final class InitialMessages {
   }
 
   static Redirect redirect(ClusterState state, Leadership.View view) {
-    String leader =
-        view.leader()
-            .flatMap(state::node)
-            .flatMap(node -> Optional.ofNullable(node.manager()))
-            .map(Node.Manager::apiAddress)
-            .orElse("");
-    return new Redirect(leader, managers(state));
+    return new Redirect(leaderAddress(state, view).orElse(""), managers(state));
   }
 
-  /** Returns how long a node is considered alive after a heartbeat. */
-  static Duration lease(ClusterState state) {
-    return state.settings().lease();
+  /** Returns the leader's session address, or empty if no leader is known. */
+  public static Optional<String> leaderAddress(ClusterState state, Leadership.View view) {
+    return address(view.leader().flatMap(state::node));
   }
 
   /** Returns the managers' session addresses, sorted by node ID. */
-  static List<ManagerAddress> managers(ClusterState state) {
-    return state
-        .nodes()
+  public static List<ManagerAddress> managers(ClusterState state) {
+    return state.nodesById().stream()
         .flatMap(node ->
             Stream.ofNullable(node.manager())
                 .map(manager -> new ManagerAddress(node.id(), manager.apiAddress())))
-        .sorted(Comparator.comparing(ManagerAddress::node))
         .toList();
   }
 
@@ -54,7 +44,6 @@ final class InitialMessages {
   }
 
   private static Optional<String> address(Optional<Node> node) {
-    return node.flatMap(found -> Optional.ofNullable(found.manager()))
-        .map(Node.Manager::apiAddress);
+    return node.map(Node::manager).map(Node.Manager::apiAddress);
   }
 }

@@ -8,7 +8,6 @@ import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.Payload;
-import dev.skep.controllers.network.ClusterNetworks;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -56,16 +55,20 @@ final class NodeSession {
   private boolean fullSyncPending = true;
   private final NetworkFeed networks;
   private final BiFunction<ClusterState, AssignedTask, AssignedTask> assignmentMapper;
+  private final Function<PayloadVersion, Bytes> decryptPayload;
 
   /**
    * @param assignmentMapper maps an assignment to the version that should be sent to the node in
    *     the given state
+   * @param decryptPayload decrypts the content of secrets and configs
    */
   NodeSession(
       SessionChannel channel,
-      BiFunction<ClusterState, AssignedTask, AssignedTask> assignmentMapper) {
+      BiFunction<ClusterState, AssignedTask, AssignedTask> assignmentMapper,
+      Function<PayloadVersion, Bytes> decryptPayload) {
     this.channel = channel;
     this.assignmentMapper = assignmentMapper;
+    this.decryptPayload = decryptPayload;
     this.networks = new NetworkFeed(channel);
   }
 
@@ -73,13 +76,9 @@ final class NodeSession {
     return channel.peer().node();
   }
 
-  SessionChannel channel() {
-    return channel;
-  }
-
-  /** Returns whether the node has cluster networks and therefore needs their updates. */
-  boolean hasNetworks() {
-    return networks.mayHaveNetworks();
+  /** Returns the feed that sends the node's networks. */
+  NetworkFeed networks() {
+    return networks;
   }
 
   /** Records that a task on this node was created, updated or deleted. */
@@ -117,61 +116,44 @@ final class NodeSession {
   }
 
   /**
-   * Sends pending network changes until the channel is full. Networks are sent before tasks because
-   * the containers depend on them.
-   *
-   * @param changedRevision the revision of the last network change
-   * @param snapshot supplies the networks at that revision or a later one
-   * @return whether any changes remain to be sent
-   */
-  boolean sendNetworks(long changedRevision, Supplier<ClusterNetworks> snapshot) {
-    return networks.send(changedRevision, snapshot);
-  }
-
-  /**
    * Sends pending task changes until the channel is full.
    *
    * @param state supplies a state that includes every change marked before this call
    * @return whether any changes remain to be sent
    */
-  boolean send(Supplier<ClusterState> state, Function<PayloadVersion, Bytes> decryptPayload) {
+  boolean send(Supplier<ClusterState> state) {
     if (channel.isFull()) {
       return true;
     }
     if (takeFullSync()) {
       ClusterState current = state.get();
-      sendTasks(current, decryptPayload, true, AssignmentView.all(current, node()), List.of());
+      sendTasks(current, true, AssignmentView.all(current, node()), List.of());
     }
     while (!channel.isFull()) {
       List<Id> batch = takeChanged();
       if (batch.isEmpty()) {
         return false;
       }
-      sendChanges(state.get(), decryptPayload, batch);
+      sendChanges(state.get(), batch);
     }
     return true;
   }
 
-  private void sendChanges(
-      ClusterState state, Function<PayloadVersion, Bytes> decryptPayload, List<Id> batch) {
+  private void sendChanges(ClusterState state, List<Id> batch) {
     List<AssignedTask> put = new ArrayList<>();
     List<Id> removed = new ArrayList<>();
     for (Id task : batch) {
       AssignmentView.assigned(state, node(), task)
           .ifPresentOrElse(put::add, () -> removed.add(task));
     }
-    sendTasks(state, decryptPayload, false, put, removed);
+    sendTasks(state, false, put, removed);
   }
 
   private void sendTasks(
-      ClusterState state,
-      Function<PayloadVersion, Bytes> decryptPayload,
-      boolean complete,
-      List<AssignedTask> tasks,
-      List<Id> removed) {
+      ClusterState state, boolean complete, List<AssignedTask> tasks, List<Id> removed) {
     List<AssignedTask> put =
         tasks.stream().map(task -> assignmentMapper.apply(state, task)).toList();
-    List<List<Payload>> payloadChunks = payloadChunks(state, decryptPayload, put);
+    List<List<Payload>> payloadChunks = payloadChunks(state, put);
     send(complete, put, removed, payloadChunks.isEmpty() ? List.of() : payloadChunks.getFirst());
     // The node waits for missing secrets and configs, so they can be sent in later messages.
     payloadChunks.stream().skip(1).forEach(chunk -> send(false, List.of(), List.of(), chunk));
@@ -181,8 +163,7 @@ final class NodeSession {
    * Returns the secret and config content that the tasks reference and that has not been sent in
    * this session yet, split into chunks of limited size.
    */
-  private List<List<Payload>> payloadChunks(
-      ClusterState state, Function<PayloadVersion, Bytes> decryptPayload, List<AssignedTask> put) {
+  private List<List<Payload>> payloadChunks(ClusterState state, List<AssignedTask> put) {
     List<List<Payload>> payloadChunks = new ArrayList<>();
     int bytes = MAX_PAYLOAD_BYTES;
     for (AssignedTask task : put) {
@@ -190,7 +171,7 @@ final class NodeSession {
         continue;
       }
       for (PayloadVersion version : AssignmentView.payloads(state, task).values()) {
-        Optional<Payload> payload = loadIfUnsent(version, decryptPayload);
+        Optional<Payload> payload = loadIfUnsent(version);
         if (payload.isPresent()) {
           if (bytes >= MAX_PAYLOAD_BYTES) {
             payloadChunks.add(new ArrayList<>());
@@ -204,8 +185,7 @@ final class NodeSession {
     return payloadChunks;
   }
 
-  private Optional<Payload> loadIfUnsent(
-      PayloadVersion version, Function<PayloadVersion, Bytes> decryptPayload) {
+  private Optional<Payload> loadIfUnsent(PayloadVersion version) {
     if (!sentDigests.add(version.digest())) {
       return Optional.empty();
     }

@@ -55,8 +55,8 @@ public final class SessionConnection {
     return session;
   }
 
-  void open() {
-    session = Optional.of(new NodeSession(channel, dispatcher::effectiveAssignment));
+  void open(NodeSession opened) {
+    session = Optional.of(opened);
   }
 
   /** Handles an incoming message. Called in order on the connection's thread. */
@@ -97,11 +97,6 @@ public final class SessionConnection {
   /** Handles the loss of the connection. */
   public void onClosed() {
     execute(() -> dispatcher.onClosed(this));
-  }
-
-  /** Closes the connection because the node sent data that is not a valid message. */
-  public void onMalformedMessage() {
-    close(SessionCloseCode.MALFORMED);
   }
 
   void close(SessionCloseCode reason) {

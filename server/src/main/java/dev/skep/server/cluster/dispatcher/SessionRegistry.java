@@ -1,10 +1,8 @@
 package dev.skep.server.cluster.dispatcher;
 
-import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Revision;
-import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.wire.agent.SessionMessage;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -14,7 +12,6 @@ import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -63,7 +60,7 @@ final class SessionRegistry {
   boolean hasNetworks(Id node) {
     return find(node)
         .flatMap(SessionConnection::session)
-        .map(NodeSession::hasNetworks)
+        .map(session -> session.networks().mayHaveNetworks())
         .orElse(true);
   }
 
@@ -102,12 +99,10 @@ final class SessionRegistry {
    */
   void markAll(Revision latest) {
     networks.markChanged(latest);
-    sessions
-        .values()
-        .forEach(connection -> {
-          connection.session().ifPresent(NodeSession::markFullSync);
-          marked.add(connection);
-        });
+    for (SessionConnection connection : sessions.values()) {
+      connection.session().ifPresent(NodeSession::markFullSync);
+      marked.add(connection);
+    }
   }
 
   /** Sends a message to all nodes. */
@@ -121,7 +116,7 @@ final class SessionRegistry {
    * @param state supplies a state that includes every change marked before this call
    * @return whether any updates remain to be sent
    */
-  boolean sendMarked(Supplier<ClusterState> state, Function<PayloadVersion, Bytes> decryptPayload) {
+  boolean sendMarked(Supplier<ClusterState> state) {
     List<SessionConnection> batch = List.copyOf(marked);
     batch.forEach(marked::remove);
     boolean anyPending = sendNetworks(batch, state);
@@ -131,8 +126,7 @@ final class SessionRegistry {
       SessionConnection connection = sendQueue.removeFirst();
       // A node that is not reading receives nothing, so it does not count toward the limit.
       served += connection.channel().isFull() ? 0 : 1;
-      boolean pending =
-          connection.session().map(session -> session.send(state, decryptPayload)).orElse(false);
+      boolean pending = connection.session().map(session -> session.send(state)).orElse(false);
       connection.recordSendResult(pending);
       if (pending) {
         marked.add(connection);
@@ -161,7 +155,7 @@ final class SessionRegistry {
       boolean pending =
           connection
               .session()
-              .map(session -> session.sendNetworks(changed, () -> networks.networks(state)))
+              .map(session -> session.networks().send(changed, () -> networks.networks(state)))
               .orElse(false);
       if (pending) {
         marked.add(connection);

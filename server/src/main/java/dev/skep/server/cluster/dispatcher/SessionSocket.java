@@ -45,10 +45,10 @@ public record SessionSocket(NodeIdentity peer, ServerWebSocket socket) implement
       try {
         reader.read(bytes.getBytes()).ifPresent(connection::onMessage);
       } catch (IllegalArgumentException e) {
-        connection.onMalformedMessage();
+        connection.close(SessionCloseCode.MALFORMED);
       }
     });
-    socket.textMessageHandler(text -> connection.onMalformedMessage());
+    socket.textMessageHandler(text -> connection.close(SessionCloseCode.MALFORMED));
     socket.closeHandler(end -> connection.onClosed());
     socket.exceptionHandler(failure -> connection.onClosed());
   }

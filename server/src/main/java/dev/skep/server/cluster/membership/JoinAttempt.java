@@ -10,7 +10,7 @@ import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.pki.SigningRequest;
 import java.security.KeyPair;
 import java.security.PublicKey;
-import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -42,16 +42,9 @@ public record JoinAttempt(JoinRequest request, String keyPem, String signingRequ
     Id node = SigningRequest.nodeId(key);
     ClusterCa throwawayCa = ClusterCa.create(now, random);
     NodeIdentity identity = new NodeIdentity(node, node, Node.Role.MANAGER);
-    try {
-      return Credentials.of(
-          Pem.privateKey(keyPem),
-          throwawayCa.issueCertificate(
-              key, identity, List.of(), now, ClusterCa.MIN_VALIDITY, random),
-          throwawayCa.root());
-    } catch (CertificateException e) {
-      throw new IllegalStateException(
-          "a newly issued certificate failed validation against its own CA", e);
-    }
+    X509Certificate certificate =
+        throwawayCa.issueCertificate(key, identity, List.of(), now, ClusterCa.MIN_VALIDITY, random);
+    return new Credentials(Pem.privateKey(keyPem), certificate, throwawayCa.root(), identity);
   }
 
   /** Returns a description that omits the token and the key. */

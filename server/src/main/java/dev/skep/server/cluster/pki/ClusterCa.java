@@ -104,12 +104,8 @@ public record ClusterCa(X509Certificate root, PrivateKey key) {
       RandomGenerator random) {
     X500Principal subject =
         new X500Principal(
-            "CN="
-                + identity.node()
-                + ",OU="
-                + identity.organizationalUnit()
-                + ",O="
-                + identity.cluster());
+            "CN=%s,OU=%s,O=%s"
+                .formatted(identity.node(), identity.organizationalUnit(), identity.cluster()));
     Duration effectiveValidity = validity.compareTo(MIN_VALIDITY) < 0 ? MIN_VALIDITY : validity;
     try {
       X509v3CertificateBuilder builder =

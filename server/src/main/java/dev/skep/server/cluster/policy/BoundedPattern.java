@@ -57,9 +57,7 @@ record BoundedPattern(Pattern pattern) implements RegularExpression {
   @Override
   public boolean matches(String value) {
     try {
-      return pattern
-          .matcher(new CountingCharSequence(value, 0, value.length(), CHAR_READS.get()))
-          .find();
+      return pattern.matcher(new CountingCharSequence(value, CHAR_READS.get())).find();
     } catch (StackOverflowError e) {
       // The regex engine recurses on each iteration of some loops. The overflow affects only this
       // match.
@@ -70,14 +68,10 @@ record BoundedPattern(Pattern pattern) implements RegularExpression {
   /** A character sequence that counts how often it is read. */
   private final class CountingCharSequence implements CharSequence {
     private final String text;
-    private final int start;
-    private final int end;
     private final int[] reads;
 
-    CountingCharSequence(String text, int start, int end, int[] reads) {
+    CountingCharSequence(String text, int[] reads) {
       this.text = text;
-      this.start = start;
-      this.end = end;
       this.reads = reads;
     }
 
@@ -86,22 +80,22 @@ record BoundedPattern(Pattern pattern) implements RegularExpression {
       if (++reads[0] > MAX_CHAR_READS) {
         throw new MatchLimitExceededException(pattern);
       }
-      return text.charAt(start + index);
+      return text.charAt(index);
     }
 
     @Override
     public int length() {
-      return end - start;
+      return text.length();
     }
 
     @Override
     public CharSequence subSequence(int from, int to) {
-      return new CountingCharSequence(text, start + from, start + to, reads);
+      return new CountingCharSequence(text.substring(from, to), reads);
     }
 
     @Override
     public String toString() {
-      return text.substring(start, end);
+      return text;
     }
   }
 }

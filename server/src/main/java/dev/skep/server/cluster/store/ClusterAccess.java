@@ -1,21 +1,52 @@
 package dev.skep.server.cluster.store;
 
+import dev.skep.admission.payload.PayloadAdmission;
+import dev.skep.admission.policy.PolicyReview;
 import dev.skep.admission.policy.SchemaValidator;
 import dev.skep.api.Bytes;
+import dev.skep.api.model.Blob;
 import dev.skep.api.store.Store;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.value.SealedValue;
+import dev.skep.server.cluster.pki.EnvelopeCipher;
+import dev.skep.server.cluster.policy.PolicySchemas;
+import java.time.InstantSource;
 import java.util.concurrent.CompletionStage;
+import java.util.random.RandomGenerator;
 
 /**
- * The operations that a manager's API layers perform on the cluster. All methods are thread-safe
- * and non-blocking.
+ * The operations that a manager performs on the cluster. All methods are thread-safe and
+ * non-blocking.
  */
-public interface ClusterAccess {
+public final class ClusterAccess {
+  private final Store store;
+  private final EnvelopeCipher cipher;
+  private final InstantSource clock;
+  private final RandomGenerator random;
+  private final SchemaValidator schemaValidator = new PolicySchemas();
+
+  /**
+   * @param store this manager's store
+   * @param cipher the cipher for the cluster key
+   * @param clock the source of request timestamps
+   * @param random a thread-safe generator for IDs and retry jitter
+   */
+  public ClusterAccess(
+      Store store, EnvelopeCipher cipher, InstantSource clock, RandomGenerator random) {
+    this.store = store;
+    this.cipher = cipher;
+    this.clock = clock;
+    this.random = random;
+  }
+
   /**
    * Returns the cluster store. Use {@link Store#state()} for a read that may be stale, {@link
    * Store#latest()} for an up-to-date read, and {@link Store#watch} to receive changes.
    */
-  Store store();
+  public Store store() {
+    return store;
+  }
 
   /**
    * Runs an admission function against the latest state and commits the result as one transaction.
@@ -32,13 +63,20 @@ public interface ClusterAccess {
    *     Conflict}, {@code NotLeader}, {@code NoQuorum} or {@code OutcomeUnknown} when the retries
    *     are exhausted
    */
-  CompletionStage<SubmitResult> submit(String actor, AdmissionFunction admission);
+  public CompletionStage<SubmitResult> submit(String actor, AdmissionFunction admission) {
+    AdmissionFunction reviewed =
+        (state, request) ->
+            PolicyReview.of(state, admission.evaluate(state, request), schemaValidator);
+    return new Submission(store, clock, random, actor, reviewed).start();
+  }
 
   /**
    * Returns the validator that checks services against the cluster's policies. {@link #submit}
    * applies it automatically.
    */
-  SchemaValidator schemaValidator();
+  public SchemaValidator schemaValidator() {
+    return schemaValidator;
+  }
 
   /**
    * Encrypts content with the cluster key and stores it as an unreferenced blob. The caller should
@@ -49,13 +87,24 @@ public interface ClusterAccess {
    * @return the version to store in a secret or config, consisting of the keyed digest, the blob ID
    *     and the size; fails in the same cases as {@link #submit}
    */
-  CompletionStage<PayloadVersion> stage(String actor, Bytes content);
+  public CompletionStage<PayloadVersion> stage(String actor, Bytes content) {
+    SealedValue encrypted = cipher.encrypt(content);
+    String digest = cipher.digest(content);
+    return submit(actor, (state, request) -> PayloadAdmission.stageBlob(request, encrypted))
+        .thenApply(result ->
+            new PayloadVersion(
+                digest,
+                PayloadAdmission.blobId(result.admitted().transaction().id()),
+                content.length()));
+  }
 
   /**
    * Returns the keyed digest that {@link #stage} would assign to the content, so that a diff can be
    * computed without writing anything. Within a cluster, equal content always has the same digest.
    */
-  String digest(Bytes content);
+  public String digest(Bytes content) {
+    return cipher.digest(content);
+  }
 
   /**
    * Returns the decrypted content of a staged version.
@@ -63,5 +112,15 @@ public interface ClusterAccess {
    * @throws IllegalStateException if the blob no longer exists or was encrypted with a key that
    *     this manager does not have; the message includes the digest but never the content
    */
-  Bytes decrypt(PayloadVersion version);
+  public Bytes decrypt(PayloadVersion version) {
+    Blob blob =
+        store
+            .state()
+            .resource(Kind.BLOB, version.blob())
+            .map(Blob.class::cast)
+            .orElseThrow(() ->
+                new IllegalStateException(
+                    "the content of version " + version.digest() + " no longer exists"));
+    return cipher.decrypt(blob.content());
+  }
 }

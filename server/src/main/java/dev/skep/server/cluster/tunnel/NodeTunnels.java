@@ -124,10 +124,11 @@ public final class NodeTunnels implements AutoCloseable {
   private CompletionStage<PendingTunnel> open(
       Id node, Function<String, TunnelRequest> requestFactory) {
     if (channels.size() + pendingRequests.size() >= MAX_TUNNELS) {
-      return failed(
-          ("too many open tunnels to other nodes (%d): close some connections, or use another"
-                  + " manager")
-              .formatted(MAX_TUNNELS));
+      return CompletableFuture.failedStage(
+          new UnreachableException(
+              ("too many open tunnels to other nodes (%d): close some connections, or use another"
+                      + " manager")
+                  .formatted(MAX_TUNNELS)));
     }
     byte[] tokenBytes = new byte[TOKEN_BYTES];
     random.nextBytes(tokenBytes);
@@ -140,10 +141,6 @@ public final class NodeTunnels implements AutoCloseable {
       fail(token, "the cluster has no leader: try again in a few seconds");
     }
     return tunnel;
-  }
-
-  private static <T> CompletionStage<T> failed(String message) {
-    return CompletableFuture.failedStage(new UnreachableException(message));
   }
 
   private void fail(String token, String message) {

@@ -149,18 +149,18 @@ class DispatcherTest {
             .toList();
     for (FakeChannel channel : channels) {
       SessionConnection connection = dispatcher.onConnected(channel);
-      connection.open();
+      connection.open(new NodeSession(channel, (state, task) -> task, this::open));
       sessions.open(connection);
       sessions.mark(connection);
     }
-    assertThat(sessions.sendMarked(store::state, this::open)).isTrue();
+    assertThat(sessions.sendMarked(store::state)).isTrue();
     assertThat(channels)
         .filteredOn(candidate -> candidate.sent(Assignments.class).isEmpty())
         .hasSize(1);
 
     // A node that was already served must not be served again before the remaining one.
     sessions.markAll(store.state().revision());
-    sessions.sendMarked(store::state, this::open);
+    sessions.sendMarked(store::state);
     assertThat(channels).noneMatch(candidate -> candidate.sent(Assignments.class).isEmpty());
   }
 

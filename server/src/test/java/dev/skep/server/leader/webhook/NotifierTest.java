@@ -20,7 +20,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
-import dev.skep.server.cluster.store.StoreAccess;
+import dev.skep.server.cluster.store.ClusterAccess;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -51,8 +51,8 @@ class NotifierTest {
   private final SecureRandom random = new SecureRandom();
   private final Store store =
       new InMemoryStore(Samples.id("n"), InstantSource.system(), Runnable::run);
-  private final StoreAccess access =
-      new StoreAccess(
+  private final ClusterAccess access =
+      new ClusterAccess(
           store,
           new EnvelopeCipher(ClusterKey.generate(random), random),
           InstantSource.system(),

@@ -26,6 +26,10 @@ record AdvertiseAddressSelector(List<Interface> interfaces) {
   private static final Pattern INTERNAL =
       Pattern.compile("docker0|docker_gwbridge|br-.*|veth.*|skep.*|vx-.*");
 
+  private static final String INVALID_ADVERTISE_ADDRESS =
+      "advertise address must be a non-zero IP address or network interface (with optional port"
+          + " number)";
+
   AdvertiseAddressSelector {
     interfaces = List.copyOf(interfaces);
   }
@@ -80,9 +84,7 @@ record AdvertiseAddressSelector(List<Interface> interfaces) {
     }
     InetAddress resolved = resolve(parsed.host());
     if (resolved.isAnyLocalAddress()) {
-      throw invalidAddress(
-          "advertise address must be a non-zero IP address or network interface (with optional port"
-              + " number)");
+      throw invalidAddress(INVALID_ADVERTISE_ADDRESS);
     }
     return parsed;
   }
@@ -158,22 +160,11 @@ record AdvertiseAddressSelector(List<Interface> interfaces) {
   private static LifecycleException ambiguous(Candidate first, Candidate second) {
     String location =
         first.name().equals(second.name())
-            ? "interface "
-                + first.name()
-                + " ("
-                + text(first.address())
-                + " and "
-                + text(second.address())
-                + ")"
-            : "different interfaces ("
-                + text(first.address())
-                + " on "
-                + first.name()
-                + " and "
-                + text(second.address())
-                + " on "
-                + second.name()
-                + ")";
+            ? "interface %s (%s and %s)"
+                .formatted(first.name(), text(first.address()), text(second.address()))
+            : "different interfaces (%s on %s and %s on %s)"
+                .formatted(
+                    text(first.address()), first.name(), text(second.address()), second.name());
     return addressRequired(
         "could not choose an IP address to advertise since this system has multiple addresses on "
             + location);
@@ -191,15 +182,9 @@ record AdvertiseAddressSelector(List<Interface> interfaces) {
     if (preferred.size() > 1) {
       String family = ipv4.isEmpty() ? "IPv6" : "IPv4";
       throw invalidAddress(
-          "interface "
-              + networkInterface.name()
-              + " has more than one "
-              + family
-              + " address ("
-              + text(preferred.get(0))
-              + " and "
-              + text(preferred.get(1))
-              + ")");
+          "interface %s has more than one %s address (%s and %s)"
+              .formatted(
+                  networkInterface.name(), family, text(preferred.get(0)), text(preferred.get(1))));
     }
     return preferred.getFirst();
   }
@@ -237,8 +222,7 @@ record AdvertiseAddressSelector(List<Interface> interfaces) {
               + host
               + " cannot be resolved: use an IP address, a network interface or a name that all"
               + " nodes can resolve",
-          "advertise address must be a non-zero IP address or network interface (with optional port"
-              + " number)");
+          INVALID_ADVERTISE_ADDRESS);
     }
   }
 

@@ -24,7 +24,6 @@ import dev.skep.server.cluster.pki.SwarmJoinToken;
 import java.io.IOException;
 import java.security.KeyPair;
 import java.security.SecureRandom;
-import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
@@ -70,16 +69,11 @@ public record ClusterBootstrap(NodeEnvironment environment, MemberFiles files) {
             now,
             request.spec().certificateExpiry(),
             random);
-    try {
-      files.create(
-          record.withManagers(List.of(new ManagerAddress(node, record.apiAddress()))),
-          Credentials.of(pair.getPrivate(), certificate, ca.root()),
-          key,
-          bootstrapRecord);
-    } catch (CertificateException e) {
-      throw new IllegalStateException(
-          "a newly issued certificate failed validation against its own CA", e);
-    }
+    files.create(
+        record.withManagers(List.of(new ManagerAddress(node, record.apiAddress()))),
+        new Credentials(pair.getPrivate(), certificate, ca.root(), identity),
+        key,
+        bootstrapRecord);
     return node;
   }
 

@@ -11,7 +11,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Leadership;
-import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
+import dev.skep.server.cluster.dispatcher.InitialMessages;
 import dev.skep.server.cluster.membership.Await;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.LifecycleException.Reason;
@@ -22,10 +22,10 @@ import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.pki.SigningRequest;
 import dev.skep.server.cluster.pki.SwarmJoinToken;
-import dev.skep.server.cluster.store.StoreAccess;
+import dev.skep.server.cluster.store.AdmissionFunction;
+import dev.skep.server.cluster.store.ClusterAccess;
 import java.security.cert.X509Certificate;
 import java.time.InstantSource;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -47,7 +47,7 @@ public final class EnrollmentService {
   private static final String ACTOR = "enrollment";
   private static final Logger LOG = LoggerFactory.getLogger(EnrollmentService.class);
 
-  private final StoreAccess access;
+  private final ClusterAccess access;
   private final ClusterKey clusterKey;
   private final EnvelopeCipher cipher;
   private final Function<Id, CompletionStage<Void>> addRaftMember;
@@ -61,7 +61,7 @@ public final class EnrollmentService {
    * @param random a cryptographically strong random number generator
    */
   public EnrollmentService(
-      StoreAccess access,
+      ClusterAccess access,
       ClusterKey clusterKey,
       EnvelopeCipher cipher,
       Function<Id, CompletionStage<Void>> addRaftMember,
@@ -101,10 +101,7 @@ public final class EnrollmentService {
         }
         checkAddresses(newNode);
       }
-      Await.on(
-          access.submit(
-              ACTOR,
-              (state, admissionRequest) -> NodeAdmission.admit(state, admissionRequest, newNode)));
+      submit((state, admissionRequest) -> NodeAdmission.admit(state, admissionRequest, newNode));
     }
     return issueCertificate(node, key, request.address());
   }
@@ -141,21 +138,15 @@ public final class EnrollmentService {
               node.availability(),
               node.description(),
               Optional.of(request.manager())));
-      Await.on(
-          access.submit(
-              ACTOR,
-              (state, admissionRequest) ->
-                  ManagerAdmission.registerAddresses(
-                      state, admissionRequest, node.id(), request.manager())));
+      submit((state, admissionRequest) ->
+          ManagerAdmission.registerAddresses(
+              state, admissionRequest, node.id(), request.manager()));
     } catch (LifecycleException e) {
       if (e.reason() == Reason.BAD_ADDRESS) {
         String reason = String.valueOf(e.getMessage());
         LOG.atWarn().addKeyValue("node", node.id()).log("cannot promote the node: {}", reason);
-        Await.on(
-            access.submit(
-                ACTOR,
-                (state, admissionRequest) ->
-                    ManagerAdmission.rejectPromotion(state, admissionRequest, node.id(), reason)));
+        submit((state, admissionRequest) ->
+            ManagerAdmission.rejectPromotion(state, admissionRequest, node.id(), reason));
       }
       throw e;
     }
@@ -185,6 +176,10 @@ public final class EnrollmentService {
         .ifPresent(addresses -> ReachabilityProbe.check(state, newNode.id(), addresses));
   }
 
+  private void submit(AdmissionFunction admission) {
+    Await.on(access.submit(ACTOR, admission));
+  }
+
   private EnrollmentProtocol.Response issueCertificate(
       Id member, SigningRequest key, String address) {
     ClusterState state = access.store().state();
@@ -212,7 +207,7 @@ public final class EnrollmentService {
         Pem.of(certificate),
         Pem.of(root),
         isManager ? clusterKey.text() : "",
-        managers(state),
+        InitialMessages.managers(state),
         isManager ? peers(state) : List.of());
   }
 
@@ -247,10 +242,7 @@ public final class EnrollmentService {
       return Optional.empty();
     }
     String address =
-        view.leader()
-            .flatMap(access.store().state()::node)
-            .flatMap(node -> Optional.ofNullable(node.manager()))
-            .map(Node.Manager::apiAddress)
+        InitialMessages.leaderAddress(access.store().state(), view)
             .orElseThrow(EnrollmentService::noLeader);
     return Optional.of(EnrollmentProtocol.Response.redirectTo(address));
   }
@@ -276,22 +268,12 @@ public final class EnrollmentService {
                 Reason.NOT_MEMBER, "node " + id + " is no longer part of this cluster"));
   }
 
-  private static List<ManagerAddress> managers(ClusterState state) {
-    return mapManagers(state, (id, manager) -> new ManagerAddress(id, manager.apiAddress()));
-  }
-
+  /** Returns the managers' Raft addresses, sorted by node ID. */
   public static List<RaftPeer> peers(ClusterState state) {
-    return mapManagers(state, (id, manager) -> new RaftPeer(id, manager.raftAddress()));
-  }
-
-  private static <T> List<T> mapManagers(
-      ClusterState state, java.util.function.BiFunction<Id, Node.Manager, T> view) {
-    return state
-        .nodes()
-        .filter(node -> node.manager() != null)
-        .sorted(Comparator.comparing(Node::id))
+    return state.nodesById().stream()
         .flatMap(node ->
-            Stream.ofNullable(node.manager()).map(manager -> view.apply(node.id(), manager)))
+            Stream.ofNullable(node.manager())
+                .map(manager -> new RaftPeer(node.id(), manager.raftAddress())))
         .toList();
   }
 }

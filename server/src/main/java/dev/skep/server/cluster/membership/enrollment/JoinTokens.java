@@ -10,11 +10,11 @@ import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.pki.SwarmJoinToken;
-import dev.skep.server.cluster.store.StoreAccess;
+import dev.skep.server.cluster.store.ClusterAccess;
 import java.util.random.RandomGenerator;
 
 /** Reads and rotates the cluster's join tokens. All methods block. */
-public record JoinTokens(StoreAccess access, EnvelopeCipher cipher) {
+public record JoinTokens(ClusterAccess access, EnvelopeCipher cipher) {
   /**
    * Returns the join token for a role.
    *

@@ -4,7 +4,7 @@ import dev.skep.admission.node.ManagerAdmission;
 import dev.skep.api.Id;
 import dev.skep.server.cluster.membership.Await;
 import dev.skep.server.cluster.membership.MemberFiles;
-import dev.skep.server.cluster.store.StoreAccess;
+import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.store.atomix.AtomixStore;
 import dev.skep.store.atomix.StoreSettings;
 import dev.skep.store.atomix.transport.PeerTransport;
@@ -48,7 +48,7 @@ final class ForceNewCluster {
   }
 
   /** Demotes all other managers. They remain workers until they rejoin or are promoted again. */
-  static void demoteOtherManagers(StoreAccess access, Id self) {
+  static void demoteOtherManagers(ClusterAccess access, Id self) {
     Await.on(
         access.submit(
             "force-new-cluster",

@@ -9,6 +9,7 @@ import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.manager.RunningManager;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,8 +40,9 @@ final class GracefulLeave {
     if (!force && member.manager().isEmpty()) {
       member.refreshRole();
     }
-    if (member.manager().isPresent()) {
-      leaveAsManager(member.manager().get(), force);
+    Optional<RunningManager> manager = member.manager();
+    if (manager.isPresent()) {
+      leaveAsManager(manager.get(), force);
     } else if (member.identity().isManager() && !force) {
       // The store is not open, so it is unknown whether the cluster would keep its quorum without
       // this manager.
@@ -59,7 +61,7 @@ final class GracefulLeave {
     int reachable =
         (int)
             managers.stream()
-                .filter(node -> isSelf(node) || countsTowardQuorum(state, node))
+                .filter(node -> isSelf(node) || ManagerAdmission.countsTowardQuorum(state, node))
                 .count();
     boolean hasLeader = manager.store().leadership().view().leader().isPresent();
     if (!force) {
@@ -85,10 +87,6 @@ final class GracefulLeave {
 
   private boolean isSelf(Node node) {
     return node.id().equals(member.node());
-  }
-
-  private static boolean countsTowardQuorum(ClusterState state, Node node) {
-    return ManagerAdmission.countsTowardQuorum(state, node);
   }
 
   /**

@@ -1,5 +1,11 @@
 package dev.skep.server.cluster.membership.manager;
 
+import static io.netty.handler.codec.http.HttpResponseStatus.BAD_REQUEST;
+import static io.netty.handler.codec.http.HttpResponseStatus.FORBIDDEN;
+import static io.netty.handler.codec.http.HttpResponseStatus.INTERNAL_SERVER_ERROR;
+import static io.netty.handler.codec.http.HttpResponseStatus.SERVICE_UNAVAILABLE;
+import static io.netty.handler.codec.http.HttpResponseStatus.TOO_MANY_REQUESTS;
+
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.api.model.Node;
 import dev.skep.api.pki.NodeIdentity;
@@ -15,6 +21,8 @@ import dev.skep.server.cluster.membership.Await;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.LifecycleException.Reason;
 import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol;
+import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol.Request;
+import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol.Response;
 import dev.skep.server.cluster.membership.enrollment.EnrollmentService;
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
@@ -34,6 +42,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -153,23 +162,25 @@ final class ClusterServer implements AutoCloseable {
     if (!ready.getAsBoolean()) {
       // Agents try another manager and retry this one later.
       String message = String.valueOf(LifecycleException.loading().getMessage());
-      reject(request, HttpResponseStatus.SERVICE_UNAVAILABLE.code(), Reason.TIMEOUT, message);
+      reject(request, SERVICE_UNAVAILABLE, Reason.TIMEOUT, message);
       return;
     }
     Optional<NodeIdentity> peer =
         ClusterTls.peerIdentity(request.connection().sslSession()).filter(this::isMember);
+    if (EnrollmentProtocol.ENROLL_PATH.equals(request.path())) {
+      enroll(request);
+    } else {
+      peer.ifPresentOrElse(node -> serveMember(node, request), () -> forbid(request));
+    }
+  }
+
+  private void serveMember(NodeIdentity peer, HttpServerRequest request) {
     switch (request.path()) {
-      case EnrollmentProtocol.ENROLL_PATH -> enroll(request);
-      case SessionSocket.PATH ->
-          peer.ifPresentOrElse(node -> openSession(node, request), () -> forbid(request));
-      case NodeTunnels.PATH ->
-          peer.ifPresentOrElse(node -> tunnels.onConnection(node, request), () -> forbid(request));
+      case SessionSocket.PATH -> openSession(peer, request);
+      case NodeTunnels.PATH -> tunnels.onConnection(peer, request);
       case EnrollmentProtocol.RENEW_PATH ->
-          peer.ifPresentOrElse(
-              node -> readAndRespond(request, renewal -> enrollment.renew(node.node(), renewal)),
-              () -> forbid(request));
-      case null, default ->
-          peer.ifPresentOrElse(node -> serveApi(node, request), () -> forbid(request));
+          readAndRespond(request, renewal -> enrollment.renew(peer.node(), renewal));
+      case null, default -> serveApi(peer, request);
     }
   }
 
@@ -179,7 +190,7 @@ final class ClusterServer implements AutoCloseable {
     } else {
       reject(
           request,
-          HttpResponseStatus.FORBIDDEN.code(),
+          FORBIDDEN,
           Reason.NOT_MEMBER,
           "this node has left the cluster or is not a manager; run the command on a manager");
     }
@@ -217,25 +228,21 @@ final class ClusterServer implements AutoCloseable {
     } else {
       reject(
           request,
-          HttpResponseStatus.TOO_MANY_REQUESTS.code(),
+          TOO_MANY_REQUESTS,
           Reason.TIMEOUT,
           "too many nodes are joining at the same time; try again");
     }
   }
 
-  private EnrollmentProtocol.Response admit(EnrollmentProtocol.Request request) {
-    EnrollmentProtocol.Response response = enrollment.enroll(request);
+  private Response admit(Request request) {
+    Response response = enrollment.enroll(request);
     if (!response.certificate().isEmpty() && admissionLimiter.tryConsume(System.nanoTime())) {
       enrollmentLimiter.refund();
     }
     return response;
   }
 
-  private interface CertificateHandler {
-    EnrollmentProtocol.Response handle(EnrollmentProtocol.Request request);
-  }
-
-  private void readAndRespond(HttpServerRequest request, CertificateHandler handler) {
+  private void readAndRespond(HttpServerRequest request, Function<Request, Response> handler) {
     Buffer received = Buffer.buffer();
     request.handler(chunk -> {
       if (received.length() + chunk.length() > EnrollmentProtocol.MAX_REQUEST_BYTES) {
@@ -253,40 +260,26 @@ final class ClusterServer implements AutoCloseable {
     });
   }
 
-  private Future<Void> respond(HttpServerRequest request, String body, CertificateHandler handler) {
+  private Future<Void> respond(
+      HttpServerRequest request, String body, Function<Request, Response> handler) {
     try {
-      EnrollmentProtocol.Response response =
-          handler.handle(ApiCodec.decode(body, EnrollmentProtocol.Request.class));
+      Response response = handler.apply(ApiCodec.decode(body, Request.class));
       return request.response().end(ApiCodec.encode(response));
     } catch (LifecycleException e) {
-      int status =
-          e.reason() == Reason.TIMEOUT
-              ? HttpResponseStatus.SERVICE_UNAVAILABLE.code()
-              : HttpResponseStatus.BAD_REQUEST.code();
+      HttpResponseStatus status = e.reason() == Reason.TIMEOUT ? SERVICE_UNAVAILABLE : BAD_REQUEST;
       return reject(request, status, e.reason(), String.valueOf(e.getMessage()), e.dockerMessage());
     } catch (RejectedException e) {
-      return reject(
-          request,
-          HttpResponseStatus.BAD_REQUEST.code(),
-          Reason.TOKEN_REJECTED,
-          String.valueOf(e.getMessage()));
+      return reject(request, BAD_REQUEST, Reason.TOKEN_REJECTED, String.valueOf(e.getMessage()));
     } catch (StoreException e) {
-      return reject(
-          request,
-          HttpResponseStatus.SERVICE_UNAVAILABLE.code(),
-          Reason.TIMEOUT,
-          String.valueOf(e.getMessage()));
+      return reject(request, SERVICE_UNAVAILABLE, Reason.TIMEOUT, String.valueOf(e.getMessage()));
     } catch (IllegalArgumentException e) {
       return reject(
-          request,
-          HttpResponseStatus.BAD_REQUEST.code(),
-          Reason.TOKEN_REJECTED,
-          "invalid request: " + e.getMessage());
+          request, BAD_REQUEST, Reason.TOKEN_REJECTED, "invalid request: " + e.getMessage());
     } catch (RuntimeException e) {
       LOG.error("enrollment failed", e);
       return reject(
           request,
-          HttpResponseStatus.INTERNAL_SERVER_ERROR.code(),
+          INTERNAL_SERVER_ERROR,
           Reason.TIMEOUT,
           "internal error on the manager; see its daemon log for details");
     }
@@ -295,24 +288,28 @@ final class ClusterServer implements AutoCloseable {
   private void forbid(HttpServerRequest request) {
     reject(
         request,
-        HttpResponseStatus.FORBIDDEN.code(),
+        FORBIDDEN,
         Reason.NOT_MEMBER,
         "a client certificate from a current cluster member is required");
   }
 
   private Future<Void> reject(
-      HttpServerRequest request, int status, Reason reason, String message) {
+      HttpServerRequest request, HttpResponseStatus status, Reason reason, String message) {
     return reject(request, status, reason, message, message);
   }
 
   private Future<Void> reject(
-      HttpServerRequest request, int status, Reason reason, String message, String dockerMessage) {
-    if (status < HttpResponseStatus.INTERNAL_SERVER_ERROR.code()) {
+      HttpServerRequest request,
+      HttpResponseStatus status,
+      Reason reason,
+      String message,
+      String dockerMessage) {
+    if (status.code() < INTERNAL_SERVER_ERROR.code()) {
       rejections.record(String.valueOf(request.remoteAddress()), message);
     }
     return request
         .response()
-        .setStatusCode(status)
+        .setStatusCode(status.code())
         .end(ApiCodec.encode(new EnrollmentProtocol.ErrorResponse(reason, message, dockerMessage)));
   }
 

@@ -45,21 +45,15 @@ public record HandshakeLimitingTransport(int maxHandshakes, RejectionLogger reje
 
   @Override
   public io.vertx.core.spi.transport.Transport implementation() {
-    return new LimitingNioTransport(this);
+    return new LimitingNioTransport();
   }
 
-  private static final class LimitingNioTransport extends NioTransport {
-    private final HandshakeLimitingTransport settings;
-
-    LimitingNioTransport(HandshakeLimitingTransport settings) {
-      this.settings = settings;
-    }
-
+  private final class LimitingNioTransport extends NioTransport {
     @Override
     public void configure(TcpConfig options, boolean domainSocket, ServerBootstrap server) {
       super.configure(options, domainSocket, server);
       if (!domainSocket) {
-        server.handler(new PendingHandshakes(settings.maxHandshakes(), settings.rejections()));
+        server.handler(new PendingHandshakes(maxHandshakes, rejections));
       }
     }
   }

@@ -16,7 +16,7 @@ import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.store.ChangeFeed;
-import dev.skep.server.cluster.store.StoreAccess;
+import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.leader.webhook.Notifier;
 import dev.skep.server.leader.webhook.WebhookClient;
@@ -151,7 +151,8 @@ public final class ManagerRole implements AutoCloseable {
     StoreClock clock = new StoreClock(store, monotonicClock);
     Store instrumentedStore =
         register(new StoreMetrics(environment.metrics(), store)).instrumentedStore();
-    StoreAccess access = new StoreAccess(instrumentedStore, cipher, clock, environment.random());
+    ClusterAccess access =
+        new ClusterAccess(instrumentedStore, cipher, clock, environment.random());
     ControllerMetrics controllers = register(new ControllerMetrics(environment.metrics()));
     DriverLoop driver = register(new DriverLoop(instrumentedStore, clock, controllers));
     Dispatcher dispatcher =

@@ -14,57 +14,36 @@ import org.jspecify.annotations.Nullable;
 /**
  * A change that is needed to bring the Raft membership in line with the managers in the cluster
  * state, or to update a manager's recorded reachability.
+ *
+ * @param node the ID of the affected node
  */
-sealed interface MembershipChange {
-  /** Returns the ID of the affected node. */
-  Id node();
+record MembershipChange(Action action, Id node) {
+  enum Action {
+    /** Allows a manager to join the Raft cluster. */
+    ADD_MEMBER("adding a manager to the Raft cluster"),
+    /** Removes a Raft member that is no longer a manager. */
+    REMOVE_MEMBER("removing a former manager from the Raft cluster"),
+    /** Clears the manager addresses of a demoted node that has left the Raft cluster. */
+    COMPLETE_DEMOTION("completing the demotion of a former manager"),
+    /** Records that the leader can reach a manager. */
+    MARK_REACHABLE("marking a manager as reachable"),
+    /** Records that the leader cannot reach a manager that was reachable before. */
+    MARK_UNREACHABLE("marking a manager as unreachable"),
+    /**
+     * Records that the leader cannot reach a new manager, which gets a grace period to come online.
+     */
+    MARK_NEW_UNREACHABLE("marking a manager as unreachable");
+
+    private final String description;
+
+    Action(String description) {
+      this.description = description;
+    }
+  }
 
   /** Returns a description of the change for the daemon log. */
-  String description();
-
-  /** Allows a manager to join the Raft cluster. */
-  record AddMember(Id node) implements MembershipChange {
-    @Override
-    public String description() {
-      return "adding a manager to the Raft cluster";
-    }
-  }
-
-  /** Removes a Raft member that is no longer a manager. */
-  record RemoveMember(Id node) implements MembershipChange {
-    @Override
-    public String description() {
-      return "removing a former manager from the Raft cluster";
-    }
-  }
-
-  /** Clears the manager addresses of a demoted node that has left the Raft cluster. */
-  record CompleteDemotion(Id node) implements MembershipChange {
-    @Override
-    public String description() {
-      return "completing the demotion of a former manager";
-    }
-  }
-
-  /** Records that the leader can reach a manager. */
-  record MarkReachable(Id node) implements MembershipChange {
-    @Override
-    public String description() {
-      return "marking a manager as reachable";
-    }
-  }
-
-  /**
-   * Records that the leader cannot reach a manager.
-   *
-   * @param wasReachable whether the manager was reachable before; a new manager gets a grace period
-   *     to come online
-   */
-  record MarkUnreachable(Id node, boolean wasReachable) implements MembershipChange {
-    @Override
-    public String description() {
-      return "marking a manager as unreachable";
-    }
+  String description() {
+    return action.description;
   }
 
   /**
@@ -77,38 +56,34 @@ sealed interface MembershipChange {
         state
             .nodes()
             .filter(node -> node.manager() != null)
-            .flatMap(node -> changesFor(node, Optional.ofNullable(members.get(node.id()))));
+            .flatMap(node ->
+                actionsFor(node, Optional.ofNullable(members.get(node.id())))
+                    .map(action -> new MembershipChange(action, node.id())));
     Stream<MembershipChange> removals =
-        members.keySet().stream().filter(id -> isNotManager(state, id)).map(RemoveMember::new);
+        members.keySet().stream()
+            .filter(id -> isNotManager(state, id))
+            .map(id -> new MembershipChange(Action.REMOVE_MEMBER, id));
     return Stream.concat(managerChanges, removals).toList();
   }
 
-  private static Stream<MembershipChange> changesFor(Node node, Optional<PeerReachability> member) {
-    if (node.role() == Node.Role.MANAGER) {
-      Stream<MembershipChange> reachabilityChange =
-          reachabilityChange(node, member.orElse(PeerReachability.UNREACHABLE)).stream();
-      return member.isPresent()
-          ? reachabilityChange
-          : Stream.concat(Stream.of(new AddMember(node.id())), reachabilityChange);
+  private static Stream<Action> actionsFor(Node node, Optional<PeerReachability> member) {
+    if (node.role() != Node.Role.MANAGER) {
+      return Stream.of(member.isPresent() ? Action.REMOVE_MEMBER : Action.COMPLETE_DEMOTION);
     }
-    return Stream.of(
-        member.isPresent() ? new RemoveMember(node.id()) : new CompleteDemotion(node.id()));
+    Stream<Action> marking = reachabilityChange(node, member.orElse(PeerReachability.UNREACHABLE));
+    return member.isPresent() ? marking : Stream.concat(Stream.of(Action.ADD_MEMBER), marking);
   }
 
-  private static Optional<MembershipChange> reachabilityChange(
-      Node node, PeerReachability current) {
-    Node.Manager manager = Objects.requireNonNull(node.manager());
-    @Nullable Boolean before = manager.reachable();
+  private static Stream<Action> reachabilityChange(Node node, PeerReachability current) {
+    @Nullable Boolean before = Objects.requireNonNull(node.manager()).reachable();
     return switch (current) {
       case REACHABLE ->
-          Boolean.TRUE.equals(before)
-              ? Optional.empty()
-              : Optional.of(new MarkReachable(node.id()));
+          Boolean.TRUE.equals(before) ? Stream.of() : Stream.of(Action.MARK_REACHABLE);
       case UNREACHABLE ->
           Boolean.FALSE.equals(before)
-              ? Optional.empty()
-              : Optional.of(new MarkUnreachable(node.id(), before != null));
-      case UNKNOWN -> Optional.empty();
+              ? Stream.of()
+              : Stream.of(before == null ? Action.MARK_NEW_UNREACHABLE : Action.MARK_UNREACHABLE);
+      case UNKNOWN -> Stream.of();
     };
   }
 

@@ -7,12 +7,7 @@ import dev.skep.api.state.Revision;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.util.CoalescingTask;
-import dev.skep.server.cluster.membership.manager.MembershipChange.AddMember;
-import dev.skep.server.cluster.membership.manager.MembershipChange.CompleteDemotion;
-import dev.skep.server.cluster.membership.manager.MembershipChange.MarkReachable;
-import dev.skep.server.cluster.membership.manager.MembershipChange.MarkUnreachable;
-import dev.skep.server.cluster.membership.manager.MembershipChange.RemoveMember;
-import dev.skep.server.cluster.store.StoreAccess;
+import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.store.atomix.AtomixStore;
 import dev.skep.store.atomix.raft.MemberStatus;
 import dev.skep.store.atomix.raft.PeerReachability;
@@ -56,7 +51,7 @@ final class MembershipReconciler implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipReconciler.class);
 
   private final AtomixStore store;
-  private final StoreAccess access;
+  private final ClusterAccess access;
   private final ScheduledExecutorService executor =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("skep-managers").factory());
@@ -70,7 +65,7 @@ final class MembershipReconciler implements AutoCloseable {
   /** The inputs that determine which peers are authorized. */
   private record PeerCheckInputs(Revision revision, Leadership.View view) {}
 
-  MembershipReconciler(AtomixStore store, StoreAccess access) {
+  MembershipReconciler(AtomixStore store, ClusterAccess access) {
     this.store = store;
     this.access = access;
   }
@@ -126,15 +121,16 @@ final class MembershipReconciler implements AutoCloseable {
     }
     dueNanos.put(change, now + RETRY_DELAY.toNanos());
     LOG.atInfo().addKeyValue("node", change.node()).log("{}", change.description());
+    Id node = change.node();
     CompletionStage<?> completion =
-        switch (change) {
-          case AddMember(Id node) -> store.addMember(node);
-          case RemoveMember(Id node) -> store.removeMember(node);
-          case CompleteDemotion(Id node) ->
+        switch (change.action()) {
+          case ADD_MEMBER -> store.addMember(node);
+          case REMOVE_MEMBER -> store.removeMember(node);
+          case COMPLETE_DEMOTION ->
               access.submit(
                   "managers", (state, request) -> ManagerAdmission.retire(state, request, node));
-          case MarkReachable(Id node) -> setReachable(node, true);
-          case MarkUnreachable unreachable -> setReachable(unreachable.node(), false);
+          case MARK_REACHABLE -> setReachable(node, true);
+          case MARK_UNREACHABLE, MARK_NEW_UNREACHABLE -> setReachable(node, false);
         };
     completion.whenComplete((result, failure) -> {
       if (failure != null) {
@@ -157,9 +153,8 @@ final class MembershipReconciler implements AutoCloseable {
    * enrollment was interrupted by a crash.
    */
   private static Duration gracePeriod(MembershipChange change) {
-    return switch (change) {
-      case AddMember ignored -> RETRY_DELAY;
-      case MarkUnreachable unreachable -> unreachable.wasReachable() ? Duration.ZERO : RETRY_DELAY;
+    return switch (change.action()) {
+      case ADD_MEMBER, MARK_NEW_UNREACHABLE -> RETRY_DELAY;
       default -> Duration.ZERO;
     };
   }

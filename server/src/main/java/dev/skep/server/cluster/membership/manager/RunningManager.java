@@ -2,7 +2,7 @@ package dev.skep.server.cluster.membership.manager;
 
 import dev.skep.api.store.Store;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
-import dev.skep.server.cluster.store.StoreAccess;
+import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.store.atomix.AtomixStore;
 import dev.skep.store.atomix.ManagerAlarms;
 
@@ -15,7 +15,7 @@ import dev.skep.store.atomix.ManagerAlarms;
  * @param startup the manager's startup progress
  */
 public record RunningManager(
-    AtomixStore atomix, StoreAccess access, EnvelopeCipher cipher, ManagerStartup startup) {
+    AtomixStore atomix, ClusterAccess access, EnvelopeCipher cipher, ManagerStartup startup) {
   /** Returns the store, which provides the cluster state and the current leader. */
   public Store store() {
     return atomix;

@@ -11,6 +11,7 @@ import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
+import dev.skep.server.cluster.membership.manager.MembershipChange.Action;
 import dev.skep.store.atomix.raft.PeerReachability;
 import java.time.Instant;
 import java.util.Arrays;
@@ -34,16 +35,16 @@ class MembershipChangeTest {
   void addsNewManagerAndMarksItUnreachable() {
     assertThat(MembershipChange.plan(state(NEW), Map.of()))
         .containsExactly(
-            new MembershipChange.AddMember(id("m")),
-            new MembershipChange.MarkUnreachable(id("m"), false));
+            new MembershipChange(Action.ADD_MEMBER, id("m")),
+            new MembershipChange(Action.MARK_NEW_UNREACHABLE, id("m")));
   }
 
   @Test
   void removesDemotedManagerFromRaftBeforeCompletingDemotion() {
     assertThat(MembershipChange.plan(state(MANAGER, DEMOTED), reachable(id("m"), id("d"))))
-        .containsExactly(new MembershipChange.RemoveMember(id("d")));
+        .containsExactly(new MembershipChange(Action.REMOVE_MEMBER, id("d")));
     assertThat(MembershipChange.plan(state(MANAGER, DEMOTED), reachable(id("m"))))
-        .containsExactly(new MembershipChange.CompleteDemotion(id("d")));
+        .containsExactly(new MembershipChange(Action.COMPLETE_DEMOTION, id("d")));
   }
 
   @Test
@@ -56,19 +57,19 @@ class MembershipChangeTest {
     Id unknown = id("gone");
 
     assertThat(MembershipChange.plan(state(MANAGER), reachable(id("m"), unknown)))
-        .containsExactly(new MembershipChange.RemoveMember(unknown));
+        .containsExactly(new MembershipChange(Action.REMOVE_MEMBER, unknown));
   }
 
   @Test
   void recordsReachabilityOnlyWhenItChanges() {
     Node unreachable = NEW.withManager(addresses().withReachable(false));
-    MembershipChange reachable = new MembershipChange.MarkReachable(id("m"));
+    MembershipChange reachable = new MembershipChange(Action.MARK_REACHABLE, id("m"));
 
     assertThat(MembershipChange.plan(state(NEW), reachable(id("m")))).containsExactly(reachable);
     assertThat(MembershipChange.plan(state(unreachable), reachable(id("m"))))
         .containsExactly(reachable);
     assertThat(MembershipChange.plan(state(MANAGER), Map.of(id("m"), PeerReachability.UNREACHABLE)))
-        .containsExactly(new MembershipChange.MarkUnreachable(id("m"), true));
+        .containsExactly(new MembershipChange(Action.MARK_UNREACHABLE, id("m")));
     assertThat(
             MembershipChange.plan(
                 state(unreachable), Map.of(id("m"), PeerReachability.UNREACHABLE)))

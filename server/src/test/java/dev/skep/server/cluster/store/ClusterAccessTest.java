@@ -44,24 +44,24 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-class StoreAccessTest {
+class ClusterAccessTest {
   private static final Id NODE = Samples.id("n");
 
   private final SecureRandom random = new SecureRandom();
   private final Store store = new InMemoryStore(NODE, InstantSource.system(), Runnable::run);
-  private final StoreAccess access =
-      new StoreAccess(
+  private final ClusterAccess access =
+      new ClusterAccess(
           store,
           new EnvelopeCipher(ClusterKey.generate(random), random),
           InstantSource.system(),
           random);
 
-  StoreAccessTest() {
+  ClusterAccessTest() {
     store.commit(Transaction.of(Id.random(random), List.of(new Mutation.Put(Samples.node("n")))));
   }
 
-  private StoreAccess accessTo(Store other) {
-    return new StoreAccess(
+  private ClusterAccess accessTo(Store other) {
+    return new ClusterAccess(
         other,
         new EnvelopeCipher(ClusterKey.generate(random), random),
         InstantSource.system(),
@@ -80,7 +80,7 @@ class StoreAccessTest {
 
   @Test
   void commitsAdmittedRequest() throws Exception {
-    SubmitResult result = await(access.submit("test", StoreAccessTest::drain));
+    SubmitResult result = await(access.submit("test", ClusterAccessTest::drain));
 
     assertThat(result.committed().changes()).isNotEmpty();
     assertThat(store.state().node(NODE).orElseThrow().availability())
@@ -89,8 +89,8 @@ class StoreAccessTest {
 
   @Test
   void ignoresCredentialsThatCannotBeDecrypted() throws Exception {
-    StoreAccess restored =
-        new StoreAccess(
+    ClusterAccess restored =
+        new ClusterAccess(
             store,
             new EnvelopeCipher(ClusterKey.generate(random), random),
             InstantSource.system(),
@@ -147,7 +147,7 @@ class StoreAccessTest {
             (state, request) -> {
               if (decisions.incrementAndGet() == 1) {
                 // A concurrent request commits first.
-                await(access.submit("other", StoreAccessTest::pause));
+                await(access.submit("other", ClusterAccessTest::pause));
               }
               return drain(state, request);
             }));
@@ -221,7 +221,7 @@ class StoreAccessTest {
         storeOverriding("commit", () -> CompletableFuture.failedStage(responses.remove()));
 
     CompletionStage<SubmitResult> submitted =
-        accessTo(failing).submit("test", StoreAccessTest::drain);
+        accessTo(failing).submit("test", ClusterAccessTest::drain);
 
     assertThatThrownBy(() -> await(submitted))
         .isInstanceOf(StoreException.OutcomeUnknown.class)
