@@ -36,12 +36,8 @@ abstract class DaemonChannel extends InputStream {
     }
   }
 
-  /** Thrown when the daemon does not respond within the timeout. */
-  static final class ResponseTimeoutException extends IOException {
-    private static final long serialVersionUID = 1L;
-
-    ResponseTimeoutException(Duration timeout) {
-      super("no response within " + timeout.toSeconds() + " s");
-    }
+  /** Creates the exception for a daemon that did not respond within the timeout. */
+  static IOException timedOut(Duration timeout) {
+    return new IOException("no response within " + timeout.toSeconds() + " s");
   }
 }

@@ -3,13 +3,10 @@ package dev.skep.cli.client;
 import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
 import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
 
-import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.RecordMapper;
-import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.ErrorResponse;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLEncoder;
@@ -53,7 +50,7 @@ public final class DaemonClient {
   private final Runnable retryDelay;
 
   public DaemonClient(Path socket) {
-    this(socket, new UnixSocketConnector(socket, REQUEST_TIMEOUT), DaemonClient::sleepBeforeRetry);
+    this(socket, DaemonClient::sleepBeforeRetry);
   }
 
   /**
@@ -185,7 +182,7 @@ public final class DaemonClient {
 
   /** Opens a stream of server-sent events. */
   public EventStream events(String path) {
-    return retryWhileLoading(() -> openEventStream(path));
+    return retryWhileLoading(() -> open(channel -> new EventStream(requestStream(channel, path))));
   }
 
   /**
@@ -194,12 +191,12 @@ public final class DaemonClient {
    * @param body the JSON body of the request
    */
   public HijackedConnection hijack(String path, Tree body) {
-    return open(
-        channel -> HttpRequestSender.upgrade(channel, PREFIX + path, body),
-        (channel, response) -> {
-          channel.disableTimeout();
-          return new HijackedConnection(channel, response.body());
-        });
+    return open(channel -> {
+      HttpResponse response =
+          HttpRequestSender.upgrade(channel, PREFIX + path, body).requireSuccess();
+      channel.disableTimeout();
+      return new HijackedConnection(channel, response.body());
+    });
   }
 
   /**
@@ -207,15 +204,11 @@ public final class DaemonClient {
    * line and headers, is passed through unparsed.
    */
   public HijackedConnection hijack(byte[] head) {
-    DaemonChannel channel = connector.connect();
-    try {
+    return open(channel -> {
       channel.send(head);
       channel.disableTimeout();
       return new HijackedConnection(channel, channel);
-    } catch (IOException e) {
-      channel.disconnect();
-      throw connectionFailure(e);
-    }
+    });
   }
 
   /**
@@ -249,18 +242,13 @@ public final class DaemonClient {
 
   /** Sends a GET request and returns the raw response body. The caller must close the stream. */
   public InputStream read(String path) {
-    return open(
-        channel -> HttpRequestSender.request(channel, "GET", PREFIX + path, null),
-        (channel, response) -> new ResponseBody(channel, response.body()));
+    return open(channel -> requestStream(channel, path).body());
   }
 
   /** Uploads a stream of any length to a path. */
   public void write(String path, InputStream content) throws IOException {
     try (DaemonChannel channel = connector.connect()) {
-      HttpResponse response = HttpRequestSender.upload(channel, PREFIX + path, content);
-      if (response.status() >= HTTP_BAD_REQUEST) {
-        throw DaemonException.of(response.status(), response.text());
-      }
+      HttpRequestSender.upload(channel, PREFIX + path, content).requireSuccess();
     }
   }
 
@@ -286,32 +274,19 @@ public final class DaemonClient {
     return call.get();
   }
 
-  private EventStream openEventStream(String path) {
-    return open(
-        channel -> HttpRequestSender.request(channel, "GET", PREFIX + path, null),
-        EventStream::new);
+  private static HttpResponse requestStream(DaemonChannel channel, String path) throws IOException {
+    return HttpRequestSender.request(channel, "GET", PREFIX + path, null).requireSuccess();
   }
 
-  private interface Call {
-    HttpResponse send(DaemonChannel channel) throws IOException;
+  private interface StreamOpener<T> {
+    T open(DaemonChannel channel) throws IOException;
   }
 
-  private interface ResponseReader<T> {
-    T read(DaemonChannel channel, HttpResponse response) throws IOException;
-  }
-
-  /**
-   * Sends a request and passes the open connection to the response reader. Closes the connection if
-   * the response is an error.
-   */
-  private <T> T open(Call call, ResponseReader<T> reader) {
+  /** Opens a stream that takes ownership of a new connection. Closes the connection on failure. */
+  private <T> T open(StreamOpener<T> opener) {
     DaemonChannel channel = connector.connect();
     try {
-      HttpResponse response = call.send(channel);
-      if (response.status() >= HTTP_BAD_REQUEST) {
-        throw DaemonException.of(response.status(), response.text());
-      }
-      return reader.read(channel, response);
+      return opener.open(channel);
     } catch (IOException e) {
       channel.disconnect();
       throw connectionFailure(e);
@@ -328,12 +303,9 @@ public final class DaemonClient {
       HttpResponse response =
           HttpRequestSender.requestKeepAlive(
               channel, method, PREFIX + path, body == null ? null : RecordMapper.write(body));
-      String text = response.text();
-      if (response.status() >= HTTP_BAD_REQUEST) {
-        throw DaemonException.of(response.status(), text);
-      }
+      Tree json = response.requireSuccess().json();
       kept = response.isKeepAlive() && connector.offerForReuse(channel);
-      return text.isBlank() ? Scalar.NULL_VALUE : JsonReader.read(text);
+      return json;
     } catch (IOException e) {
       throw connectionFailure(e);
     } catch (IllegalArgumentException e) {
@@ -349,20 +321,5 @@ public final class DaemonClient {
   private DaemonException connectionFailure(IOException e) {
     return DaemonException.unreachable(
         "connection to " + connector.describeTarget() + " failed: " + e.getMessage());
-  }
-
-  /** A response body that also closes its connection when it is closed. */
-  private static final class ResponseBody extends FilterInputStream {
-    private final DaemonChannel channel;
-
-    ResponseBody(DaemonChannel channel, InputStream body) {
-      super(body);
-      this.channel = channel;
-    }
-
-    @Override
-    public void close() throws IOException {
-      channel.close();
-    }
   }
 }

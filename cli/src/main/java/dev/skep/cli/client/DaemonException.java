@@ -59,6 +59,11 @@ public final class DaemonException extends RuntimeException {
     return new DaemonException(ErrorResponse.of(ErrorResponse.REJECTED, message));
   }
 
+  /** Returns an exception with the same error code and a different message. */
+  public DaemonException withMessage(String message) {
+    return new DaemonException(ErrorResponse.of(error.code(), message));
+  }
+
   /** Returns the daemon's error response. */
   public ErrorResponse error() {
     return error;

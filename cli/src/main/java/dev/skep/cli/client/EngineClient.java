@@ -2,11 +2,10 @@ package dev.skep.cli.client;
 
 import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
 
-import dev.skep.api.wire.json.JsonReader;
-import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -26,54 +25,41 @@ public final class EngineClient {
 
   /** Sends a GET request and returns the JSON response. */
   public Tree get(String path) {
-    return send("GET", path, null);
+    return send("GET", path, null, HttpResponse::json);
   }
 
   /** Sends a POST request with a JSON body. */
   public Tree post(String path, Tree body) {
-    return send("POST", path, body);
+    return send("POST", path, body, HttpResponse::json);
   }
 
   /** Sends a DELETE request. */
   public void delete(String path) {
-    send("DELETE", path, null);
+    send("DELETE", path, null, HttpResponse::json);
   }
 
-  private Tree send(String method, String path, @Nullable Tree body) {
-    return exchange(
-        channel -> HttpRequestSender.request(channel, method, path, body),
+  /** Sends a POST request and returns the standard output from its multiplexed response. */
+  public byte[] readStdout(String path, Tree body) {
+    return send(
+        "POST",
+        path,
+        body,
         response -> {
-          String text = response.text();
-          return text.isBlank() ? Scalar.NULL_VALUE : JsonReader.read(text);
+          ByteArrayOutputStream stdout = new ByteArrayOutputStream();
+          StreamDemultiplexer.copy(response.body(), stdout, OutputStream.nullOutputStream());
+          return stdout.toByteArray();
         });
-  }
-
-  /** Reads a response body. */
-  @FunctionalInterface
-  public interface BodyReader<T> {
-    T read(InputStream body) throws IOException;
-  }
-
-  /** Sends a POST request and passes the streamed response body to a reader. */
-  public <T> T stream(String path, Tree body, BodyReader<T> reader) {
-    return exchange(
-        channel -> HttpRequestSender.request(channel, "POST", path, body),
-        response -> reader.read(response.body()));
-  }
-
-  private interface Call {
-    HttpResponse send(DaemonChannel channel) throws IOException;
   }
 
   private interface ResponseReader<T> {
     T read(HttpResponse response) throws IOException;
   }
 
-  private <T> T exchange(Call call, ResponseReader<T> reader) {
+  private <T> T send(String method, String path, @Nullable Tree body, ResponseReader<T> reader) {
     try (DaemonChannel channel = UnixChannel.connect(socket, REQUEST_TIMEOUT)) {
-      HttpResponse response = call.send(channel);
+      HttpResponse response = HttpRequestSender.request(channel, method, path, body);
       if (response.status() >= HTTP_BAD_REQUEST) {
-        String message = JsonReader.read(response.text()).at("message").text();
+        String message = response.json().at("message").text();
         throw DaemonException.rejected(
             "the Docker Engine at " + socket + " returned an error: " + message);
       }

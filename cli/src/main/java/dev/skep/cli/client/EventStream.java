@@ -14,13 +14,13 @@ import java.util.Optional;
  * subset that the daemon sends: one data line per event, and comments as keep-alives.
  */
 public final class EventStream implements AutoCloseable {
-  private final InputStream connection;
+  private final InputStream body;
   private final BufferedReader lines;
   private final String startRevision;
 
-  EventStream(InputStream connection, HttpResponse response) {
-    this.connection = connection;
-    this.lines = new BufferedReader(new InputStreamReader(response.body(), StandardCharsets.UTF_8));
+  EventStream(HttpResponse response) {
+    this.body = response.body();
+    this.lines = new BufferedReader(new InputStreamReader(body, StandardCharsets.UTF_8));
     this.startRevision = response.headers().getOrDefault("skep-revision", "");
   }
 
@@ -78,7 +78,7 @@ public final class EventStream implements AutoCloseable {
   @Override
   public void close() {
     try {
-      connection.close();
+      body.close();
     } catch (IOException e) {
       throw DaemonException.unreachable("failed to close the watch: " + e.getMessage());
     }

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -133,14 +134,11 @@ final class FailoverConnector implements Connector {
   }
 
   /** Sorts the connectors so that the most recently used one comes first. */
-  private synchronized List<Connector> lastUsedFirst(List<Connector> connectors) {
-    List<Connector> ordered = new ArrayList<>(connectors);
-    fallback.ifPresent(last ->
-        ordered.sort((left, right) ->
-            Boolean.compare(
-                right.describeTarget().equals(last.describeTarget()),
-                left.describeTarget().equals(last.describeTarget()))));
-    return ordered;
+  private List<Connector> lastUsedFirst(List<Connector> connectors) {
+    String current = describeTarget();
+    return connectors.stream()
+        .sorted(Comparator.comparing(connector -> !connector.describeTarget().equals(current)))
+        .toList();
   }
 
   @Override

@@ -1,5 +1,10 @@
 package dev.skep.cli.client;
 
+import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
+
+import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Tree;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,7 +18,8 @@ import java.util.Map;
  *
  * @param status the status code, such as 200
  * @param headers the header values, keyed by lowercase name
- * @param body a stream that ends at the end of the body and can be read only once
+ * @param body a stream that ends at the end of the body and can be read only once; closing it
+ *     closes the connection
  */
 record HttpResponse(int status, Map<String, String> headers, InputStream body) {
   /**
@@ -39,8 +45,8 @@ record HttpResponse(int status, Map<String, String> headers, InputStream body) {
             line.substring(0, colon).toLowerCase(Locale.ROOT), line.substring(colon + 1).strip());
       }
     }
-    if (status[1].equals(
-        "204")) { // A 204 response has no body and usually no Content-Length header.
+    // A 204 response has no body and usually no Content-Length header.
+    if (status[1].equals("204")) {
       headers.putIfAbsent("content-length", "0");
     }
     return new HttpResponse(Integer.parseInt(status[1]), Map.copyOf(headers), body(in, headers));
@@ -67,8 +73,26 @@ record HttpResponse(int status, Map<String, String> headers, InputStream body) {
         && !"close".equalsIgnoreCase(headers.get("connection"));
   }
 
+  /**
+   * Returns this response from skepd if it is successful.
+   *
+   * @throws DaemonException if the status indicates an error
+   */
+  HttpResponse requireSuccess() throws IOException {
+    if (status >= HTTP_BAD_REQUEST) {
+      throw DaemonException.of(status, text());
+    }
+    return this;
+  }
+
+  /** Reads the entire body as JSON. An empty body is read as null. */
+  Tree json() throws IOException {
+    String text = text();
+    return text.isBlank() ? Scalar.NULL_VALUE : JsonReader.read(text);
+  }
+
   /** Reads the entire body as a UTF-8 string. */
-  String text() throws IOException {
+  private String text() throws IOException {
     byte[] bytes = body.readNBytes(MAX_BODY_BYTES);
     if (bytes.length == MAX_BODY_BYTES) {
       throw new IOException("response is larger than " + MAX_BODY_BYTES + " bytes");
@@ -119,6 +143,11 @@ record HttpResponse(int status, Map<String, String> headers, InputStream body) {
       }
       remaining -= count;
       return count;
+    }
+
+    @Override
+    public void close() throws IOException {
+      in.close();
     }
   }
 

@@ -85,7 +85,7 @@ final class TlsChannel extends DaemonChannel {
     try {
       return in.read();
     } catch (SocketTimeoutException e) {
-      throw new ResponseTimeoutException(readTimeout);
+      throw timedOut(readTimeout);
     }
   }
 
@@ -94,7 +94,7 @@ final class TlsChannel extends DaemonChannel {
     try {
       return in.read(target, offset, length);
     } catch (SocketTimeoutException e) {
-      throw new ResponseTimeoutException(readTimeout);
+      throw timedOut(readTimeout);
     }
   }
 

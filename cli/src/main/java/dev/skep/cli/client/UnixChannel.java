@@ -114,7 +114,7 @@ final class UnixChannel extends DaemonChannel {
   private void await(int operation) throws IOException {
     channel.register(selector, operation);
     if (selector.select(timeout.toMillis()) == 0) {
-      throw new ResponseTimeoutException(timeout);
+      throw timedOut(timeout);
     }
     selector.selectedKeys().clear();
   }

@@ -12,35 +12,28 @@ import java.time.Duration;
  * @param timeout the timeout for each read or write
  */
 record UnixSocketConnector(Path socket, Duration timeout) implements Connector {
+  private static final String PERMISSION_DENIED =
+      "permission denied; run this as root or as a member of the socket's group";
+
   @Override
   public DaemonChannel connect() {
     try {
       return UnixChannel.connect(socket, timeout);
-    } catch (AccessDeniedException e) {
-      throw DaemonException.unreachable(permissionDeniedMessage());
-    } catch (SocketException e) {
-      String reason = String.valueOf(e.getMessage());
-      throw DaemonException.unreachable(
-          reason.contains("ermission denied")
-              ? permissionDeniedMessage()
-              : unreachableMessage(reason));
     } catch (IOException | IllegalArgumentException | UnsupportedOperationException e) {
-      throw DaemonException.unreachable("cannot connect to " + describeTarget() + ": " + e);
+      throw DaemonException.unreachable("cannot connect to " + describeTarget() + ": " + reason(e));
     }
   }
 
-  private String unreachableMessage(String reason) {
-    return reason.contains("too long")
-        ? "cannot connect to " + describeTarget() + ": socket path is too long"
-        : "cannot connect to "
-            + describeTarget()
-            + ": is skepd running? start it with 'systemctl start skepd' or use --socket";
-  }
-
-  private String permissionDeniedMessage() {
-    return "cannot connect to "
-        + describeTarget()
-        + ": permission denied; run this as root or as a member of the socket's group";
+  private static String reason(Exception failure) {
+    String message = String.valueOf(failure.getMessage());
+    return switch (failure) {
+      case AccessDeniedException _ -> PERMISSION_DENIED;
+      case SocketException _ when message.contains("ermission denied") -> PERMISSION_DENIED;
+      case SocketException _ when message.contains("too long") -> "socket path is too long";
+      case SocketException _ ->
+          "is skepd running? start it with 'systemctl start skepd' or use --socket";
+      default -> failure.toString();
+    };
   }
 
   @Override

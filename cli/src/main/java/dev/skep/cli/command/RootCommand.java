@@ -6,6 +6,7 @@ import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.base.ErrorHandler;
 import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.Invocation;
+import dev.skep.cli.command.base.Subcommand;
 import dev.skep.cli.command.base.Suggestions;
 import dev.skep.cli.command.cluster.ConfigCommand;
 import dev.skep.cli.command.cluster.NetworkCommands;
@@ -102,7 +103,7 @@ public final class RootCommand extends CommandGroup {
     currentHeading = heading;
   }
 
-  private void add(String name, Supplier<Object> factory) {
+  private void add(String name, Supplier<Subcommand> factory) {
     commands.put(name, factory);
     headings.put(name, currentHeading);
   }
@@ -192,7 +193,7 @@ public final class RootCommand extends CommandGroup {
             .toArray(String[]::new);
     Completer.complete(commandLine(path), invocation, words).forEach(invocation.out()::println);
     invocation.out().flush();
-    return ExitCode.OK.number();
+    return ok();
   }
 
   private static void disconnect(CommandLine line) {

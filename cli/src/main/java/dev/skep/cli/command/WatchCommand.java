@@ -57,15 +57,12 @@ final class WatchCommand extends ClientCommand {
       try (EventStream events = cluster.events(path())) {
         follow(events);
       } catch (DaemonException e) {
-        throw after == null ? e : withResumeHint(e);
+        throw after == null
+            ? e
+            : e.withMessage(e.getMessage() + "; resume with 'skep watch --after " + after + "'");
       }
     }
     return ok();
-  }
-
-  private DaemonException withResumeHint(DaemonException e) {
-    String message = e.getMessage() + "; resume with 'skep watch --after " + after + "'";
-    return new DaemonException(ErrorResponse.of(e.error().code(), message));
   }
 
   private String path() {

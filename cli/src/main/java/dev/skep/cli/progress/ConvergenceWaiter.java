@@ -21,8 +21,6 @@ public final class ConvergenceWaiter {
    */
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
-  private static final long MILLIS_PER_SECOND = 1000;
-
   private final List<ServiceGroup> groups;
   private final ProgressDisplay display;
   private final InstantSource clock;
@@ -129,12 +127,12 @@ public final class ConvergenceWaiter {
                     : Stream.of())
             .max(Comparator.naturalOrder());
     if (steps.stream().allMatch(StabilityTracker.Status.Converged.class::isInstance)) {
-      display.showConverged(all);
+      display.show(all, ProgressFormatter.converged(all));
     } else if (remaining.isPresent()
         && steps.stream().noneMatch(StabilityTracker.Status.InProgress.class::isInstance)) {
-      display.showVerifying(all, Math.ceilDiv(remaining.get().toMillis(), MILLIS_PER_SECOND));
+      display.show(all, ProgressFormatter.verifying(remaining.get()));
     } else {
-      display.show(all);
+      display.show(all, "");
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.cli.progress;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -52,7 +53,8 @@ final class ProgressFormatter {
     return (slot.label() + ": " + slot.state() + padding + " " + slot.detail()).stripTrailing();
   }
 
-  static String verifying(long seconds) {
+  static String verifying(Duration remaining) {
+    long seconds = Math.ceilDiv(remaining.toMillis(), 1000);
     String unit = seconds == 1 ? " second" : " seconds";
     return "verify: Waiting " + seconds + unit + " to verify that tasks are stable...";
   }

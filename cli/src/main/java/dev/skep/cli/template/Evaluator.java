@@ -74,7 +74,7 @@ final class Evaluator {
     }
     int number = 0;
     for (Tree item : values.items()) {
-      evaluateIteration(range, Tree.number(String.valueOf(number++)), item);
+      evaluateIteration(range, Tree.of(number++), item);
     }
     GoValues.sortedFields(values)
         .forEach((name, item) -> evaluateIteration(range, Tree.of(name), item));

@@ -8,18 +8,24 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.cli.text.DockerFormat;
+import java.math.BigDecimal;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 
 /**
  * The functions available in {@code --format} templates: the relevant built-ins of Go's {@code
  * text/template}, plus Docker's additions.
  */
 final class Functions {
+  /** Maximum value of a numeric argument, such as a padding width. */
+  private static final int MAX_NUMERIC_ARGUMENT = 10_000;
+
   private static final Map<String, Function<Arguments, Tree>> ALL =
       Map.ofEntries(
           entry("json", args -> Tree.of(JsonWriter.compact(args.single()))),
@@ -36,7 +42,7 @@ final class Functions {
               args ->
                   Tree.of(args.all().stream().map(GoValues::format).collect(joining(" ")) + "\n")),
           entry("printf", args -> Tree.of(Printf.format(args.text(0), args.rest()))),
-          entry("len", args -> Tree.number(String.valueOf(length(args.single())))),
+          entry("len", args -> Tree.of(length(args.single()))),
           entry("index", Functions::index),
           entry("slice", Functions::slice),
           entry("not", args -> Tree.of(!GoValues.isTrue(args.single()))),
@@ -94,19 +100,11 @@ final class Functions {
   }
 
   private static String title(String text) {
-    return Arrays.stream(text.split(" ", -1))
-        .map(word ->
-            word.isEmpty()
-                ? word
-                : word.substring(0, 1).toUpperCase(Locale.ROOT) + word.substring(1))
-        .collect(joining(" "));
+    return Arrays.stream(text.split(" ", -1)).map(DockerFormat::capitalize).collect(joining(" "));
   }
 
   private static Tree split(String text, String separator) {
-    return Tree.of(
-        Arrays.stream(text.split(java.util.regex.Pattern.quote(separator), -1))
-            .map(part -> (Tree) Tree.of(part))
-            .toList());
+    return Tree.ofStrings(List.of(text.split(Pattern.quote(separator), -1)));
   }
 
   private static Tree join(Tree items, String separator) {
@@ -120,15 +118,11 @@ final class Functions {
   private static Tree pad(Arguments args) {
     String text = args.text(0);
     return Tree.of(
-        text.isEmpty()
-            ? text
-            : " ".repeat(Math.max(0, args.number(1)))
-                + text
-                + " ".repeat(Math.max(0, args.number(2))));
+        text.isEmpty() ? text : " ".repeat(args.number(1)) + text + " ".repeat(args.number(2)));
   }
 
   private static Tree truncate(String text, int length) {
-    return Tree.of(text.substring(0, Math.clamp(length, 0, text.length())));
+    return Tree.of(text.substring(0, Math.min(length, text.length())));
   }
 
   /**
@@ -177,7 +171,7 @@ final class Functions {
     int length = length(value);
     int from = args.all().size() > 1 ? args.number(1) : 0;
     int to = args.all().size() > 2 ? args.number(2) : length;
-    if (from < 0 || to > length || from > to) {
+    if (to > length || from > to) {
       throw new TemplateException("error calling slice: index out of range: " + from + ":" + to);
     }
     return value instanceof Sequence items
@@ -195,14 +189,11 @@ final class Functions {
 
   private static int compare(Tree left, Tree right) {
     return isNumber(left) && isNumber(right)
-        ? new java.math.BigDecimal(left.text()).compareTo(new java.math.BigDecimal(right.text()))
+        ? new BigDecimal(left.text()).compareTo(new BigDecimal(right.text()))
         : GoValues.format(left).compareTo(GoValues.format(right));
   }
 
   private static boolean isNumber(Tree value) {
     return value instanceof Scalar scalar && scalar.isNumber();
   }
-
-  /** Maximum value of a numeric argument, such as a padding width. */
-  private static final int MAX_NUMERIC_ARGUMENT = 10_000;
 }

@@ -5,7 +5,6 @@ import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Scalar.Type;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -50,7 +49,6 @@ final class GoValues {
    * map.
    */
   static SortedMap<String, Tree> sortedFields(Tree value) {
-    Map<String, Tree> fields = value.fields();
-    return new TreeMap<>(fields);
+    return new TreeMap<>(value.fields());
   }
 }

@@ -22,6 +22,13 @@ public final class DockerFormat {
     return noTrunc || id.length() <= SHORT_ID_LENGTH ? id : id.substring(0, SHORT_ID_LENGTH);
   }
 
+  /** Shortens a string to a maximum number of code points, including the final ellipsis. */
+  static String truncate(String text, int maxLength) {
+    return text.codePointCount(0, text.length()) <= maxLength
+        ? text
+        : text.substring(0, text.offsetByCodePoints(0, maxLength - 1)) + "…";
+  }
+
   /** Capitalizes the first letter, for example {@code ready} to {@code Ready}. */
   public static String capitalize(String word) {
     return word.isEmpty()

@@ -22,14 +22,8 @@ public final class HistoryTable {
           wide ? revision.appliedAt().toString() : HumanDuration.since(revision.appliedAt(), now),
           revision.appliedBy(),
           String.join(", ", revision.files()),
-          wide ? revision.changes() : truncate(revision.changes()));
+          wide ? revision.changes() : DockerFormat.truncate(revision.changes(), MAX_CHANGES_WIDTH));
     }
     return table;
-  }
-
-  private static String truncate(String changes) {
-    return changes.length() <= MAX_CHANGES_WIDTH
-        ? changes
-        : changes.substring(0, MAX_CHANGES_WIDTH - 1) + "…";
   }
 }

@@ -12,7 +12,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * Provides the fields that {@code --format} templates can use in lists: the table columns under
@@ -111,11 +110,10 @@ public final class ListFields {
 
   /** Adds the labels both as a single string and by name, for {@code {{.Label "tier"}}}. */
   private static JsonObjectBuilder withLabels(Map<String, String> labels) {
-    Map<String, Tree> byName = new TreeMap<>();
-    labels.forEach((key, value) -> byName.put(key, Tree.of(value)));
+
     return new JsonObjectBuilder()
         .put("Labels", Tree.of(ObjectTables.labels(labels)))
-        .putHidden("Label", Tree.of(byName));
+        .putHidden("Label", Tree.ofSortedStringMap(labels));
   }
 
   /** Builds a table with the given fields as its columns. */

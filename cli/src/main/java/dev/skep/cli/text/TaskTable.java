@@ -64,8 +64,6 @@ public final class TaskTable {
     }
     // Replace control characters, because the message may come from an engine or a registry.
     String line = reason.replaceAll("\\p{Cc}", " ");
-    return noTrunc || line.codePointCount(0, line.length()) <= MAX_ERROR_LENGTH
-        ? "\"" + line + "\""
-        : "\"" + line.substring(0, line.offsetByCodePoints(0, MAX_ERROR_LENGTH - 1)) + "…\"";
+    return "\"" + (noTrunc ? line : DockerFormat.truncate(line, MAX_ERROR_LENGTH)) + "\"";
   }
 }

@@ -62,7 +62,10 @@ class ConvergenceWaiterTest {
   private ConvergenceWaiter.Result wait(Supplier<List<ServiceProgress>>... stacks)
       throws InterruptedException {
     return new ConvergenceWaiter(
-            List.of(stacks), new QuietDisplay(), () -> now, duration -> now = now.plus(duration))
+            List.of(stacks),
+            ProgressDisplay.quiet(),
+            () -> now,
+            duration -> now = now.plus(duration))
         .run(Duration.ofMinutes(5));
   }
 

@@ -369,9 +369,9 @@ class ServiceProgressTest {
   void redrawsTerminalInPlace() {
     TerminalDisplay display =
         new TerminalDisplay(new PrintStream(output, false, StandardCharsets.UTF_8));
-    display.show(List.of(STARTING));
+    display.show(List.of(STARTING), "");
     output.reset();
-    display.showVerifying(List.of(RUNNING), 5);
+    display.show(List.of(RUNNING), ProgressFormatter.verifying(Duration.ofSeconds(5)));
     assertThat(output())
         .isEqualTo(
             "\u001b[?7l\u001b[2A"
@@ -380,7 +380,7 @@ class ServiceProgressTest {
                 + "\r\u001b[2Kverify: Waiting 5 seconds to verify that tasks are stable...\n"
                 + "\u001b[?7h");
     output.reset();
-    display.show(List.of(RUNNING));
+    display.show(List.of(RUNNING), "");
     assertThat(output())
         .startsWith("\u001b[?7l\u001b[3A")
         .endsWith("\r\u001b[2K\n\u001b[1A\u001b[?7h");

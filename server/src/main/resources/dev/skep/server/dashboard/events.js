@@ -39,11 +39,11 @@ export function Timeline({ feed, kind, objectRef, names = [objectRef] }) {
   </section>`;
 }
 
-const LINKED_KINDS = new Set(['node', 'service', 'stack']);
+const LINKED_KINDS = new Set(['node', 'service', 'stack', 'task']);
 
 const EventRow = memo(({ event }) => {
   const target = event.kind === 'task' || event.kind === 'node' ? event.id : event.name;
-  const isLinked = event.kind === 'task' || LINKED_KINDS.has(event.kind);
+  const isLinked = LINKED_KINDS.has(event.kind);
   return html`<li class=${isCause(event) ? 'cause' : ''}>
     <time datetime=${event.at} title=${new Date(event.at).toLocaleString()}>${formatTime(event.at)}</time>
     <span class="object">${isLinked ? html`<a href=${`#/${event.kind}/${encodeURIComponent(target)}`}>${shortName(event.name)}</a>` : shortName(event.name)}</span>

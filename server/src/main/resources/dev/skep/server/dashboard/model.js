@@ -119,11 +119,7 @@ export function countTasks(cluster, service) {
 
 /** Groups services by stack. Services that do not belong to a stack are listed last. */
 export function groupByStack(cluster) {
-  const stacks = new Map();
   const services = [...cluster.services.values()].sort((a, b) => a.name.localeCompare(b.name));
-  for (const service of services) {
-    if (!stacks.has(service.stack)) stacks.set(service.stack, []);
-    stacks.get(service.stack).push(service);
-  }
+  const stacks = Map.groupBy(services, (service) => service.stack);
   return [...stacks].sort(([a], [b]) => (a === '') - (b === '') || a.localeCompare(b));
 }

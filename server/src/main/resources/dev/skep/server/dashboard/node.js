@@ -61,7 +61,7 @@ function NodeDetails({ feed, cluster, node, usage }) {
       ['Joined', html`<${Age} time=${node.createdAt} /> ago`],
       ['ID', html`<code>${node.id}</code>`],
     ]} />
-    <${TaskTable} cluster=${cluster} tasks=${tasks} showNode=${false} />
+    <${TaskTable} cluster=${cluster} tasks=${tasks} />
     <${Timeline} feed=${feed} kind="node" objectRef=${node.id} />
   `;
 }

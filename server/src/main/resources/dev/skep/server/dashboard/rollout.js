@@ -1,6 +1,6 @@
 import { html, useState } from './preact.js';
 import { isTerminated, statusClass } from './model.js';
-import { Age, statusMessage, useNow } from './components.js';
+import { Age, statusMessage, TaskState, useNow } from './components.js';
 import { shortName } from './format.js';
 
 const MAX_VISIBLE_SLOTS = 100;
@@ -67,7 +67,7 @@ export function Rollout({ service, tasks }) {
               ></a>`,
             )}
           </span>
-          <span class="slot-status"><span class=${`state ${statusClass(last)}`}>${last.state}</span> ${last.node && html`<a href=${`#/node/${last.nodeId}`}>${last.node}</a>`}</span>
+          <span class="slot-status"><${TaskState} task=${last} /> ${last.node && html`<a href=${`#/node/${last.nodeId}`}>${last.node}</a>`}</span>
           ${statusMessage(last) && html`<span class="reason">${statusMessage(last)}</span>`}
         </li>`,
       )}

@@ -1,6 +1,7 @@
 package dev.skep.cli.command.base;
 
 import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.client.DaemonException;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -46,18 +47,6 @@ public abstract class ClientCommand extends Subcommand implements Callable<Integ
     return invocation().clock().instant();
   }
 
-  public void print(String text) {
-    invocation().out().print(text);
-  }
-
-  public void println(String line) {
-    invocation().out().println(line);
-  }
-
-  public static int ok() {
-    return ExitCode.OK.number();
-  }
-
   /**
    * Runs an action for each argument and returns the highest exit code. As in the Docker CLI, a
    * failure is reported but does not stop the remaining arguments.
@@ -67,7 +56,7 @@ public abstract class ClientCommand extends Subcommand implements Callable<Integ
     for (String argument : arguments) {
       try {
         action.accept(argument);
-      } catch (CliException | dev.skep.cli.client.DaemonException failure) {
+      } catch (CliException | DaemonException failure) {
         invocation().out().flush();
         highestExitCode = Math.max(highestExitCode, ErrorHandler.report(failure, invocation()));
       }

@@ -1,7 +1,7 @@
 package dev.skep.cli.command.base;
 
+import java.util.Arrays;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import picocli.CommandLine;
@@ -14,31 +14,23 @@ import picocli.CommandLine.Command;
 @Command(synopsisSubcommandLabel = "COMMAND")
 public abstract class CommandGroup extends Subcommand {
   /** Factories for the subcommands, keyed by name. */
-  protected final Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
+  protected final Map<String, Supplier<Subcommand>> commands = new LinkedHashMap<>();
 
   /**
    * Builds the picocli command line. It contains only the subcommand named in the arguments, or all
    * subcommands if none is named.
    */
+  @Override
   public CommandLine commandLine(String... arguments) {
     CommandLine commandLine = new CommandLine(this);
-    List<String> remaining =
-        List.of(arguments).subList(Math.min(1, arguments.length), arguments.length);
+    String[] remaining =
+        Arrays.copyOfRange(arguments, Math.min(1, arguments.length), arguments.length);
     boolean named = arguments.length > 0 && commands.containsKey(arguments[0]);
     commands.forEach((name, command) -> {
       if (!named || name.equals(arguments[0])) {
-        commandLine.addSubcommand(
-            name, buildSubcommand(command.get(), remaining.toArray(String[]::new)));
+        commandLine.addSubcommand(name, command.get().commandLine(remaining));
       }
     });
     return commandLine;
-  }
-
-  private static Object buildSubcommand(Object command, String... remaining) {
-    return switch (command) {
-      case CommandGroup group -> group.commandLine(remaining);
-      case DynamicOptions dynamic -> dynamic.commandLine();
-      default -> command;
-    };
   }
 }

@@ -4,7 +4,6 @@ import dev.skep.manifests.flags.ServiceFlag;
 import dev.skep.manifests.flags.ServiceFlag.Arity;
 import dev.skep.manifests.flags.ServiceFlag.Scope;
 import dev.skep.manifests.flags.ServiceFlags;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,14 +54,10 @@ public final class FlagOptions {
     Map<String, List<String>> specifiedFlags = new LinkedHashMap<>();
     options.forEach((flag, option) -> {
       @Nullable Object value = option.getValue();
-      List<String> values = new ArrayList<>();
-      if (value instanceof List<?> list) {
-        list.forEach(item -> values.add(String.valueOf(item)));
-      } else if (value != null) {
-        values.add(value.toString());
-      }
-      if (!values.isEmpty()) {
-        specifiedFlags.put(flag.name(), values);
+      if (value instanceof Boolean enabled) {
+        specifiedFlags.put(flag.name(), List.of(enabled.toString()));
+      } else if (value instanceof List<?> values && !values.isEmpty()) {
+        specifiedFlags.put(flag.name(), values.stream().map(String::valueOf).toList());
       }
     });
     return specifiedFlags;

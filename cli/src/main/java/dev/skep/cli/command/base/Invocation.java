@@ -74,6 +74,12 @@ public record Invocation(
     return new DaemonClient(Path.of(socketPath.isEmpty() ? DEFAULT_SOCKET : socketPath));
   }
 
+  /** Prints a line to standard error immediately. */
+  public void printNotice(String line) {
+    err.println(line);
+    err.flush();
+  }
+
   /** Returns the progress display for standard output, depending on whether it is a terminal. */
   public ProgressDisplay progressDisplay() {
     return terminal ? new TerminalDisplay(out) : new PlainDisplay(out);

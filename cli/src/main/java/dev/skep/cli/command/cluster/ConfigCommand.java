@@ -20,6 +20,7 @@ import dev.skep.manifests.yaml.YamlWriter;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
@@ -57,7 +58,7 @@ public final class ConfigCommand extends CommandGroup implements Callable<Intege
   }
 
   /** Parses the name of an output format. */
-  static final class FormatConverter implements picocli.CommandLine.ITypeConverter<Format> {
+  static final class FormatConverter implements ITypeConverter<Format> {
     @Override
     public Format convert(String name) {
       return switch (name) {
@@ -88,26 +89,19 @@ public final class ConfigCommand extends CommandGroup implements Callable<Intege
                 loaded.sources(), loaded.environment(), ReferencedFiles.onDisk(), options)
             : ManifestReader.normalize(
                 loaded.sources(), loaded.environment(), ReferencedFiles.onDisk(), options);
-    ProblemFormatter formatter = new ProblemFormatter(loaded.sources(), Map.of());
-    result
-        .problems()
-        .forEach(
-            problem -> invocation().err().print(formatter.format(ManifestProblem.of(problem))));
-    invocation().err().flush();
+    new ProblemFormatter(loaded.sources(), Map.of())
+        .print(result.problems().stream().map(ManifestProblem::of).toList(), invocation().err());
     boolean rejected = parseOptions.treatsWarningsAsErrors() && !result.problems().isEmpty();
     if (rejected || !(result instanceof NormalizeResult.Accepted accepted)) {
       return ExitCode.FAILED.number();
     }
     print(accepted.file());
-    return ExitCode.OK.number();
+    return ok();
   }
 
   private void print(Mapping tree) {
     Mapping printed =
         parseOptions.isStrict() && format == Format.YAML ? PrintedForm.of(tree) : tree;
-    invocation()
-        .out()
-        .print(
-            format == Format.YAML ? YamlWriter.write(printed) : JsonWriter.pretty(printed) + "\n");
+    print(format == Format.YAML ? YamlWriter.write(printed) : JsonWriter.pretty(printed) + "\n");
   }
 }

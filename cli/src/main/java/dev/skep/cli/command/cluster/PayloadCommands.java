@@ -11,6 +11,7 @@ import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.KeyValues;
+import dev.skep.cli.command.base.Subcommand;
 import dev.skep.cli.command.list.Filters;
 import dev.skep.cli.command.list.InspectCommand;
 import dev.skep.cli.command.list.ListCommand;
@@ -49,7 +50,7 @@ final class PayloadCommands {
     listing = kind == Kind.SECRET ? Listing.SECRETS : Listing.CONFIGS;
   }
 
-  void addTo(Map<String, Supplier<Object>> commands) {
+  void addTo(Map<String, Supplier<Subcommand>> commands) {
     commands.put("create", Create::new);
     commands.put("ls", Ls::new);
     commands.put("inspect", Inspect::new);

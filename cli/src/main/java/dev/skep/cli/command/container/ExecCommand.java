@@ -8,9 +8,9 @@ import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.client.HijackedConnection;
+import dev.skep.cli.client.StreamDemultiplexer;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
-import dev.skep.cli.command.base.DynamicOptions;
 import dev.skep.cli.command.base.EnvironmentResolver;
 import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.InteractiveTerminal;
@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
 
 /** Implements {@code skep exec}, which runs a command in a task's container on any node. */
 @Command(name = "exec", description = "Execute a command in a task's container on any node")
-public final class ExecCommand extends ClientCommand implements DynamicOptions {
+public final class ExecCommand extends ClientCommand {
   /**
    * Maximum number of attempts to resize the terminal. This allows one second for the command to
    * start, which normally takes milliseconds.
@@ -77,7 +77,7 @@ public final class ExecCommand extends ClientCommand implements DynamicOptions {
   private List<String> arguments = new ArrayList<>();
 
   @Override
-  public CommandLine commandLine() {
+  public CommandLine commandLine(String... words) {
     return new CommandLine(this).setStopAtPositional(true);
   }
 

@@ -8,6 +8,7 @@ import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.client.HijackedConnection;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.ErrorHandler;
 import java.io.Closeable;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -138,7 +139,7 @@ public final class PortForwardCommand extends ClientCommand {
         Thread.startVirtualThread(() -> serve(client, daemon, path));
       } catch (IOException e) {
         if (!server.isClosed()) {
-          printError("failed to accept a connection: " + e.getMessage());
+          invocation().printNotice("Error: failed to accept a connection: " + e.getMessage());
           // The process may be out of file descriptors, so wait for other connections to close.
           LockSupport.parkNanos(ACCEPT_RETRY_DELAY.toNanos());
         }
@@ -157,7 +158,7 @@ public final class PortForwardCommand extends ClientCommand {
       client.shutdownOutput();
       sender.join();
     } catch (DaemonException e) {
-      printError(String.valueOf(e.getMessage()));
+      ErrorHandler.report(e, invocation());
     } catch (IOException e) {
       return; // One side disconnected. Closing both connections notifies the other side.
     } catch (InterruptedException e) {
@@ -198,10 +199,5 @@ public final class PortForwardCommand extends ClientCommand {
         throw e;
       }
     }
-  }
-
-  private void printError(String problem) {
-    invocation().err().println("Error: " + problem);
-    invocation().err().flush();
   }
 }

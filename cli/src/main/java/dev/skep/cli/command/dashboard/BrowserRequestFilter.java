@@ -1,13 +1,14 @@
 package dev.skep.cli.command.dashboard;
 
 import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.ErrorResponse;
 import io.netty.handler.codec.http.cookie.Cookie;
 import io.netty.handler.codec.http.cookie.ServerCookieDecoder;
 import io.vertx.core.MultiMap;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -177,15 +178,7 @@ record BrowserRequestFilter(SessionStore sessions, String name) {
 
   /** Creates an error response in the daemon's JSON error format. */
   static Decision.Respond errorResponse(int status, String code, String message) {
-    Tree body =
-        Tree.of(
-            Map.of(
-                "code",
-                Tree.of(code),
-                "message",
-                Tree.of(message),
-                "problems",
-                Tree.of(List.of())));
+    Tree body = RecordMapper.write(ErrorResponse.of(code, message));
     return new Decision.Respond(status, "application/json", "", JsonWriter.compact(body));
   }
 }

@@ -6,10 +6,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HexFormat;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.random.RandomGenerator;
 
 /** Tracks the dashboard's one-time sign-in links and the sessions created from them. */
@@ -30,8 +30,8 @@ final class SessionStore {
 
   private final InstantSource clock;
   private final RandomGenerator random;
-  private final Map<String, Instant> links = new LinkedHashMap<>();
-  private final Map<String, Instant> sessions = new LinkedHashMap<>();
+  private final SequencedMap<String, Instant> links = new LinkedHashMap<>();
+  private final SequencedMap<String, Instant> sessions = new LinkedHashMap<>();
 
   /**
    * Creates an empty session store.
@@ -66,15 +66,13 @@ final class SessionStore {
     return findExpiry(sessions, session);
   }
 
-  private String issue(Map<String, Instant> secrets, Duration ttl) {
+  private String issue(SequencedMap<String, Instant> secrets, Duration ttl) {
     byte[] bytes = new byte[SECRET_BYTES];
     random.nextBytes(bytes);
     String secret = HexFormat.of().formatHex(bytes);
     secrets.put(secret, clock.instant().plus(ttl));
     if (secrets.size() > MAX_ENTRIES) {
-      Iterator<String> oldest = secrets.keySet().iterator();
-      oldest.next();
-      oldest.remove();
+      secrets.pollFirstEntry();
     }
     return secret;
   }

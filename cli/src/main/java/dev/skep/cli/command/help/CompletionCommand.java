@@ -1,7 +1,6 @@
 package dev.skep.cli.command.help;
 
 import dev.skep.cli.command.base.CliException;
-import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.Subcommand;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -22,7 +21,7 @@ public final class CompletionCommand extends Subcommand implements Callable<Inte
     if (!List.of("bash", "zsh", "fish").contains(shell)) {
       throw CliException.usage("unsupported shell '" + shell + "': use bash, zsh or fish");
     }
-    invocation().out().print(HelpResources.read("completion." + shell));
-    return ExitCode.OK.number();
+    print(HelpResources.read("completion." + shell));
+    return ok();
   }
 }

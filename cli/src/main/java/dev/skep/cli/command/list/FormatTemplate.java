@@ -7,6 +7,7 @@ import dev.skep.cli.template.TemplateException;
 import dev.skep.cli.text.TextTable;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
@@ -87,13 +88,9 @@ public final class FormatTemplate {
     return Arrays.asList(line.split("\t", -1));
   }
 
-  private interface Renderer {
-    String render();
-  }
-
-  private static String renderOrFail(Renderer template) {
+  private static String renderOrFail(Supplier<String> renderer) {
     try {
-      return template.render();
+      return renderer.get();
     } catch (TemplateException e) {
       throw CliException.usage("--format: " + e.getMessage());
     }

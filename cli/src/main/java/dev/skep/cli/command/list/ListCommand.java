@@ -60,7 +60,7 @@ public abstract class ListCommand extends ClientCommand {
         throw e;
       }
       String hint = "To show the last state known to this manager, add --stale.";
-      throw new DaemonException(ErrorResponse.of(e.error().code(), e.getMessage() + "\n" + hint));
+      throw e.withMessage(e.getMessage() + "\n" + hint);
     }
   }
 

@@ -93,12 +93,10 @@ public record Listing<T extends Record>(
           StackView::name);
 
   public static final Listing<StackView.Revision> REVISIONS =
-      new Listing<>(
+      ofTable(
           "revision",
           StackView.Revision.class,
-          UnaryOperator.identity(),
           (revisions, wide, now) -> HistoryTable.of(revisions, now, wide),
-          (revision, noTrunc, now) -> RecordMapper.write(revision),
           revision -> String.valueOf(revision.number()),
           revision -> String.valueOf(revision.number()));
 
@@ -118,52 +116,42 @@ public record Listing<T extends Record>(
       payloads("config", List.of("ID", "Name", "CreatedAt", "UpdatedAt"));
 
   public static final Listing<PolicyView> POLICIES =
-      new Listing<>(
+      ofTable(
           "policy",
           PolicyView.class,
-          UnaryOperator.identity(),
           (policies, wide, now) -> ObjectTables.policies(policies),
-          (policy, noTrunc, now) -> RecordMapper.write(policy),
           PolicyView::name,
           PolicyView::id);
 
   public static final Listing<NotificationView> NOTIFICATIONS =
-      new Listing<>(
+      ofTable(
           "notification",
           NotificationView.class,
-          UnaryOperator.identity(),
           (notifications, wide, now) -> ObjectTables.notifications(notifications),
-          (notification, noTrunc, now) -> RecordMapper.write(notification),
           NotificationView::name,
           NotificationView::id);
 
   public static final Listing<RegistryView> REGISTRIES =
-      new Listing<>(
+      ofTable(
           "registry",
           RegistryView.class,
-          UnaryOperator.identity(),
           (logins, wide, now) -> ObjectTables.logins(logins, now),
-          (login, noTrunc, now) -> RecordMapper.write(login),
           RegistryView::registry,
           RegistryView::registry);
 
   public static final Listing<ApplySetView> SETS =
-      new Listing<>(
+      ofTable(
           "set",
           ApplySetView.class,
-          UnaryOperator.identity(),
           (sets, wide, now) -> ObjectTables.sets(sets, now),
-          (set, noTrunc, now) -> RecordMapper.write(set),
           ApplySetView::name,
           ApplySetView::name);
 
   public static final Listing<ClusterView> CLUSTERS =
-      new Listing<>(
+      ofTable(
           "cluster",
           ClusterView.class,
-          UnaryOperator.identity(),
           (clusters, wide, now) -> ObjectTables.clusters(clusters),
-          (cluster, noTrunc, now) -> RecordMapper.write(cluster),
           ClusterView::name,
           ClusterView::id);
 
@@ -175,6 +163,17 @@ public record Listing<T extends Record>(
         PayloadView::name,
         PayloadView::id,
         columns);
+  }
+
+  /** Creates a listing whose template fields are those of the API. Rows keep the daemon's order. */
+  private static <T extends Record> Listing<T> ofTable(
+      String kind,
+      Class<T> type,
+      TableBuilder<T> table,
+      Function<T, String> name,
+      Function<T, String> id) {
+    FieldExtractor<T> fields = (item, noTrunc, now) -> RecordMapper.write(item);
+    return new Listing<>(kind, type, UnaryOperator.identity(), table, fields, name, id);
   }
 
   /**

@@ -2,9 +2,8 @@ package dev.skep.cli.command.list;
 
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.cli.text.DockerFormat;
 import dev.skep.manifests.kinds.DocumentWriter;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -12,7 +11,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
@@ -92,28 +90,31 @@ public final class ManifestExporter {
 
   private static String document(
       Listing<?> listing, Tree object, Tree detail, Set<String> ambiguous) {
-    return switch (listing.kind()) {
-      case "cluster" -> text("Cluster", object.at("name"), object, clusterSpec(object));
-      case "node" -> {
-        String hostname = object.at("hostname").text();
-        Tree name = ambiguous.contains(hostname) ? object.at("id") : object.at("hostname");
-        yield text("Node", name, object, pick(object, "availability", "role"));
-      }
-      case "network" -> text("Network", object.at("name"), object, networkSpec(object));
-      case "secret" -> text("Secret", object.at("name"), object, Map.of());
-      case "config" ->
-          text("Config", object.at("name"), object, content(detail.at("content").text()));
-      case "policy" -> text("Policy", object.at("name"), object, policySpec(object));
-      case "notification" ->
-          text("Notification", object.at("name"), object, notificationSpec(object));
-      case "stack" -> stack(object.at("name"), detail.at("manifest").text());
-      default ->
-          throw new IllegalArgumentException("cannot export a manifest for kind " + listing.kind());
-    };
+    Tree name = object.at("name");
+    if (listing.equals(Listing.STACKS)) {
+      return stack(name, detail.at("manifest").text());
+    }
+    if (listing.equals(Listing.NODES)) {
+      name = object.at(ambiguous.contains(object.at("hostname").text()) ? "id" : "hostname");
+    }
+    return DocumentWriter.write(
+        DockerFormat.capitalize(listing.kind()),
+        name,
+        object.at("labels"),
+        spec(listing.kind(), object, detail));
   }
 
-  private static String text(String kind, Tree name, Tree object, Map<String, Tree> spec) {
-    return DocumentWriter.write(kind, name, object.at("labels"), spec);
+  private static Map<String, Tree> spec(String kind, Tree object, Tree detail) {
+    return switch (kind) {
+      case "cluster" -> clusterSpec(object);
+      case "node" -> pick(object, "availability", "role");
+      case "network" -> networkSpec(object);
+      case "secret" -> Map.of();
+      case "config" -> content(detail.at("content").text());
+      case "policy" -> policySpec(object);
+      case "notification" -> notificationSpec(object);
+      default -> throw new IllegalArgumentException("cannot export a manifest for kind " + kind);
+    };
   }
 
   private static Map<String, Tree> pick(Tree object, String... fields) {
@@ -174,23 +175,14 @@ public final class ManifestExporter {
     return spec;
   }
 
+  /** Returns the content as text if it is printable UTF-8, and as Base64 otherwise. */
   private static Map<String, Tree> content(String base64) {
     byte[] bytes = Base64.getDecoder().decode(base64);
-    return asText(bytes)
-        .map(text -> Map.<String, Tree>of("content", Tree.of(text)))
-        .orElseGet(() -> Map.of("base64", Tree.of(base64)));
-  }
-
-  /** Decodes the content as text, or returns empty if it is not printable UTF-8. */
-  private static Optional<String> asText(byte[] bytes) {
-    try {
-      String text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-      return text.chars().allMatch(ManifestExporter::isPlain)
-          ? Optional.of(text)
-          : Optional.empty();
-    } catch (CharacterCodingException e) {
-      return Optional.empty();
-    }
+    // Invalid UTF-8 is decoded to U+FFFD, which is not a plain character.
+    String text = new String(bytes, StandardCharsets.UTF_8);
+    return text.chars().allMatch(ManifestExporter::isPlain)
+        ? Map.of("content", Tree.of(text))
+        : Map.of("base64", Tree.of(base64));
   }
 
   private static boolean isPlain(int character) {
@@ -202,7 +194,8 @@ public final class ManifestExporter {
 
   private static String stack(Tree name, String manifest) {
     StringBuilder out =
-        new StringBuilder(text("Stack", name, Scalar.NULL_VALUE, Map.of())).append("spec:\n");
+        new StringBuilder(DocumentWriter.write("Stack", name, Scalar.NULL_VALUE, Map.of()))
+            .append("spec:\n");
     manifest.lines().forEach(line -> out.append(line.isEmpty() ? "" : INDENT + line).append('\n'));
     return out.toString();
   }

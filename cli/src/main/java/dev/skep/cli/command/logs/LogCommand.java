@@ -1,12 +1,13 @@
 package dev.skep.cli.command.logs;
 
+import static java.util.stream.Collectors.joining;
+
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -62,21 +63,26 @@ abstract class LogCommand extends ClientCommand {
           "Only show lines that match a regular expression (matches are highlighted on a terminal)")
   private @Nullable String grep;
 
-  /** Returns the query parameters that select the logs to read. */
-  protected abstract List<String> selectors(DaemonClient daemon);
+  private final boolean separateStderr;
+  private final List<String> kinds;
 
   /**
-   * Returns whether a container's standard error is printed to standard error instead of standard
-   * output.
-   */
-  protected abstract boolean separatesStderr();
-
-  /**
-   * Resolves an argument to an object and returns the query parameter that selects it.
+   * Creates a log command.
    *
-   * @param kinds the object kinds to try, most likely first
+   * @param separateStderr whether a container's standard error is printed to standard error instead
+   *     of standard output
+   * @param kinds the object kinds that an argument can name, most likely first
    */
-  protected static String resolveSelector(DaemonClient daemon, String reference, String... kinds) {
+  LogCommand(boolean separateStderr, String... kinds) {
+    this.separateStderr = separateStderr;
+    this.kinds = List.of(kinds);
+  }
+
+  /** Returns the names or IDs of the objects whose logs are shown. */
+  protected abstract List<String> references();
+
+  /** Resolves an argument to an object and returns the query parameter that selects it. */
+  private String selector(DaemonClient daemon, String reference) {
     for (String kind : kinds) {
       String name = DaemonClient.encode(reference);
       try {
@@ -95,7 +101,7 @@ abstract class LogCommand extends ClientCommand {
   public Integer call() throws InterruptedException {
     Optional<Pattern> filter = Optional.ofNullable(grep).map(LogCommand::pattern);
     Optional<Instant> end = LogTimeParser.parse("--until", until, now());
-    String options = options(end);
+
     DaemonClient daemon = follow ? clusterClient() : daemon();
     boolean colored =
         invocation().terminal()
@@ -103,9 +109,14 @@ abstract class LogCommand extends ClientCommand {
             && invocation().environment().getOrDefault("NO_COLOR", "").isEmpty();
     LogFormatter formatter =
         new LogFormatter(!raw && !noPrefix, timestamps, details, colored, filter);
-    String path = "/logs?" + String.join("&", selectors(daemon)) + options;
+    String path =
+        "/logs?"
+            + references().stream().map(name -> selector(daemon, name)).collect(joining("&"))
+            + (follow ? "&follow=true" : "")
+            + (details ? "&details=true" : "")
+            + end.map(time -> "&until=" + time).orElse("");
     try (var _ = invocation().interrupts().register(this::exitOnInterrupt)) {
-      new LogFollower(invocation(), daemon, formatter, separatesStderr())
+      new LogFollower(invocation(), daemon, formatter, separateStderr)
           .read(path, since(), tail(), () -> !follow || end.filter(now()::isAfter).isPresent());
     }
     return ok();
@@ -140,17 +151,5 @@ abstract class LogCommand extends ClientCommand {
           "invalid --tail value '" + tail + "': use a non-negative integer or 'all'");
     }
     return Optional.of(Long.valueOf(tail));
-  }
-
-  private String options(Optional<Instant> end) {
-    List<String> options = new ArrayList<>();
-    if (follow) {
-      options.add("&follow=true");
-    }
-    if (details) {
-      options.add("&details=true");
-    }
-    end.ifPresent(time -> options.add("&until=" + time));
-    return String.join("", options);
   }
 }

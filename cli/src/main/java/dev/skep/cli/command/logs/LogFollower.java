@@ -181,7 +181,6 @@ final class LogFollower {
 
   private void warn(String message) {
     invocation.out().flush();
-    invocation.err().println("warning: " + message);
-    invocation.err().flush();
+    invocation.printNotice("warning: " + message);
   }
 }

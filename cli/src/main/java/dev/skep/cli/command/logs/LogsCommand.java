@@ -1,6 +1,5 @@
 package dev.skep.cli.command.logs;
 
-import dev.skep.cli.client.DaemonClient;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -15,13 +14,12 @@ public final class LogsCommand extends LogCommand {
       description = "Stack name, or service name or ID")
   private List<String> names = new ArrayList<>();
 
-  @Override
-  protected List<String> selectors(DaemonClient daemon) {
-    return names.stream().map(name -> resolveSelector(daemon, name, "stack", "service")).toList();
+  public LogsCommand() {
+    super(/* separateStderr= */ false, "stack", "service");
   }
 
   @Override
-  protected boolean separatesStderr() {
-    return false;
+  protected List<String> references() {
+    return names;
   }
 }

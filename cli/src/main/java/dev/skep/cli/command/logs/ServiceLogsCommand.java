@@ -1,6 +1,5 @@
 package dev.skep.cli.command.logs;
 
-import dev.skep.cli.client.DaemonClient;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -15,13 +14,12 @@ public final class ServiceLogsCommand extends LogCommand {
       description = "Name or ID of a service or task")
   private List<String> names = new ArrayList<>();
 
-  @Override
-  protected List<String> selectors(DaemonClient daemon) {
-    return names.stream().map(name -> resolveSelector(daemon, name, "service", "task")).toList();
+  public ServiceLogsCommand() {
+    super(/* separateStderr= */ true, "service", "task");
   }
 
   @Override
-  protected boolean separatesStderr() {
-    return true;
+  protected List<String> references() {
+    return names;
   }
 }

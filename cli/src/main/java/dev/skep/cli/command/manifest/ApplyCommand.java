@@ -58,11 +58,9 @@ public final class ApplyCommand extends ClientCommand {
     ChangeReport changes =
         RecordMapper.read(
             upload.send(daemon, dryRun, isApplySet ? prune : !noPrune), ChangeReport.class);
-    if (dryRun) {
-      print(DiffFormatter.format(changes));
-      return ok();
-    }
-    changes.changes().forEach(change -> println(ChangeFormatter.format(change)));
-    return wait ? waitOptions.awaitStacks(invocation(), daemon, upload.stacks(), changes) : ok();
+    print(ChangeFormatter.format(changes, dryRun));
+    return wait && !dryRun
+        ? waitOptions.awaitStacks(invocation(), daemon, upload.stacks(), changes)
+        : ok();
   }
 }

@@ -5,10 +5,11 @@ import dev.skep.api.wire.rest.ChangeReport.FieldChange;
 import dev.skep.api.wire.rest.ChangeReport.ObjectChange;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
+import java.util.function.Predicate;
 
 /** Formats planned changes as a diff of objects and their fields. */
-public final class DiffFormatter {
+final class DiffFormatter {
+  private static final String NOT_SET = "(not set)";
   private static final String FIELD_INDENT = "    ";
 
   private DiffFormatter() {}
@@ -19,7 +20,7 @@ public final class DiffFormatter {
   }
 
   /** Returns the formatted diff, ending with a newline. */
-  public static String format(ChangeReport plan) {
+  static String format(ChangeReport plan) {
     StringBuilder out = new StringBuilder();
     for (ObjectChange change : plan.changes()) {
       if (!change.action().equals("unchanged")) {
@@ -56,12 +57,10 @@ public final class DiffFormatter {
   private static String line(ObjectChange object, FieldChange field) {
     if (object.action().equals("created")) {
       return field.path() + ": " + field.after();
-    } else if (field.before().isEmpty()) {
-      return field.path() + ": (not set) → " + field.after() + driftNote(field);
-    } else if (field.after().isEmpty()) {
-      return field.path() + ": " + field.before() + " → (not set)" + driftNote(field);
     }
-    return field.path() + ": " + field.before() + " → " + field.after() + driftNote(field);
+    String before = field.before().isEmpty() ? NOT_SET : field.before();
+    String after = field.after().isEmpty() ? NOT_SET : field.after();
+    return field.path() + ": " + before + " → " + after + driftNote(field);
   }
 
   /**
@@ -92,14 +91,14 @@ public final class DiffFormatter {
         change -> change.action().equals("updated") && !change.replacesTasks());
     count(changes, counts, "to roll out", ObjectChange::replacesTasks);
     count(changes, counts, "to remove", change -> change.action().equals("removed"));
-    return String.format(Locale.ROOT, "%s: %s.", subject, String.join(", ", counts));
+    return subject + ": " + String.join(", ", counts) + ".";
   }
 
   private static void count(
       List<ObjectChange> plan,
       List<String> counts,
       String label,
-      java.util.function.Predicate<ObjectChange> predicate) {
+      Predicate<ObjectChange> predicate) {
     long number = plan.stream().filter(predicate).count();
     if (number > 0) {
       counts.add(number + " " + label);

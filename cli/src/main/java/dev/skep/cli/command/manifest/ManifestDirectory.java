@@ -1,7 +1,6 @@
 package dev.skep.cli.command.manifest;
 
 import dev.skep.cli.command.base.CliException;
-import dev.skep.manifests.input.Source;
 import dev.skep.manifests.kinds.ManifestFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -41,9 +40,8 @@ final class ManifestDirectory {
       for (Path manifest : manifests) {
         String displayName =
             Path.of(name).resolve(directory.relativize(manifest)).normalize().toString();
-        Source source = Source.decode(displayName, ManifestFiles.readFile(displayName, manifest));
-        files.add(
-            new ManifestFile(source.name(), source.text(), manifest.normalize().toString(), false));
+        byte[] content = ManifestFiles.readFile(displayName, manifest);
+        files.add(ManifestFiles.manifest(displayName, content, manifest, false));
       }
     } catch (IOException | UncheckedIOException e) {
       throw CliException.failed("open " + name + ": " + e.getMessage());

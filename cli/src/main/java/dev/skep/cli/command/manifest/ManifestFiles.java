@@ -128,15 +128,14 @@ public final class ManifestFiles {
           "no files specified: use -f with a file or directory, or -f - to read from standard"
               + " input");
     }
-    List<ManifestFile> collected = cachedFiles;
-    if (collected == null) {
-      collected = new ArrayList<>();
+    if (cachedFiles == null) {
+      List<ManifestFile> collected = new ArrayList<>();
       for (String file : files) {
         Path path = absolute(file, invocation);
         if (!file.equals(STDIN) && Files.isDirectory(path)) {
           collected.addAll(ManifestDirectory.read(file, path, recursive));
         } else {
-          collected.add(manifest(file, path.normalize(), invocation));
+          collected.add(manifest(file, read(file, invocation), path, true));
         }
       }
       // A file that is listed explicitly and also found in a directory is read once and treated as
@@ -145,14 +144,14 @@ public final class ManifestFiles {
       collected.sort(Comparator.comparing(file -> !file.explicit()));
       collected.removeIf(file -> !file.name().equals(STDIN) && !paths.add(file.path()));
       cachedFiles = List.copyOf(collected);
-      return cachedFiles;
     }
-    return collected;
+    return cachedFiles;
   }
 
-  private static ManifestFile manifest(String file, Path path, Invocation invocation) {
-    Source source = Source.decode(file, read(file, invocation));
-    return new ManifestFile(source.name(), source.text(), path.toString(), true);
+  /** Decodes a manifest that was either listed explicitly or found in a directory. */
+  static ManifestFile manifest(String name, byte[] content, Path path, boolean explicit) {
+    Source source = Source.decode(name, content);
+    return new ManifestFile(source.name(), source.text(), path.normalize().toString(), explicit);
   }
 
   /**

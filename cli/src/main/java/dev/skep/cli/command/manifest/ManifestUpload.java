@@ -194,10 +194,8 @@ public final class ManifestUpload {
   }
 
   private void report(List<ManifestProblem> problems) {
-    ProblemFormatter formatter =
-        new ProblemFormatter(readResult.sources(), readResult.inputs().files());
-    problems.forEach(problem -> invocation.err().print(formatter.format(problem)));
-    invocation.err().flush();
+    new ProblemFormatter(readResult.sources(), readResult.inputs().files())
+        .print(problems, invocation.err());
   }
 
   /** Returns an exception without a message, because the problems have already been printed. */

@@ -55,7 +55,12 @@ public final class ParseOptions {
   /** Reads the files of a stack or an apply set, using the local environment and filesystem. */
   ReadResult read(Invocation invocation, ManifestFiles manifest, FeatureCheck features) {
     if (!manifest.isApplySet(invocation)) {
-      return read(manifest.load(invocation, ""), features);
+      ManifestFiles.LoadedStack loaded = manifest.load(invocation, "");
+      return ManifestReader.read(
+          loaded.sources(),
+          loaded.environment(),
+          ReferencedFiles.onDisk(),
+          toReadOptions(loaded, features).withoutManifest());
     }
     if (strict) {
       throw CliException.usage("--strict applies only to the Compose files of a single stack");
@@ -66,13 +71,5 @@ public final class ParseOptions {
         ReferencedFiles.onDisk(),
         new ReadOptions(manifest.stack(), "", features, Dialect.COMPOSE_SPEC, Set.copyOf(profiles))
             .withoutManifest());
-  }
-
-  private ReadResult read(ManifestFiles.LoadedStack loaded, FeatureCheck features) {
-    return ManifestReader.read(
-        loaded.sources(),
-        loaded.environment(),
-        ReferencedFiles.onDisk(),
-        toReadOptions(loaded, features).withoutManifest());
   }
 }

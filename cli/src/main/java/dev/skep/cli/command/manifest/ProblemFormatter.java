@@ -3,6 +3,7 @@ package dev.skep.cli.command.manifest;
 import dev.skep.api.Bytes;
 import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.manifests.input.Source;
+import java.io.PrintStream;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,8 +45,14 @@ public final class ProblemFormatter {
     sources.forEach(source -> files.put(source.name(), new LineCursor(source.text())));
   }
 
+  /** Prints the problems and flushes the stream. */
+  public void print(List<ManifestProblem> problems, PrintStream out) {
+    problems.forEach(problem -> out.print(format(problem)));
+    out.flush();
+  }
+
   /** Returns the formatted problem, ending with a newline. */
-  public String format(ManifestProblem problem) {
+  String format(ManifestProblem problem) {
     String position =
         problem.line() == 0
             ? problem.file()

@@ -1,6 +1,9 @@
 package dev.skep.cli.command.manifest;
 
+import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.cli.command.base.CliVersion;
 import dev.skep.cli.command.base.ExitCode;
@@ -55,7 +58,7 @@ public final class ValidateCommand extends Subcommand implements Callable<Intege
             && !(parseOptions.warningsAsErrors && !problems.isEmpty());
     switch (format) {
       case text -> printText(result, problems);
-      case json -> println(JsonWriter.pretty(ValidationJson.of(manifest.files, problems, valid)));
+      case json -> println(JsonWriter.pretty(toJson(problems, valid)));
       case sarif ->
           println(
               JsonWriter.pretty(
@@ -65,10 +68,11 @@ public final class ValidateCommand extends Subcommand implements Callable<Intege
   }
 
   private void printText(ReadResult result, List<ManifestProblem> problems) {
-    ProblemFormatter formatter = new ProblemFormatter(result.sources(), result.inputs().files());
-    problems.forEach(problem -> invocation().out().print(formatter.format(problem)));
-    long errors = ValidationJson.count(problems, "error");
-    long warnings = ValidationJson.count(problems, "warning");
+    new ProblemFormatter(result.sources(), result.inputs().files())
+        .print(problems, invocation().out());
+
+    long errors = count(problems, "error");
+    long warnings = count(problems, "warning");
     println(
         String.join(", ", manifest.files)
             + ": "
@@ -77,11 +81,21 @@ public final class ValidateCommand extends Subcommand implements Callable<Intege
                 : pluralize(errors, "error") + ", " + pluralize(warnings, "warning")));
   }
 
-  private static String pluralize(long number, String noun) {
-    return number + " " + noun + (number == 1 ? "" : "s");
+  private Tree toJson(List<ManifestProblem> problems, boolean valid) {
+    return new JsonObjectBuilder()
+        .put("valid", Tree.of(valid))
+        .put("errors", Tree.of(count(problems, "error")))
+        .put("warnings", Tree.of(count(problems, "warning")))
+        .put("files", Tree.ofStrings(manifest.files))
+        .put("problems", Tree.of(problems.stream().map(RecordMapper::write).toList()))
+        .build();
   }
 
-  private void println(String line) {
-    invocation().out().println(line);
+  private static long count(List<ManifestProblem> problems, String severity) {
+    return problems.stream().filter(problem -> problem.severity().equals(severity)).count();
+  }
+
+  private static String pluralize(long number, String noun) {
+    return number + " " + noun + (number == 1 ? "" : "s");
   }
 }

@@ -12,7 +12,6 @@ import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.progress.ConvergenceWaiter;
 import dev.skep.cli.progress.ProgressDisplay;
-import dev.skep.cli.progress.QuietDisplay;
 import dev.skep.cli.progress.ServiceProgress;
 import dev.skep.cli.text.NaturalOrder;
 import java.time.Duration;
@@ -163,15 +162,11 @@ public final class WaitOptions {
   private int run(
       Invocation invocation, List<Supplier<List<ServiceProgress>>> pollers, String backgroundNotice)
       throws InterruptedException {
-    Runnable printNotice =
-        () -> {
-          invocation.err().println();
-          invocation.err().println(backgroundNotice);
-          invocation.err().flush();
-        };
+
     invocation.out().flush();
-    try (var _ = invocation.interrupts().register(printNotice)) {
-      ProgressDisplay display = quiet ? new QuietDisplay() : invocation.progressDisplay();
+    try (var _ =
+        invocation.interrupts().register(() -> invocation.printNotice("\n" + backgroundNotice))) {
+      ProgressDisplay display = quiet ? ProgressDisplay.quiet() : invocation.progressDisplay();
       ConvergenceWaiter waiter =
           new ConvergenceWaiter(pollers, display, invocation.clock(), invocation.sleeper());
       return switch (waiter.run(timeout)) {

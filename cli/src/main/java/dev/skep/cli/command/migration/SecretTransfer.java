@@ -8,10 +8,6 @@ import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.EngineClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.progress.ConvergenceWaiter;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.IOException;
-import java.io.InputStream;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
@@ -43,9 +39,6 @@ record SecretTransfer(
 
   private static final int MAX_POLLS = 1_200;
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
-
-  /** Stream type of standard output in the Docker Engine's multiplexed stream format. */
-  private static final int STDOUT = 1;
 
   private static final Set<String> TERMINAL_STATES =
       Set.of("complete", "failed", "rejected", "shutdown", "orphaned", "remove");
@@ -136,13 +129,12 @@ record SecretTransfer(
   }
 
   private static Tree stringArray(String... values) {
-    return Tree.of(List.of(values).stream().map(Tree::of).toList());
+    return Tree.ofStrings(List.of(values));
   }
 
   private String container(String service) {
     String filter =
-        DaemonClient.encode(
-            JsonWriter.compact(Tree.of(Map.of("service", Tree.ofStrings(List.of(service))))));
+        DaemonClient.encode(JsonWriter.compact(Tree.of(Map.of("service", stringArray(service)))));
     String pendingReason = "";
     for (int attempt = 0; attempt < MAX_POLLS; attempt++) {
       for (Tree task : swarm.get("/tasks?filters=" + filter).items()) {
@@ -182,31 +174,11 @@ record SecretTransfer(
             .build();
     String exec = swarm.post("/containers/" + container + "/exec", command).at("Id").text();
     byte[] content =
-        swarm.stream(
-            "/exec/" + exec + "/start",
-            Tree.of(Map.of("Detach", Tree.of(false))),
-            SecretTransfer::readStdout);
+        swarm.readStdout("/exec/" + exec + "/start", Tree.of(Map.of("Detach", Tree.of(false))));
     if (swarm.get("/exec/" + exec + "/json").at("ExitCode").number() != 0) {
       throw failed("cannot read a secret file");
     }
     return content;
-  }
-
-  /**
-   * Extracts standard output from a multiplexed stream. Each frame consists of the stream type,
-   * three padding bytes, the length and the data.
-   */
-  private static byte[] readStdout(InputStream body) throws IOException {
-    ByteArrayOutputStream content = new ByteArrayOutputStream();
-    DataInputStream in = new DataInputStream(body);
-    for (int stream = in.read(); stream >= 0; stream = in.read()) {
-      in.skipNBytes(3);
-      byte[] part = in.readNBytes(in.readInt());
-      if (stream == STDOUT) {
-        content.write(part);
-      }
-    }
-    return content.toByteArray();
   }
 
   private void createSecret(String name, byte[] content) {

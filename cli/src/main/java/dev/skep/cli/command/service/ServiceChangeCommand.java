@@ -4,7 +4,6 @@ import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.RegistryView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.ClientCommand;
-import dev.skep.cli.command.base.DynamicOptions;
 import dev.skep.cli.command.base.FlagOptions;
 import dev.skep.cli.command.manifest.ProblemFormatter;
 import dev.skep.cli.command.manifest.WaitOptions;
@@ -18,7 +17,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 
 /** Base class for {@code service create} and {@code service update}. */
-abstract class ServiceChangeCommand extends ClientCommand implements DynamicOptions {
+abstract class ServiceChangeCommand extends ClientCommand {
   private static final String WITH_REGISTRY_AUTH = "with-registry-auth";
 
   protected final FlagOptions flags;
@@ -30,7 +29,7 @@ abstract class ServiceChangeCommand extends ClientCommand implements DynamicOpti
   }
 
   @Override
-  public CommandLine commandLine() {
+  public CommandLine commandLine(String... words) {
     CommandLine line = new CommandLine(this);
     flags.addTo(line.getCommandSpec());
     // As in Docker, the last value of a repeated boolean flag wins.
@@ -56,9 +55,7 @@ abstract class ServiceChangeCommand extends ClientCommand implements DynamicOpti
   /** Prints the warnings for a change and waits for the service to converge. */
   protected int finish(DaemonClient daemon, String service, ChangeReport report)
       throws InterruptedException {
-    ProblemFormatter formatter = new ProblemFormatter(List.of(), Map.of());
-    report.warnings().forEach(warning -> invocation().err().print(formatter.format(warning)));
-    invocation().err().flush();
+    new ProblemFormatter(List.of(), Map.of()).print(report.warnings(), invocation().err());
     println(service);
     return convergeOptions.awaitConvergence(
         invocation(), daemon, List.of(WaitOptions.CommittedChange.of(service, report)));

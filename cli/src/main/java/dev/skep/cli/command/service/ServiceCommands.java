@@ -44,10 +44,7 @@ public final class ServiceCommands extends CommandGroup {
     try {
       return daemon.get(DaemonClient.servicePath(service) + subpath);
     } catch (DaemonException e) {
-      throw e.hasCode(ErrorResponse.NOT_FOUND)
-          ? new DaemonException(
-              ErrorResponse.of(ErrorResponse.NOT_FOUND, "no such service: " + service))
-          : e;
+      throw e.hasCode(ErrorResponse.NOT_FOUND) ? e.withMessage("no such service: " + service) : e;
     }
   }
 
@@ -132,8 +129,7 @@ public final class ServiceCommands extends CommandGroup {
         println(service + " scaled to " + scaled.replicas());
         return new WaitOptions.CommittedChange(scaled.id(), service, scaled.revision(), true);
       } catch (DaemonException e) {
-        throw new DaemonException(
-            ErrorResponse.of(e.error().code(), service + ": " + e.getMessage()));
+        throw e.withMessage(service + ": " + e.getMessage());
       }
     }
 

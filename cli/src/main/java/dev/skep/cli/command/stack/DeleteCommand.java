@@ -4,7 +4,6 @@ import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.manifest.ChangeFormatter;
-import dev.skep.cli.command.manifest.DiffFormatter;
 import dev.skep.cli.command.manifest.ManifestFiles;
 import dev.skep.cli.command.manifest.ManifestUpload;
 import java.util.ArrayList;
@@ -33,11 +32,7 @@ public final class DeleteCommand extends ClientCommand {
     if (!manifest.isEmpty() && manifest.isApplySet(invocation())) {
       ChangeReport changes =
           ManifestUpload.forDeletion(invocation(), manifest).remove(daemon(), dryRun);
-      if (dryRun) {
-        print(DiffFormatter.format(changes));
-      } else {
-        changes.changes().forEach(change -> println(ChangeFormatter.format(change)));
-      }
+      print(ChangeFormatter.format(changes, dryRun));
       return ok();
     }
     if (dryRun) {

@@ -6,7 +6,6 @@ import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.manifest.ChangeFormatter;
-import dev.skep.cli.command.manifest.DiffFormatter;
 import dev.skep.cli.command.manifest.WaitOptions;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -54,12 +53,10 @@ public final class RollbackCommands extends CommandGroup {
               DaemonClient.stackPath(stack) + "/rollback",
               new StackView.RollbackRequest(to, dryRun),
               ChangeReport.class);
-      if (dryRun) {
-        print(DiffFormatter.format(changes));
-        return ok();
-      }
-      changes.changes().forEach(change -> println(ChangeFormatter.format(change)));
-      return wait ? waitOptions.awaitStacks(invocation(), daemon, List.of(stack), changes) : ok();
+      print(ChangeFormatter.format(changes, dryRun));
+      return wait && !dryRun
+          ? waitOptions.awaitStacks(invocation(), daemon, List.of(stack), changes)
+          : ok();
     }
   }
 }

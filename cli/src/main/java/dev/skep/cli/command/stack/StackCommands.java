@@ -1,5 +1,6 @@
 package dev.skep.cli.command.stack;
 
+import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.cli.client.DaemonClient;
@@ -35,9 +36,9 @@ public final class StackCommands extends CommandGroup {
   static void remove(ClientCommand command, String stack) {
     try {
       ChangeReport changes =
-          dev.skep.api.wire.json.RecordMapper.read(
+          RecordMapper.read(
               command.daemon().delete(DaemonClient.stackPath(stack)), ChangeReport.class);
-      changes.changes().forEach(change -> command.println(ChangeFormatter.format(change)));
+      command.print(ChangeFormatter.format(changes, false));
     } catch (DaemonException e) {
       handleNotFound(command, stack, e);
     }

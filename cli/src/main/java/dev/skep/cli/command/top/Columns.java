@@ -76,8 +76,7 @@ final class Columns {
    * row shows the reason.
    */
   static String table(String kind, List<Row> rows) {
-    TextTable table =
-        TextTable.of(Stream.concat(Stream.of(kind), TITLES.stream()).toArray(String[]::new));
+    TextTable table = TextTable.of(Stream.concat(Stream.of(kind), TITLES.stream()).toList());
     for (Row row : rows) {
       List<String> cells =
           row.note().isEmpty() ? cells(row) : List.of("", "", "", "", "", row.note());

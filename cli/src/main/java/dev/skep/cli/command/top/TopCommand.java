@@ -25,14 +25,12 @@ public final class TopCommand extends ClientCommand {
   @Override
   public Integer call() {
     DaemonClient daemon = daemon();
-    if (once
-        || outputFormat.isMachineReadable()
-        || !invocation().terminal()
-        || !InteractiveTerminal.isStdinTerminal()) {
-      print(
-          outputFormat.isMachineReadable()
-              ? outputFormat.render(daemon.get("/usage"), () -> "")
-              : TopSession.renderPlain(daemon));
+    if (outputFormat.isMachineReadable()) {
+      print(outputFormat.render(daemon.get("/usage"), () -> ""));
+      return ok();
+    }
+    if (once || !invocation().terminal() || !InteractiveTerminal.isStdinTerminal()) {
+      print(TopSession.renderPlain(daemon));
       return ok();
     }
     try {

@@ -118,10 +118,8 @@ final class TopScreen {
     while (lines.size() < availableRows) {
       add("", Style.PLAIN);
     }
-    List<Line> result = new ArrayList<>(lines.subList(0, availableRows));
-    lines.clear();
+    lines.subList(availableRows, lines.size()).clear();
     add(footer, Style.PLAIN);
-    result.addAll(lines);
-    return result;
+    return lines;
   }
 }

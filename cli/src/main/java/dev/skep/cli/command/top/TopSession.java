@@ -59,11 +59,7 @@ final class TopSession {
   private TopSession(Invocation invocation, DaemonClient daemon) {
     this.invocation = invocation;
     this.daemon = daemon;
-    this.snapshot = fetchSnapshot(daemon);
-  }
-
-  private static UsageSnapshot fetchSnapshot(DaemonClient daemon) {
-    return fetchSnapshot(daemon, usage(daemon));
+    this.snapshot = fetchSnapshot(daemon, usage(daemon));
   }
 
   private static UsageView usage(DaemonClient daemon) {
@@ -77,7 +73,7 @@ final class TopSession {
 
   /** Returns the usage tables as plain text, for non-interactive output. */
   static String renderPlain(DaemonClient daemon) {
-    UsageSnapshot snapshot = fetchSnapshot(daemon);
+    UsageSnapshot snapshot = fetchSnapshot(daemon, usage(daemon));
     TopState state = TopState.initial();
     return Columns.table("NODE", state.order().sort(snapshot.nodes()))
         + "\n"

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.TaskView;
+import dev.skep.cli.client.StreamDemultiplexer;
 import dev.skep.cli.command.base.CliException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
