@@ -39,17 +39,13 @@ public final class TextTable {
     return new TextTable(header);
   }
 
-  /** Adds a row, which must have one cell per column. */
+  /** Adds a row. */
   public TextTable addRow(String... cells) {
     return addRow(List.of(cells));
   }
 
-  /** Adds a row, which must have one cell per column. */
+  /** Adds a row. Rows from a format template can differ in their number of cells. */
   public TextTable addRow(List<String> cells) {
-    if (cells.size() != rows.getFirst().size()) {
-      throw new IllegalArgumentException(
-          "wrong number of cells in row (" + cells.size() + "): " + cells);
-    }
     rows.add(List.copyOf(cells));
     return this;
   }
@@ -57,19 +53,18 @@ public final class TextTable {
   /** Renders the table. Every line ends with a newline. */
   @Override
   public String toString() {
-    int columns = rows.getFirst().size();
-    int[] widths = new int[columns];
+    int[] widths = new int[rows.stream().mapToInt(List::size).max().orElseThrow()];
     for (List<String> cells : rows) {
-      for (int i = 0; i < columns; i++) {
+      for (int i = 0; i < cells.size(); i++) {
         widths[i] = Math.max(widths[i], Math.max(MIN_WIDTH, width(cells.get(i)) + PADDING));
       }
     }
     StringBuilder out = new StringBuilder();
     for (List<String> cells : rows) {
-      for (int i = 0; i < columns; i++) {
+      for (int i = 0; i < cells.size(); i++) {
         String cell = cells.get(i);
         out.append(cell);
-        out.repeat(' ', i == columns - 1 ? 0 : widths[i] - width(cell));
+        out.repeat(' ', i == cells.size() - 1 ? 0 : widths[i] - width(cell));
       }
       out.append('\n');
     }

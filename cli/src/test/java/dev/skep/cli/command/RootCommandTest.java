@@ -440,6 +440,8 @@ class RootCommandTest {
     assertThat(out()).startsWith("{\"ID\":\"x1\",\"Name\":\"each\",\"Mode\":\"global\"");
     skep("service", "ls", "--format", "table {{.Name}}\\t{{.Mode}}");
     assertThat(out()).isEqualTo("NAME      MODE\neach      global\nweb       replicated\n");
+    skep("service", "ls", "--format", "table {{.Name}}{{if ne .Name \"web\"}}\\t{{.Mode}}{{end}}");
+    assertThat(out()).isEqualTo("NAME      MODE\neach      global\nweb\n");
     assertThat(skep("service", "ls", "--format", "{{.Nmae}}")).isEqualTo(2);
     assertThat(err())
         .contains("can't evaluate field Nmae; available fields: ID, Image, Mode, Name");
