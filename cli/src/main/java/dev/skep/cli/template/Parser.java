@@ -60,6 +60,9 @@ final class Parser {
       plain = plain.stripTrailing();
       position++;
     }
+    if (open >= 0 && position == text.length()) {
+      throw syntaxError("unclosed action");
+    }
     if (!plain.isEmpty()) {
       nodes.add(new TemplateNode.Text(plain));
     }

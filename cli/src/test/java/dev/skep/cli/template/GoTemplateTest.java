@@ -74,6 +74,7 @@ class GoTemplateTest {
       quoteCharacter = '\0',
       value = {
         "{{.Name ~ unclosed action",
+        "{{.Name}} {{ ~ unclosed action",
         "{{if .Name}} ~ missing {{end}}",
         "{{if .Name}}{{else}} ~ missing {{end}}",
         "{{end}} ~ unexpected {{end}}",
